@@ -50,7 +50,7 @@ PROTO := $(sort $(wildcard roles/common/proto/*.proto roles/common/proto/connect
                            roles/driver/cluster/yarn/*.proto))
 GEN_C := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.c)
 GEN_H := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.h) $(BUILD)/gen/sonames.h $(BUILD)/gen/python_files.h \
-         $(BUILD)/gen/python_worker_files.h $(BUILD)/gen/python_driver_files.h \
+         $(BUILD)/gen/python_worker_files.h $(BUILD)/gen/python_driver_files.h $(BUILD)/gen/java_files.h \
          $(BUILD)/gen/error_ids.h $(BUILD)/gen/setting_ids.h $(BUILD)/gen/web_assets.h
 BPF   := $(sort $(wildcard metrics/bpf/*.bpf.c))
 SKEL  := $(BUILD)/gen/metrics/bpf/programs.skel.h

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 
 #include "cmd.h"
+#include "jvm/launch.h"
 
 struct command {
     const char *name;
@@ -48,7 +49,7 @@ static int dispatch(const char *name, int argc, char **argv) {
 
 /* The subcommand that a link with the name of one of Spark's scripts stands for; NULL for any other name. */
 static char *linked_command(const char *program) {
-    static char links[][2][16] = {{"spark-submit", "submit"}, {"spark-sql", "sql"}, {"pyspark", "shell"}};
+    static char links[][2][16] = {{"spark-submit", "submit"}, {"spark-sql", "sql"}, {"pyspark", "shell"}, {SC_SCALA_SHELL, "shell"}};
     const char *slash = strrchr(program, '/');
     for (size_t i = 0; i < SC_COUNTOF(links); i++)
         if (!strcmp(slash ? slash + 1 : program, links[i][0])) return links[i][1];
@@ -59,7 +60,8 @@ int sparkc_main(int argc, char **argv) {
     hold_standard_places();
     char *linked = argc ? linked_command(argv[0]) : NULL;
     if (linked && (argc != 2 || strcmp(argv[1], "--version") != 0)) {
-        argv[0] = linked;
+        static char scala[] = SC_SCALA_SHELL;
+        argv[0] = strcmp(basename(argv[0]), scala) ? linked : scala;
         return dispatch(linked, argc, argv);
     }
     if (argc < 2) {

@@ -1,5 +1,6 @@
 #include "application.h"
 
+#include "roles/common/conf/java.h"
 #include "roles/common/conf/time_zone.h"
 
 static const struct {
@@ -10,7 +11,7 @@ static const struct {
 #undef SC_IGNORED
 };
 
-enum scope { PYTHON = 1, CLUSTER_MODE = 2, YARN = 4, STANDALONE_CLUSTER_MODE = 8 };
+enum scope { PYTHON = 1, CLUSTER_MODE = 2, YARN = 4, STANDALONE_CLUSTER_MODE = 8, JVM = 16 };
 
 /* Those that do act in some cases. */
 static const struct {
@@ -19,7 +20,10 @@ static const struct {
     const char *key, *help;
 } conditional[] = {
     {SC_IGNORED_PY_FILES, PYTHON, "spark.submit.pyFiles", "Python only: .py, .zip or .egg files to import from"},
-    {SC_IGNORED_FILES, PYTHON | CLUSTER_MODE, "spark.files", "files for SparkFiles.get, and for the working directory of a driver in the cluster"},
+    {SC_IGNORED_CLASS, JVM, SC_MAIN_CLASS, "the main class of a JAR (default: that of its manifest)"},
+    {SC_IGNORED_DRIVER_CLASS_PATH, JVM, "spark.driver.extraClassPath", "Java and Scala only: more of the driver's class path"},
+    {SC_IGNORED_DRIVER_LIBRARY_PATH, JVM, "spark.driver.extraLibraryPath", "Java and Scala only: directories of the driver's native libraries"},
+    {SC_IGNORED_FILES, PYTHON | JVM | CLUSTER_MODE, "spark.files", "files for SparkFiles.get, and for the working directory of a driver in the cluster"},
     {SC_IGNORED_ARCHIVES, PYTHON | YARN, "spark.archives", "Python and YARN only: archives to unpack"},
     {SC_IGNORED_QUEUE, YARN, "spark.yarn.queue", "YARN only: the queue to submit to"},
     {SC_IGNORED_DRIVER_CORES, CLUSTER_MODE, "spark.driver.cores", "cluster deploy mode only: cores to reserve for the driver"},
@@ -35,19 +39,6 @@ void sc_app_all_options(struct sc_app_flags *f, const struct sc_opt *own, size_t
     for (size_t i = 0; i < SC_COUNTOF(conditional); i++) ret[conditional[i].id + 1].help = conditional[i].help;
 }
 
-/* Removes the next word from *text, with a shell's quoting, and puts it into `word`. */
-static void take_word(struct sc_str *text, struct sc_buf *word) {
-    char quote = 0;
-    size_t i = 0;
-    for (; i < text->n && (quote || (unsigned char)text->p[i] > ' '); i++) {
-        char c = text->p[i];
-        if (c == '\\' && quote != '\'' && i + 1 < text->n) sc_put_u8(word, (uint8_t)text->p[++i]);
-        else if (quote ? c == quote : c == '"' || c == '\'') quote = quote ? 0 : c;
-        else sc_put_u8(word, (uint8_t)c);
-    }
-    *text = sc_str_trim(sc_str_sub(*text, i, text->n));
-}
-
 /* Spark reads settings and its default time zone from the JVM's system properties, so these change results. */
 static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const char *origin, bool warns) {
     const char *equals = word.n ? memchr(word.p, '=', word.n) : NULL;
@@ -59,7 +50,7 @@ static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const
         /* Without the value, which may be a password. */
         struct sc_str name = equals ? sc_str_sub(word, 0, n) : word;
         if (name.n && warns)
-            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored: there is no JVM.\n", SC_STR_ARG(name), origin);
+            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored: the driver is not a JVM.\n", SC_STR_ARG(name), origin);
         return NULL;
     }
     if (!sc_conf_get(c, SC_USER_TIME_ZONE)) SC_TRY(sc_conf_set(c, SC_STR(SC_USER_TIME_ZONE), value, origin));
@@ -71,7 +62,7 @@ static struct sc_error *java_options(struct sc_conf *c, const char *options, con
     struct sc_buf word = {0};
     struct sc_error *e = NULL;
     for (struct sc_str rest = sc_str_trim(sc_str_c(options)); rest.n && !e; word.n = 0) {
-        take_word(&rest, &word);
+        sc_java_take_option(&rest, &word);
         e = word.failed ? sc_error_no_memory() : java_option(c, (struct sc_str){(const char *)word.p, word.n}, origin, warns);
     }
     sc_buf_free(&word);
@@ -93,7 +84,7 @@ static struct sc_error *default_java_options(struct sc_conf *c, const char *opti
 static struct sc_error *other_java_options(struct sc_conf *c) {
     static const char *const keys[] = {"spark.driver.extraJavaOptions", "spark.driver.defaultJavaOptions"};
     static const char *const variables[] = {"SPARK_SUBMIT_OPTS", "JAVA_TOOL_OPTIONS"};
-    const bool warns = !getenv("SPARKC_JAVA_OPTIONS_REPORTED"); /* by the sparkc submit above this server */
+    const bool warns = !sc_conf_runs_jar(c) && !getenv("SPARKC_JAVA_OPTIONS_REPORTED"); /* by the sparkc submit above this server */
     for (size_t i = 0; i < SC_COUNTOF(keys); i++) SC_TRY(default_java_options(c, sc_conf_get(c, keys[i]), keys[i], warns));
     for (size_t i = 0; i < SC_COUNTOF(variables); i++) SC_TRY(default_java_options(c, getenv(variables[i]), variables[i], false));
     return NULL;
@@ -135,7 +126,7 @@ static struct sc_error *check_deploy_mode(const struct sc_app_flags *f, struct s
 
 static struct sc_error *conditional_options(const struct sc_app_flags *f, struct sc_conf *c) {
     const struct sc_str master = sc_str_c(sc_conf_str(c, SC_K_MASTER));
-    unsigned scopes = (f->takes_files ? PYTHON : 0) | (sc_str_eqc(master, "yarn") ? YARN : 0);
+    unsigned scopes = (f->takes_files ? PYTHON : 0) | (f->runs_jvm ? JVM : 0) | (sc_str_eqc(master, "yarn") ? YARN : 0);
     bool acts[SC_IGNORED_COUNT] = {0};
     if (sc_app_is_deployed(c)) scopes |= CLUSTER_MODE | (sc_str_starts(master, SC_STR("spark://")) ? STANDALONE_CLUSTER_MODE : 0);
     for (size_t i = 0; i < SC_COUNTOF(conditional); i++) {
@@ -172,16 +163,18 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
         {f->num_executors, "spark.executor.instances", "--num-executors"},
         {f->packages, "spark.jars.packages", "--packages"},
         {f->jars, "spark.jars", "--jars"},
+        {f->runs_jvm ? f->java_options : NULL, "spark.driver.extraJavaOptions", "--driver-java-options"},
         {f->principal, "spark.kerberos.principal", "--principal"},
         {f->keytab, "spark.kerberos.keytab", "--keytab"},
         {f->key_file, "spark.sparkc.keyFile", "--key-file"},
     };
-    if (f->java_options) SC_TRY(java_options(c, f->java_options, "--driver-java-options", true));
+    if (f->java_options) SC_TRY(java_options(c, f->java_options, "--driver-java-options", !f->runs_jvm));
     SC_TRY(settings_files(f, c));
     SC_TRY(environment(c));
     SC_TRY(sc_cmd_conf(c, "--conf", &f->conf));
     for (size_t i = 0; i < SC_COUNTOF(flags); i++)
         if (flags[i].value) SC_TRY(sc_conf_set(c, sc_str_c(flags[i].key), sc_str_c(flags[i].value), flags[i].flag));
+    if (f->runs_jvm && !sc_conf_runs_jar(c)) SC_TRY(sc_conf_set(c, SC_STR(SC_MAIN_CLASS), SC_STR(""), "the application"));
     SC_TRY(other_java_options(c));
     SC_TRY(check_deploy_mode(f, c));
     return conditional_options(f, c);

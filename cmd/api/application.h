@@ -19,6 +19,7 @@ struct sc_app_flags {
     struct sc_opt_list conf;
     bool can_deploy;                 /* the command has cluster deploy mode */
     bool takes_files;                /* --py-files, --files and --archives act */
+    bool runs_jvm;                   /* the driver is Java or Scala code */
     const struct sc_conf *submitted; /* in place of the defaults file; may be NULL */
 };
 
@@ -30,9 +31,9 @@ struct sc_app_flags {
     {"--conf", "-c", "KEY=VALUE", NULL, "set a configuration property; repeatable", NULL, &(f).conf},                                        \
     {"--properties-file", NULL, "FILE", NULL, "file of configuration properties (default: spark-defaults.conf)", &(f).properties},                             \
     {"--load-spark-defaults", NULL, NULL, NULL, "read spark-defaults.conf as well as --properties-file", &(f).load_defaults},  \
-    {"--driver-java-options", NULL, "TEXT", NULL, "only -Dspark.KEY=VALUE and -Duser.timezone=ZONE have an effect", &(f).java_options}, \
+    {"--driver-java-options", NULL, "TEXT", NULL, "options of the driver's JVM; without one, only -Dspark.KEY=VALUE and -Duser.timezone=ZONE act", &(f).java_options}, \
     {"--packages", NULL, "LIST", NULL, "Maven coordinates of built-in packages: spark-avro, spark-protobuf", &(f).packages},             \
-    {"--jars", NULL, "LIST", NULL, "the same packages, by JAR file name", &(f).jars},                                                               \
+    {"--jars", NULL, "LIST", NULL, "JARs for Java and Scala code, or the same packages by file name", &(f).jars},                                                               \
     {"--driver-memory", NULL, "SIZE", NULL, "driver memory (default: 1g)", &(f).driver_memory},                                    \
     {"--executor-memory", NULL, "SIZE", NULL, "memory per executor (default: 1g)", &(f).executor_memory},                               \
     {"--executor-cores", NULL, "N", NULL, "cores per executor (default: all available on a worker, else 1)", &(f).executor_cores},                \

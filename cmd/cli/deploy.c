@@ -11,6 +11,7 @@
 #include "net/loop/loop.h"
 #include "net/store/store.h"
 #include "roles/common/conf/ignored.h"
+#include "roles/common/conf/java.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/cluster/manager.h"
@@ -143,7 +144,8 @@ static struct sc_error *prepare(struct deployment *d, struct sc_conf *conf, cons
     }
     SC_TRY(set_default(conf, "spark.app.name", slash ? slash + 1 : application));
     d->context.app_name = sc_conf_str(conf, SC_K_APP_NAME);
-    d->context.uses_python = sc_str_ends(sc_str_c(application), SC_STR(".py"));
+    /* A JVM beside the engine needs the same allowance of memory, and finds Spark's jars through Python. */
+    d->context.uses_python = sc_str_ends(sc_str_c(application), SC_STR(".py")) || sc_is_jar(application);
     return d->context.uses_python ? set_default(conf, "spark.pyspark.python", getenv("PYSPARK_PYTHON")) : NULL;
 }
 

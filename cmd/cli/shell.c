@@ -1,6 +1,7 @@
-/* sparkc shell: Python's REPL with a Spark session, as `pyspark` starts it. */
+/* sparkc shell: a REPL with a Spark session, Python's as `pyspark` starts it or Scala's as `spark-shell` does. */
 #include "cmd/api/hadoop.h"
 #include "cmd/cmd.h"
+#include "cmd/jvm/launch.h"
 #include "cmd/python/launch.h"
 
 /* As in Spark's shell, a metastore is used without enableHiveSupport(). The engine reads the site files again. */
@@ -17,11 +18,12 @@ static struct sc_error *prefer_metastore(struct sc_app_flags *f, struct sc_conf 
 }
 
 int sc_cmd_shell(int argc, char **argv) {
-    struct sc_app_flags f = {.takes_files = true};
+    struct sc_app_flags f = {0};
     struct sc_python_launch l = {.default_name = "PySparkShell"};
-    const char *ipython = NULL;
+    const char *ipython = NULL, *scala = !strcmp(argv[0], SC_SCALA_SHELL) ? "" : NULL;
     const struct sc_opt own[] = {
         {"--ipython", NULL, NULL, NULL, "use IPython", &ipython},
+        {"--scala", NULL, NULL, NULL, "start Scala's shell, as spark-shell does", &scala},
         {"--remote", NULL, "URL", NULL, "use the Spark Connect server at sc://HOST:PORT", &l.remote},
         SC_APP_OPTIONS(f),
     };
@@ -32,12 +34,16 @@ int sc_cmd_shell(int argc, char **argv) {
         return status;
     if (n)
         return sc_cmd_usage(argv[0], "unexpected argument '%s' (`sparkc submit` runs programs)", argv[1]);
+    if (scala && ipython)
+        return sc_cmd_usage(argv[0], "expected only one of --scala and --ipython");
     l.ipython = ipython != NULL;
+    f.takes_files = !scala;
+    f.runs_jvm = scala != NULL;
     struct sc_conf conf = {0};
     struct sc_error *e = sc_app_flags_conf(&f, &conf);
     if (!e && !l.remote)
         e = prefer_metastore(&f, &conf);
-    status = sc_cmd_fail(e ? e : sc_python_exec(&conf, &l));
+    status = sc_cmd_fail(e ? e : scala ? sc_jvm_exec(&conf, l.remote, NULL) : sc_python_exec(&conf, &l));
     sc_conf_free(&conf);
     return status;
 }

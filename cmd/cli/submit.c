@@ -8,8 +8,10 @@
 #include "cmd/cmd.h"
 #include "cmd/api/statements.h"
 #include "cmd/interrupt.h"
+#include "cmd/jvm/launch.h"
 #include "cmd/python/launch.h"
 #include "deploy.h"
+#include "roles/common/conf/java.h"
 
 static int run_sql(const char *path, struct sc_conf *conf) {
     struct sc_client c = {.conf = *conf};
@@ -63,6 +65,7 @@ static int run_here(char **argv, struct sc_conf *conf, const char *remote) {
     while (argv[argc]) argc++;
     if (sc_str_starts(sc_str_c(argv[0]), SC_STR("local:/")) || sc_str_starts(sc_str_c(argv[0]), SC_STR("file:/"))) argv[0] = strchr(argv[0], '/');
     if (ends_with(argv[0], ".py")) return run_python(argv, conf, remote);
+    if (sc_is_jar(argv[0])) return sc_cmd_fail(sc_jvm_exec(conf, remote, argv));
     sc_interrupt_begin();
     return sc_interrupt_exit(ends_with(argv[0], ".sql") ? run_sql(argv[0], conf) : run_shared(argc, argv, conf));
 }
@@ -70,6 +73,7 @@ static int run_here(char **argv, struct sc_conf *conf, const char *remote) {
 int sc_submit_run(char **argv, struct sc_app_flags *flags, const char *remote) {
     struct sc_conf conf = {0};
     flags->takes_files = ends_with(argv[0], ".py");
+    flags->runs_jvm = sc_is_jar(argv[0]);
     struct sc_error *e = sc_app_flags_conf(flags, &conf);
     if (!e && remote && sc_app_is_deployed(&conf))
         e = SC_ERR(INVALID_ARGUMENT, {"what", "--remote"}, {"reason", "it cannot be combined with cluster deploy mode"});
@@ -91,29 +95,26 @@ int sc_cmd_submit(int argc, char **argv) {
     const char *verbose = NULL, *remote = NULL, *status_of = NULL, *kill = NULL;
     const struct sc_opt own[] = {
         {"--verbose", "-v", NULL, NULL, "ignored: there is no launcher to debug", &verbose},
-        {"--remote", NULL, "URL", NULL, "Python only: use the Spark Connect server at sc://HOST:PORT", &remote},
+        {"--remote", NULL, "URL", NULL, "Python, Java and Scala only: use the Spark Connect server at sc://HOST:PORT", &remote},
         {"--status", NULL, "ID", NULL, "print the state of an application submitted in cluster deploy mode", &status_of},
         {"--kill", NULL, "ID", NULL, "stop such an application, or any on a standalone cluster (app-…) or on YARN", &kill},
         SC_APP_OPTIONS(f),
     };
     struct sc_opt opts[SC_COUNTOF(own) + SC_IGNORED_ROWS];
     sc_app_all_options(&f, own, SC_COUNTOF(own), opts);
-    int first, status = sc_cmd_options_front(argc, argv, "[OPTIONS] APP.py [ARGUMENTS] | APP.sql | APP.so [ARGUMENTS]", opts, SC_COUNTOF(opts), &first);
+    int first, status = sc_cmd_options_front(argc, argv, "[OPTIONS] APP.py [ARGUMENTS] | APP.jar [ARGUMENTS] | APP.sql | APP.so [ARGUMENTS]", opts, SC_COUNTOF(opts), &first);
     if (status >= 0) return status;
     if ((status_of && kill) || ((status_of || kill) && first < argc))
         return sc_cmd_usage(argv[0], "expected one of --status ID, --kill ID and an application");
     if (status_of || kill) return run_request(&f, status_of, kill);
-    if (first == argc) return sc_cmd_usage(argv[0], "missing application (a .py file, a .sql file or a shared object)");
+    if (first == argc) return sc_cmd_usage(argv[0], "missing application (a .py file, a JAR, a .sql file or a shared object)");
     const char *app = argv[first];
-    bool python = ends_with(app, ".py");
-    if (ends_with(app, ".jar"))
-        return sc_cmd_usage(argv[0], "'%s' requires a JVM: start `sparkc connect` and run it with java and Spark's "
-                                     "Connect client (spark-connect-client-jvm)", app);
-    if (!python && !ends_with(app, ".sql") && !ends_with(app, ".so"))
-        return sc_cmd_usage(argv[0], "'%s' is not a .py file, a .sql file or a shared object (.so)", app);
+    const bool is_client = ends_with(app, ".py") || sc_is_jar(app); /* of Spark Connect */
+    if (!is_client && !ends_with(app, ".sql") && !ends_with(app, ".so"))
+        return sc_cmd_usage(argv[0], "'%s' is not a .py file, a JAR, a .sql file or a shared object (.so)", app);
     if (ends_with(app, ".so") && sc_is_remote_path(app))
         return sc_cmd_usage(argv[0], "a shared object must be a local file; download '%s' first", app);
-    if (remote && !python) return sc_cmd_usage(argv[0], "--remote applies to Python applications only");
+    if (remote && !is_client) return sc_cmd_usage(argv[0], "--remote applies to Python, Java and Scala applications only");
     if (verbose) fputs("WARN: --verbose is ignored: there is no launcher to debug; SET lists the settings.\n", stderr);
     return sc_submit_run(argv + first, &f, remote);
 }

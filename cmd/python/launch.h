@@ -1,7 +1,4 @@
-/* Runs Python with PySpark bound to this binary.
- *
- * The process becomes Python, so exit status, signals and the terminal need no forwarding. A child process waits for
- * it to end, however it does, and removes the scratch directory. */
+/* Makes the process Python, with PySpark bound to this binary (cmd/api/program.h). */
 #ifndef SC_CMD_PYTHON_LAUNCH_H
 #define SC_CMD_PYTHON_LAUNCH_H
 

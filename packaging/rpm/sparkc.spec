@@ -27,6 +27,7 @@ BuildRequires:  zookeeper-devel
 Requires:       zookeeper
 %endif
 Suggests:       python3
+Suggests:       java-devel
 %{?systemd_requires}
 
 %description

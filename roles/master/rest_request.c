@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/remote.h"
 #include "roles/common/bundle/bundle.h"
+#include "roles/common/conf/java.h"
 
 #define SUBMIT_CLASS "org.apache.spark.deploy.SparkSubmit"
 #define PYTHON_CLASS "org.apache.spark.deploy.PythonRunner"
@@ -19,15 +20,6 @@ struct parser {
 
 static struct sc_error *invalid(const char *field, const char *reason) {
     return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Malformed request: %s", field)}, {"reason", reason});
-}
-
-static struct sc_error *requires_jvm(const char *what) {
-    char feature[512];
-    snprintf(feature, sizeof feature,
-             "%s, which requires a JVM (submit a .py file, a .sql file or a shared object, or run it with java and "
-             "Spark's Connect client against `sparkc connect`)",
-             what);
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", feature});
 }
 
 /* NULL if it is absent or null. */
@@ -116,10 +108,9 @@ static struct sc_error *check_application(const char *path) {
     const bool is_uri = sc_str_starts(text, SC_STR("file:/")) || sc_str_starts(text, SC_STR("local:/"));
     const bool is_remote = !is_uri && sc_uri_root(text).n;
     const bool is_shared = sc_str_ends(text, SC_STR(".so"));
-    if (sc_str_ends(text, SC_STR(".jar")))
-        return requires_jvm(SC_F("the application %.200s", path));
-    if (!is_shared && !sc_str_ends(text, SC_STR(".py")) && !sc_str_ends(text, SC_STR(".sql")))
-        return invalid("appResource", SC_F("'%.150s' is not a .py file, a .sql file or a shared object (.so)", path));
+    if (!is_shared && !sc_is_jar(path) && !sc_str_ends(text, SC_STR(".py")) && !sc_str_ends(text, SC_STR(".sql")))
+        return invalid("appResource",
+                       SC_F("'%.150s' is not a .py file, a JAR, a .sql file or a shared object (.so)", path));
     if (!is_uri && !is_remote && *path != '/')
         return invalid("appResource", "expected an absolute path on the workers, or the URI of remote storage");
     return is_shared && is_remote ? invalid("appResource", "a shared object must be a file on the workers") : NULL;
@@ -138,8 +129,10 @@ static struct sc_error *read_application(struct parser *p) {
         if (!p->argv[1] || *p->argv[1] == '-')
             return invalid("appArgs", "the first argument must be the application; put options in " SOURCE);
         p->argv++;
-    } else if (*main_class && !sc_str_ends(sc_str_c(resource), SC_STR(".jar"))) {
-        return requires_jvm(SC_F("the main class %.200s", main_class));
+    } else if (sc_is_jar(resource)) {
+        SC_TRY(sc_conf_set(&p->conf, SC_STR(SC_MAIN_CLASS), sc_str_c(main_class), "mainClass"));
+    } else if (*main_class) {
+        return invalid("appResource", SC_F("the main class %.150s requires a JAR", main_class));
     }
     return check_application(p->argv[0]);
 }

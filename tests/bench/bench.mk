@@ -100,6 +100,8 @@ endif
 # The streaming and graph suites share Spark, its Kafka connector and the broker with `make interop`.
 ifneq ($(filter streaming graph,$(SUITE)),)
 BENCH_NEEDS = $(BUILD)/spark-venv/ready
+else ifeq ($(SUITE),jvm)
+BENCH_NEEDS = $(BUILD)/spark-venv/ready $(BUILD)/tpch-$(SCALE)/ready
 else ifeq ($(SUITE),jdbc) # it needs the packages that `make interop ONLY=jdbc` installs
 BENCH_NEEDS = $(BUILD)/spark-venv/ready $(CONNECTORX_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready
 else
@@ -107,7 +109,7 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python programs ml,$(SUITE)),,$(
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|jvm|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)
@@ -118,6 +120,8 @@ else ifeq ($(SUITE),orc)
 	python3 tests/bench/bench_orc.py $(BIN) $(dir $(BENCH_DATA)) $(RUNS) $(or $(ROUNDS),1) '$(QUERIES)'
 else ifeq ($(SUITE),jdbc)
 	SC_BUILD=$(abspath $(BUILD)) $(BUILD)/spark-venv/bin/python tests/bench/bench_jdbc.py $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
+else ifeq ($(SUITE),jvm)
+	SC_BUILD=$(abspath $(BUILD)) $(BUILD)/spark-venv/bin/python tests/bench/bench_jvm.py $(BUILD)/tpch-$(SCALE) $(RUNS)
 else ifeq ($(SUITE),streaming)
 	SC_BUILD=$(BUILD) $(BUILD)/spark-venv/bin/python tests/bench/bench_streaming.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),ml)

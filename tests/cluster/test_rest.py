@@ -71,8 +71,8 @@ def bad_requests_get_typed_errors(scratch):
     c = Cluster(scratch, workers=0, conf=REST)
     api = Api(c)
     for answer, text in (
-        (api.create("/opt/a.jar", mainClass="org.example.Main"), "[UNSUPPORTED_FEATURE]"),
-        (api.create("", mainClass="org.apache.spark.deploy.SparkSubmit", appArgs=["/a.jar"]), "requires a JVM"),
+        (api.create("/opt/a.py", mainClass="org.example.Main"), "requires a JAR"),
+        (api.create("", mainClass="org.apache.spark.deploy.SparkSubmit", appArgs=["a.jar"]), "absolute path"),
         (api.create("a.sql"), "absolute path"),
         (api.create("/a.txt"), "not a .py file"),
         (api.create("/a.sql", {"spark.driver.memory": "much"}), "spark.driver.memory"),

@@ -44,7 +44,7 @@ def sparks_client_submits_a_python_program(scratch):
     assert status["driverState"] == "FINISHED", (status, c.output(driver, "stderr"))
     assert c.output(driver) == "9 ['one two'] red\n"
     assert not killed["success"] and [answer["success"] for answer in others] == [True] * 3, result.stdout
-    assert "UNSUPPORTED_FEATURE" in jar["message"], jar
+    assert "absolute path" in jar["message"], jar
 
 
 def a_shared_object_gets_its_arguments(scratch):

@@ -5,6 +5,7 @@ import shutil
 import sys
 
 import check_clients
+import check_jvm
 import check_versions
 import check_wheel
 import databases
@@ -35,6 +36,7 @@ INSTALLERS = {
     "iceberg": [servers.iceberg_class_path, servers.iceberg_pyspark, servers.seaweedfs_program],
     "image": [servers.image_wheels],
     "jdbc": [databases.driver_jars],
+    "jvm": [check_jvm.install],
     "kafka": [kafka_broker.broker_jars, lambda: kafka_broker.spark_connector(pyspark.__version__)],
     "kubernetes": [node.install, spark_operator.install],
     "mesos": [cluster.install],

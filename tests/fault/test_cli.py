@@ -106,7 +106,7 @@ def interrupted_it_leaves_at_once_and_clean():
 
 def wrong_use_is_one_line_and_a_hint():
     for args, text in ((["sql", "--frob"], "unknown option '--frob'"), (["frob"], "unknown command 'frob'"), (["sql", "x"], "unexpected argument 'x'"), (["sql", "-e"], "requires a value (QUERY)"),
-                       (["submit"], "missing application"), (["submit", "x.jar"], "x.jar"), (["master", "--port", "x"], "expected a port"), (["sql", "-e", "a", "-f", "b"], "together")):
+                       (["submit"], "missing application"), (["submit", "x.war"], "x.war"), (["master", "--port", "x"], "expected a port"), (["sql", "-e", "a", "-f", "b"], "together")):
         r = run(*args, stdin=subprocess.DEVNULL)
         fails(r, 2, text, "--help")
         expect("lines", len(r.stderr.splitlines()), 1)

@@ -3,7 +3,9 @@
 import json
 import os
 import re
+import zipfile
 
+import pyspark
 import pytest
 from programs import SESSION, output
 from server import SPARKC
@@ -16,7 +18,7 @@ REFUSED = [
     ("spark.read.parquet('dbfs:/mnt/t').count()", "dbfs"),
     ("spark.sql('CREATE TABLE o (a INT) STORED AS RCFILE')", "RCFILE"),
     ("spark.sql('CREATE TABLE o (a INT) USING hudi')", "hudi"),
-    ("spark.sql(\"CREATE FUNCTION f AS 'a.B'\")", "Java classes"),
+    ("spark.sql(\"CREATE FUNCTION f AS 'a.B' USING JAR 'gone.jar'\")", "JAR_NOT_FOUND"),
     ("spark.sql(f'SELECT no_such({len(df.columns)})').collect()", "UNRESOLVED_ROUTINE"),
     ("spark.sql('SELECT 1 +').collect()", "PARSE_SYNTAX_ERROR"),
     ("spark.sql('USE main.sales')", "NOT_FOUND"),
@@ -25,7 +27,7 @@ REFUSED = [
     ("df.selectExpr('id', 'no_such(id) AS x').collect()", "UNRESOLVED_ROUTINE"),
     ("df.where('no_such(id)').collect()", "UNRESOLVED_ROUTINE"),
     ("spark.conf.set('spark.sql.shuffle.partitions', 'many')", "INVALID_CONF_VALUE"),
-    ("spark.udf.registerJavaFunction('f', 'a.B')", "UNSUPPORTED_FEATURE"),
+    ("spark.udf.registerJavaUDAF('f', 'a.B')", "UNSUPPORTED_FEATURE"),
     ("jvm = sc._jvm\njvm.java.sql.DriverManager.getConnection('x')", "java.sql.DriverManager"),
     ("spark._jvm.java.lang.System.loadLibrary('x')", "loadLibrary"),
     ("sc._jsc.sc().listenerBus()", "listenerBus"),
@@ -83,7 +85,7 @@ ACCEPTED = """
 
 
 def check(sandbox, *paths, **env):
-    result = sandbox.run(SPARKC, "check", "--json", *(paths or ["."]), **env)
+    result = sandbox.run(SPARKC, "check", "--json", *(paths or ["."]), **{"SPARK_HOME": pyspark.__path__[0], **env})
     assert result.stderr == ""
     report = json.loads(result.stdout)
     assert result.returncode == int(report["summary"]["blockers"] > 0)
@@ -277,6 +279,7 @@ def test_commands_settings_and_jvm_code(sandbox):
             app.jar --nope
         spark-submit --nope a.py # spark-submit b.jar
         spark-submit --py-files a.zip a.py --class x
+        spark-submit --jars $JARS --class x a.py
     """
     sandbox.write("run", script)
     sandbox.write("spark-defaults.conf", "# a\nspark.executor.memory \\\n  2g\nspark.sql.ansi.enabled=maybe\n")
@@ -284,15 +287,40 @@ def test_commands_settings_and_jvm_code(sandbox):
     sandbox.write("A.scala", "package a\nimport org.apache.spark.sql._\n")
     sandbox.write("B.java", "import java.util.List;\n")
     assert brief(check(sandbox)) == [
-        "A.scala 2 blocker language",
-        "lib/a.jar warning jar",
-        "run 6 warning jar",
+        "A.scala 2 unchecked language",
+        "lib/a.jar unchecked file",
         "run 7 warning setting",
-        "run 8 warning submit",
-        "run 9 blocker submit",
+        "run 9 blocker jar",
         "run 10 blocker submit",
+        "run 12 warning jar",
+        "run 12 warning submit",
         "spark-defaults.conf 4 blocker setting",
     ]
+
+
+def test_what_java_and_scala_cannot_do(sandbox):
+    def jar(name, classes):
+        with zipfile.ZipFile(sandbox.write(name, ""), "w") as archive:
+            for path, names in classes.items():
+                archive.writestr(path, "\0".join(names))
+
+    session = "org/apache/spark/sql/SparkSession"
+    jar("fine.jar", {"a/A.class": [session], "b/B.class": ["scala/Serializable"]})
+    jar("old.jar", {"a/A$.class": [session, "scala/collection/mutable/WrappedArray"]})
+    jar("rdd.jar", {"a/A.class": ["org/apache/spark/api/java/JavaPairRDD"]})
+    sandbox.write("A.scala", "import org.apache.spark.sql._\n// df.rdd\nspark.read.textFile(p)\ndf.rdd.count()\n")
+    sandbox.write("build.sbt", 'libraryDependencies += "org.apache.spark" %% "spark-sql"\nscalaVersion := "2.12.18"\n')
+    findings = check(sandbox)
+    assert brief(findings) == [
+        "A.scala 1 unchecked language",
+        "A.scala 4 blocker java",
+        "build.sbt 2 blocker java",
+        "old.jar blocker java",
+        "rdd.jar blocker java",
+    ]
+    assert "a.A$ was compiled for Scala 2.12" in findings[3]["message"] and "a.A uses RDDs" in findings[4]["message"]
+    (lack,) = check(sandbox, "fine.jar", JAVA_HOME="/no/such/java")
+    assert (lack["severity"], lack["remedy"]) == ("blocker", "Install a JDK 17 or later.")
 
 
 @pytest.mark.parametrize(

@@ -545,7 +545,7 @@ def test_artifacts(server, client):
     assert condition(lambda: client.upload(artifact("pyfiles/p/b.py"))) == "ARTIFACT_ALREADY_EXISTS"
     assert condition(lambda: client.upload({"begin_chunk": begin})) == "INVALID_ARGUMENT"
     assert condition(lambda: client.upload({"begin_chunk": begin}, {"chunk": chunk(b"cde")})) == "INVALID_ARGUMENT"
-    assert condition(lambda: client.upload(artifact("jars/a.jar"))) == "UNSUPPORTED_FEATURE.JVM_ARTIFACT"
+    assert client.upload(artifact("jars/a.jar")) == {"jars/a.jar": True}
     other = Client(server, client.channel)
     assert not other.has("cache/a")
     other.id = client.call("CloneSession", pb.CloneSessionRequest).new_session_id

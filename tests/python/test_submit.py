@@ -109,7 +109,7 @@ def test_errors_name_the_remedy(sandbox):
         importlib.util.find_spec = lambda name: None if name == "grpc" else find(name)
     """
     fails(sandbox.submit(without_grpc, SESSION), "requires grpcio", "pip install")
-    fails(sandbox.run(SPARKC, "submit", "--class", "Main", "app.jar"), "requires a JVM", "sparkc connect")
+    fails(sandbox.run(SPARKC, "submit", "--class", "Main", "app.jar"), "[JAR_NOT_FOUND]", "app.jar")
     fails(sandbox.run(SPARKC, "submit", "absent.py"), "PATH_NOT_FOUND")
     fails(sandbox.submit(SESSION.replace("builder", "builder.master('nomad')")), "did not start", "expected local")
 

@@ -244,7 +244,9 @@ def add_and_list():
         "ADD JAR lib.jar gone.jar; ADD FILES 'a b.txt' c.txt; ADD ARCHIVE env.zip#env; LIST JARS; LIST FILE c.txt"
     )
     same(done.stdout.split(), [f"file:{Path.cwd()}/lib.jar", f"file:{Path.cwd()}/c.txt"])
-    assert all(text in done.stderr for text in ("no Java code", "does not exist", "does not unpack")), done.stderr
+    assert all(text in done.stderr for text in ("gone.jar has no effect", "does not exist", "does not unpack")), (
+        done.stderr
+    )
     fails("ADD FILE gone.txt", "PATH_NOT_FOUND")
     fails("ADD FILE c.txt other/c.txt", "under that name")
 

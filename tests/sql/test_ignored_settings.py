@@ -108,7 +108,7 @@ def a_warning_names_what_to_do_instead(directory):
 
 def a_library_warns_unless_it_is_built_in(directory):
     (line,) = warnings(directory, "--jars", "/opt/hadoop-aws-3.4.1.jar,https://me:hunter2@example.com/mine.jar?sig=x/y")
-    assert "The library mine.jar of spark.jars (--jars) is ignored" in line, line
+    assert "The library mine.jar of spark.jars (--jars) serves only Java and Scala" in line, line
     assert warnings(directory, "--packages", "org.apache.spark:spark-avro_2.13:4.0.0") == []
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Lints, or with --format formats, every C and Python file that release 0.1.0 did not have.
+"""Lints, or with --format formats, every C, Python and Java file that release 0.1.0 did not have.
 
 usage: lint.py [--format] [FILE ...]      (default: all such files; SC_BUILD names the build directory)
 """
@@ -55,7 +55,7 @@ def new_files():
             subdirectories.clear()
             continue
         subdirectories[:] = [d for d in subdirectories if d[0] != "." and not (here == ROOT and d.startswith("build"))]
-        found += [str((here / name).relative_to(ROOT)) for name in names if name.endswith((".c", ".h", ".py"))]
+        found += [str((here / name).relative_to(ROOT)) for name in names if name.endswith((".c", ".h", ".py", ".java"))]
     return sorted(set(found) - older)
 
 
@@ -80,6 +80,8 @@ def commands(files, fix=False):
     c = [f for f in files if f.endswith((".c", ".h"))]
     python = [f for f in files if f.endswith(".py")]
     typed = [f for f in python if not f.startswith("tests/")]
+    java = [f for f in files if f.endswith(".java")]
+    lint_java = [sys.executable, ROOT / "tests/tidy/lint_java.py"]
     clang_format = ["clang-format", f"--style=file:{ROOT}/.clang-format"]
     clang_tidy = ["clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy"]
     ruff = [PYTHON_TOOLS / "ruff", "--config", ROOT / "ruff.toml"]
@@ -89,6 +91,7 @@ def commands(files, fix=False):
             ("clang-format", [*clang_format, "-i"], c),
             ("ruff", [*ruff, "check", "--no-cache", "--select=I", "--fix"], python),
             ("ruff", [*ruff, "format", "--no-cache"], python),
+            ("google-java-format", [*lint_java, "format"], java),
         ]
     else:
         jobs = [
@@ -96,8 +99,11 @@ def commands(files, fix=False):
             ("ruff", [*ruff, "check", "--no-cache"], python),
             ("ruff", [*ruff, "format", "--no-cache", "--diff"], python),
             ("mypy", mypy, typed),
+            ("google-java-format", [*lint_java, "check"], java),
         ]
     result = [(tool, [*words, *paths]) for tool, words, paths in jobs if paths]
+    if not fix and any(f.startswith("contrib/java/") for f in java):
+        result.append(("javac", [*lint_java, "compile"]))
     if not fix:  # eBPF programs are C for another target, with headers of their own
         result += [("clang-tidy", [*clang_tidy, *run]) for run in tidy_runs([f for f in c if ".bpf." not in f])]
     return result

@@ -8,11 +8,14 @@ from pathlib import Path
 import lint
 
 CLEAN_C = "int twice(int x);\n\nint twice(int x) {\n    return 2 * x;\n}\n"
+CLEAN_JAVA = "final class A {\n  java.util.List<String> words;\n}\n"
 CLEAN_PYTHON = "def twice(x: int) -> int:\n    return 2 * x\n"
 # (what is planted, file name, content, the one tool that must object)
 PLANTED = [
     ("nothing in C", "a.c", CLEAN_C, None),
     ("nothing in Python", "a.py", CLEAN_PYTHON, None),
+    ("nothing in Java", "A.java", CLEAN_JAVA, None),
+    ("an unused import in Java", "A.java", "import java.util.Map;\n\n" + CLEAN_JAVA, "google-java-format"),
     ("two statements on a line", "a.c", CLEAN_C.replace("return", "x++; return"), "clang-format"),
     (
         "a body on the line of its if",
@@ -48,6 +51,13 @@ def planted_in_included_header():
             yield "nothing objects"
 
 
+def planted_for_javac():
+    with tempfile.TemporaryDirectory(prefix="sc-lint-") as tmp:
+        Path(tmp, "A.java").write_text(CLEAN_JAVA.replace("<String>", ""))
+        if "[rawtypes]" not in (lint.run("javac", [sys.executable, "tests/tidy/lint_java.py", "compile", tmp]) or ""):
+            yield "nothing objects"
+
+
 def older_list():
     rows = lint.older_rows(lint.OLDER_LIST.read_text())
     yield from lint.check_older(rows)
@@ -69,6 +79,7 @@ def main():
     checks = [("the list of older files", older_list()), ("new files are clean", tree())]
     checks += [(f"planted: {what}", planted(*rest)) for what, *rest in PLANTED]
     checks.append(("planted: a fault in an included header", planted_in_included_header()))
+    checks.append(("planted: a raw type in Java", planted_for_javac()))
     failed = False
     for name, check in checks:
         problems = list(check)

@@ -47,7 +47,7 @@ def installed_files_work(tmp):
     home = tmp / "opt/sparkc"
     version = (ROOT / "VERSION").read_text().strip()
     assert run(home / "bin/sparkc", "version").strip() == f"sparkc {version}"
-    for link in ("spark-submit", "spark-sql", "pyspark"):
+    for link in ("spark-submit", "spark-sql", "pyspark", "spark-shell"):
         assert (home / "lib/sparkc/bin" / link).samefile(home / "bin/sparkc")
     (tmp / "a.c").write_text("#include <sparkc.h>\n#include <stdio.h>\nint main(void) { return puts(sparkc_version()) < 0; }\n")
     flags = run("pkg-config", "--define-prefix", "--cflags", "--libs", "sparkc", env={"PKG_CONFIG_PATH": str(home / "lib/pkgconfig")}).split()

@@ -11,7 +11,7 @@ import stat
 import tokenize
 from collections.abc import Callable, Iterator, Sequence
 
-from . import notebooks, scripts, versions
+from . import java, notebooks, scripts, versions
 from .project import Place, Project, Use
 from .python import Module
 
@@ -47,20 +47,14 @@ def _read_shell(project: Project, text: str, path: str) -> None:
         scripts.read_shell(project, text, Place(path, 0, 1))
 
 
-def _read_jvm_source(project: Project, text: str, path: str) -> None:
-    if found := re.search(r"(?m)^[ \t]*import +(static +)?org\.apache\.spark\b", text):
-        place = Place(path, 0, text.count("\n", 0, found.start()) + 1)
-        message = "This code uses Spark on a JVM, and sparkc has none; it is not checked further."
-        project.add(place, "blocker", "language", message, scripts.JVM_APPLICATION)
-
-
 READERS: dict[str, Reader] = {
     ".py": _read_python,
     ".ipynb": notebooks.read_jupyter,
     **dict.fromkeys((".sql", ".hql"), _read_sql),
     **dict.fromkeys((".sh", ".bash", ".ksh", ".zsh"), _read_shell),
     **dict.fromkeys((".conf", ".properties"), scripts.read_properties),
-    **dict.fromkeys((".scala", ".java", ".kt"), _read_jvm_source),
+    **dict.fromkeys((".scala", ".java", ".kt"), java.read_source),
+    **dict.fromkeys((".sbt", ".gradle", ".kts"), java.read_build),
 }
 
 
@@ -68,6 +62,8 @@ def _reader(path: str) -> Reader | None:
     directory, name = os.path.split(path)
     if REQUIREMENTS.fullmatch(name) or (os.path.basename(directory) == "requirements" and name.endswith(".txt")):
         return versions.read_requirements
+    if name == "pom.xml":
+        return java.read_build
     suffix = os.path.splitext(name)[1].lower()
     if suffix:
         return READERS.get(suffix)
@@ -90,11 +86,11 @@ def _decode(data: bytes, is_python: bool) -> str:
 
 
 def _read(project: Project, path: str) -> None:
-    if path.endswith(".jar"):
-        if "wrapper" not in os.path.basename(path):  # Gradle's and Maven's
-            project.use("setting", Place(path), "spark.jars", os.path.basename(path))
-        return
     is_regular = stat.S_ISREG(os.stat(path).st_mode)  # opening a pipe would wait
+    if is_regular and path.endswith(".jar"):
+        project.jars.add(os.path.basename(path))
+        project.use("jar_file", Place(path), path)
+        return
     reader = _reader(path) if is_regular else None
     if not reader:
         if path in project.named_files:

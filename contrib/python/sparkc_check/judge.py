@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import glob
+import os
 import re
 from collections.abc import Iterable
 
-from . import dialects, sql
+from . import dialects, java, sql
 from .engine import Answer
 from .project import HOLE, Project, Severity, Use
 
 RUN_IT = "Run this part under `sparkc submit` or `pytest --sparkc`."
 OTHER_SOURCE = "Use a built-in format (docs/data-sources.md), or write a Python data source."
-NO_JAR = "Remove it if sparkc has the feature built in, as it has Kafka and S3; else port its code to Python or SQL."
+NO_JAR = "Remove it if sparkc has the feature built in, as it has Kafka and S3. Functions in it need no change."
 CATALOG_PREFIX = "spark.sql.catalog."
 CATALOG_KIND = re.compile(re.escape(CATALOG_PREFIX) + r"([^.]+)\.(type|catalog-impl)")
 CATALOG_CLASSES = ("org.apache.iceberg.spark.SparkCatalog", "io.unitycatalog.spark.UCSingleCatalog")
@@ -131,7 +133,25 @@ class Judge:
             self._add(use, "unchecked" if self._catalogs else "blocker", "catalog", message, remedy)
 
     def jar(self, use: Use, path: str) -> None:
-        self._add(use, "warning", "jar", f"{path} is not loaded: sparkc runs no Java code.", NO_JAR)
+        message = f"{path} serves only Java and Scala functions: its data sources and extensions are not loaded."
+        self._add(use, "warning", "jar", message, NO_JAR)
+
+    def jar_file(self, use: Use, path: str) -> None:
+        if not self._is_built_in("spark.jars", os.path.basename(path)):
+            try:
+                java.read_jar(self._project, path)
+            except OSError as error:
+                self._add(use, "unchecked", "file", f"It cannot be read: {error.strerror}.")
+
+    def required_jar(self, use: Use, uri: str) -> None:
+        """It may be relative to the working directory or to the file that names it, or lie elsewhere in the project."""
+        java.require_runtime(self._project, use.place)
+        path = re.sub(r"^file:(//)?", "", uri)
+        if HOLE in path or re.match(r"[A-Za-z][\w+.-]+:", path) or self._is_built_in("spark.jars", path):
+            return
+        places = path, os.path.join(os.path.dirname(use.place.path), path)
+        if not any(map(glob.glob, places)) and os.path.basename(path) not in self._project.jars:
+            self._add(use, "blocker", "jar", f"The JAR {path} does not exist.", "Correct its path, or build it first.")
 
     def archive(self, use: Use, path: str) -> None:
         self._add(use, "warning", "sql", f"ADD ARCHIVE {path} has no effect.", "Unpack it, and use ADD FILE.")
@@ -180,14 +200,21 @@ class Judge:
         else:
             self._relay(use, "setting", self._engine.ask("setting", key, value), "Correct the value.")
 
-    def _package(self, use: Use, key: str, item: str) -> None:
+    def _is_built_in(self, key: str, item: str) -> bool:
         built_in = re.findall(r"spark-\w+", self._engine.submit_options["--packages"].help)
-        if item == HOLE:
-            self._add(use, "unchecked", "jar", f"The value of {key} is computed; sparkc loads no JAR.")
-            return
         is_needless = any(answer["kind"] == "built_in" for answer in self._engine.ask("setting", key, item))
-        if not is_needless and not any(name in item for name in built_in):
+        return is_needless or any(name in item for name in built_in)
+
+    def _package(self, use: Use, key: str, item: str) -> None:
+        if item == HOLE:
+            self._add(use, "unchecked", "jar", f"The value of {key} is computed.")
+        elif self._is_built_in(key, item):
+            return
+        elif key == "spark.jars":
             self.jar(use, item)
+        else:
+            remedy = "Remove it if sparkc has the feature built in. For Java or Scala code, name its file in --jars."
+            self._add(use, "warning", "jar", f"{item} is not loaded: sparkc downloads no package.", remedy)
 
     def ml(self, use: Use, name: str) -> None:
         if self._project.requires_spark_3:

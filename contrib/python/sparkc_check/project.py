@@ -48,6 +48,8 @@ class Project:
         self.source_classes: dict[str, str] = {}  # the format of each Python data source
         self.registered_classes: set[str] = set()
         self.spark_sql_files: set[str] = set()  # names that programs or commands of Spark mention
+        self.jars: set[str] = set()  # the names of those among its files
+        self.requires_java = False
         self.uses_dbt_spark = False
         self.requires_spark_3 = False  # a file allows 3.5, and nothing later
 

@@ -19,7 +19,7 @@ NOT_OPTIONS = ("path", "paths", "schema", "format", "partitionBy", "name", "mode
 SETTERS = ("config", "set", "setConf", "setIfMissing", "setSystemProperty")
 PATH_METHODS = ("textFile", "wholeTextFiles", "binaryFiles", "saveAsTextFile", "setCheckpointDir")
 JAVA_FUNCTIONS = ("registerJavaFunction", "registerJavaUDAF")
-NO_JAVA = "Port the function to Python or SQL."
+NO_JAVA = "Port it to a pandas_udf, or to an Aggregator in a Java or Scala application."
 
 
 class Rules:
@@ -214,8 +214,10 @@ class Rules:
 
     def _registration(self, call: Call) -> None:
         owner, name = call.callee.names[-2:]
-        if name in JAVA_FUNCTIONS:
-            self._refuse(call.line, "jvm", f"{name} requires a JVM; sparkc has none.", NO_JAVA)
+        if name == "registerJavaUDAF":
+            self._refuse(call.line, "jvm", "sparkc does not run a UserDefinedAggregateFunction.", NO_JAVA)
+        elif name == "registerJavaFunction":
+            self._project.use("required_jar", self._place(call.line), HOLE)
         if name in JAVA_FUNCTIONS or name == "registerFunction" or (name == "register" and owner in ("udf", "udtf")):
             self._project.functions.add(text_of(call.get(0, "name")).lower())
         elif name == "register" and owner == "dataSource":

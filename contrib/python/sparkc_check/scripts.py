@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from . import java
 from .project import HOLE, Place, Project
 
 Word = tuple[str, Place]
@@ -19,7 +20,7 @@ TOKEN = re.compile(
 PART = re.compile(r"""'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)|([^'"\\]+)""", re.DOTALL)
 EXPANSION = re.compile(r"\$\{([^{}]*)\}|\$(\w+|[@*])|\$\([^()]*\)|\{\{[^{}]*\}\}")
 SETTINGS = {"--packages": "spark.jars.packages", "--jars": "spark.jars"}
-JVM_APPLICATION = "Port it to PySpark, or run it with Spark's Connect client against `sparkc connect`."
+JVM_OPTIONS = ("--class", "--driver-class-path", "--driver-library-path")
 WORD_MAX = 1 << 16
 
 
@@ -64,11 +65,16 @@ def read_shell(project: Project, text: str, place: Place) -> None:
                 break
 
 
-def _option(project: Project, name: str, value: str, place: Place) -> None:
+def _option(project: Project, name: str, value: str, place: Place, runs_jvm: bool) -> None:
     text = project.engine.submit_options[name].help
     if name in ("--conf", "-c"):
         key, _, value = value.partition("=")
         project.use("setting", place, key, value)
+    elif name == "--jars" and runs_jvm:
+        for path in filter(None, map(str.strip, value.split(","))):
+            project.use("required_jar", place, path)
+    elif name in JVM_OPTIONS and not runs_jvm:
+        project.add(place, "warning", "submit", f"{name} is ignored: the driver is not a JVM.", "Remove it.")
     elif name in SETTINGS:
         project.use("setting", place, SETTINGS[name], value)
     elif text.startswith("ignored: "):
@@ -77,38 +83,52 @@ def _option(project: Project, name: str, value: str, place: Place) -> None:
         for key, _, setting in (word.partition("=") for word in value.split()):
             if key.startswith("-Dspark."):
                 project.use("setting", place, key[2:], setting)
-            elif key != HOLE and f"{key}=" not in text:
-                project.add(place, "warning", "submit", f"{key} in {name} is ignored: there is no JVM.", "Remove it.")
+            elif key != HOLE and f"{key}=" not in text and not runs_jvm:
+                message = f"{key} in {name} is ignored: the driver is not a JVM."
+                project.add(place, "warning", "submit", message, "Remove it.")
 
 
 def read_command(project: Project, words: list[Word]) -> None:
     """The first word is one of Spark's commands."""
+    given: list[tuple[str, str, Place]] = []
+    application = _read_words(project, words, given)
+    runs_jvm = words[0][0].endswith("-shell") or application.endswith(".jar")
+    if runs_jvm:
+        java.require_runtime(project, words[0][1])
+    for name, value, place in given:
+        _option(project, name, value, place, runs_jvm or (not application and name in JVM_OPTIONS))
+
+
+def _read_words(project: Project, words: list[Word], given: list[tuple[str, str, Place]]) -> str:
+    """Adds the options to `given`. Returns the application, if it is known."""
     program, options = words[0][0], project.engine.submit_options
-    if program.endswith("-shell"):
-        project.add(words[0][1], "blocker", "submit", "spark-shell runs Scala, which requires a JVM.", JVM_APPLICATION)
     rest = iter(words[1:])
     for word, place in rest:
         name, equals, value = word.partition("=")
         if name in options:
             takes_next = options[name].takes_value and not equals
-            _option(project, name, next(rest, (HOLE, place))[0] if takes_next else value, place)
+            given.append((name, next(rest, (HOLE, place))[0] if takes_next else value, place))
         elif program.endswith("-sql"):
             if word == "-e":
                 text, place = next(rest, ("", place))
                 project.use("sql", place, text)
             elif word.endswith((".sql", ".hql")):
                 project.spark_sql_files.add(word.rpartition("/")[2])
-        elif word.endswith((".jar", ".R")):
-            project.add(place, "blocker", "submit", f"The application {word} requires a JVM.", JVM_APPLICATION)
-            return
+        elif word.endswith(".jar"):
+            project.use("required_jar", place, word)
+            return word
+        elif word.endswith(".R"):
+            project.add(place, "blocker", "submit", f"sparkc does not run {word}: it has no R.", "Port it to PySpark.")
+            return word
         elif word == HOLE:
             project.add(place, "unchecked", "submit", "A part of the command line is computed.")
         elif not program.endswith("-submit") or not word.startswith("-") or word in ("--help", "-h", "--version"):
-            return
+            return word
         elif HOLE not in name:
             message = f"`sparkc submit` has no option {name}."
             project.add(place, "blocker", "submit", message, "Remove it; `sparkc submit --help` lists the options.")
-            return
+            break
+    return ""
 
 
 def read_properties(project: Project, text: str, path: str) -> None:

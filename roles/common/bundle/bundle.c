@@ -14,6 +14,8 @@
 
 #include "base/remote.h"
 #include "base/vec.h"
+#include "roles/common/conf/java.h"
+#include "roles/common/conf/packages.h"
 
 #define MAGIC "SCA1"
 
@@ -36,6 +38,7 @@ static bool is_file_name(struct sc_str name) {
 /* ---- packing ---- */
 
 struct packer {
+    bool is_jar; /* the application */
     struct sc_arena mem;
     struct sc_buf *out;
     size_t start, limit;
@@ -134,7 +137,8 @@ static struct sc_error *pack_path(struct packer *p, const char *uri, bool is_arc
     return NULL;
 }
 
-static struct sc_error *pack_list(struct packer *p, const char *list, bool are_archives, const char **ret) {
+static struct sc_error *pack_list(struct packer *p, const char *list, bool are_archives, bool are_jars,
+                                  const char **ret) {
     *ret = "";
     for (size_t n; *list; list += n + (list[n] == ',')) {
         n = strcspn(list, ",");
@@ -142,7 +146,8 @@ static struct sc_error *pack_list(struct packer *p, const char *list, bool are_a
         SC_TRY_ALLOC(uri);
         if (!*uri)
             continue;
-        SC_TRY(pack_path(p, uri, are_archives, &uri));
+        if (!are_jars || !sc_is_built_in_jar(sc_str_c(uri)) || !access(sc_java_path(sc_str_c(uri)).p, F_OK))
+            SC_TRY(pack_path(p, uri, are_archives, &uri));
         SC_TRY_ALLOC(*ret = sc_arena_printf(&p->mem, "%s%s%s", *ret, **ret ? "," : "", uri));
     }
     return NULL;
@@ -151,13 +156,16 @@ static struct sc_error *pack_list(struct packer *p, const char *list, bool are_a
 static struct sc_error *pack_setting(struct packer *p, struct sc_str key, const char *value) {
     for (size_t i = 0; i < SC_COUNTOF(file_lists); i++)
         if (sc_str_eqc(key, file_lists[i].key))
-            SC_TRY(pack_list(p, value, file_lists[i].is_archive, &value));
+            SC_TRY(pack_list(p, value, file_lists[i].is_archive, false, &value));
+    if (p->is_jar && sc_str_eqc(key, "spark.jars"))
+        SC_TRY(pack_list(p, value, false, true, &value));
     put_record(p, SETTING, key, sc_str_c(value));
     return NULL;
 }
 
 static struct sc_error *pack(struct packer *p, const struct sc_conf *conf, char *const *argv) {
     const char *application;
+    p->is_jar = sc_is_jar(argv[0]);
     sc_put_bytes(p->out, MAGIC, strlen(MAGIC));
     SC_TRY(pack_path(p, argv[0], false, &application));
     for (char *const *word = argv; *word; word++)

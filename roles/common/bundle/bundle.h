@@ -1,9 +1,9 @@
 /* An application as one file, for cluster deploy mode: its settings, its arguments, and those of its files that lie on
  * the submitting machine. `sparkc driver FILE` unpacks it and runs the application in client mode. It holds secrets.
  *
- * Paths in the application's name, spark.submit.pyFiles, spark.files, spark.archives and spark.kerberos.keytab are
- * packed unless they are remote URIs or start with local:, which names a file that the driver's machine or image has.
- */
+ * Paths in the application's name, spark.submit.pyFiles, spark.files, spark.archives, spark.kerberos.keytab and, for a
+ * JAR, spark.jars are packed unless they are remote URIs or start with local:, which names a file that the driver's
+ * machine or image has. */
 #ifndef SC_BUNDLE_BUNDLE_H
 #define SC_BUNDLE_BUNDLE_H
 

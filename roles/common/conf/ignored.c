@@ -1,5 +1,6 @@
 #include "ignored.h"
 
+#include "java.h"
 #include "catalogs.h"
 #include "packages.h"
 #include "storage.h"
@@ -166,9 +167,16 @@ void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct s
         sc_is_metastore_key(key))
         return;
     const struct sc_str library = sc_conf_missing_library(key, value);
-    if (library.n)
-        sc_warn(w, "The library " SC_STR_FMT " of " SC_STR_FMT " (%s) is ignored: JVM classes cannot be loaded.",
-                SC_STR_ARG(library), SC_STR_ARG(key), sc_str_eqc(key, "spark.jars") ? "--jars" : "--packages");
+    if (library.n && sc_str_eqc(key, "spark.jars"))
+        sc_warn(w,
+                "The library " SC_STR_FMT " of spark.jars (--jars) serves only Java and Scala functions: its data "
+                "sources and extensions are not loaded.",
+                SC_STR_ARG(library));
+    else if (library.n)
+        sc_warn(w,
+                "The library " SC_STR_FMT " of spark.jars.packages (--packages) is ignored: nothing is downloaded. If "
+                "Java or Scala code needs it, name its file in --jars.",
+                SC_STR_ARG(library));
     size_t prefix = sc_str_starts(key, SC_STR(SC_HADOOP_PREFIX)) ? strlen(SC_HADOOP_PREFIX) : 0;
     if ((prefix || sc_is_file_system_key(key)) && is_known_hadoop_key(sc_str_sub(key, prefix, key.n)))
         return;
@@ -194,7 +202,7 @@ void sc_conf_warn_all_ignored(const struct sc_warner *w, const struct sc_conf *c
         for (uint32_t i = 0; i < layer->values.n; i++) {
             struct sc_str key = layer->values.entries[i].key;
             const char *value = layer->values.entries[i].value;
-            if (value && value == sc_conf_shown(c, key))
+            if (value && value == sc_conf_shown(c, key) && !(sc_conf_runs_jar(c) && sc_str_eqc(key, "spark.jars")))
                 sc_conf_warn_ignored(w, key, sc_str_c(value));
         }
     }

@@ -156,7 +156,7 @@ static Sc__Error *one_to_proto(struct sc_arena *a, const struct sc_error *e) {
     for (size_t i = 0; i < n; i++) {
         sc__key_value__init(&kv[i]);
         kv[i].key = bounded(a, e->params[i].name, ERROR_TEXT);
-        kv[i].value = bounded(a, e->params[i].value, e->cls == SC_E_PYTHON_EXCEPTION ? TRACEBACK_TEXT : ERROR_TEXT);
+        kv[i].value = bounded(a, e->params[i].value, sc_is_function_exception(e) ? TRACEBACK_TEXT : ERROR_TEXT);
         if (!kv[i].key || !kv[i].value) return NULL;
         params[i] = &kv[i];
     }

@@ -224,6 +224,7 @@ void sc_app_stop(struct sc_app *a, bool failed) {
     sc_error_free(a->removed);
     sc_arena_free(&a->mem);
     sc_arena_free(&a->shared_mem);
+    sc_app_free_copies(a);
     sc_arena_free(&a->unknown_pools_mem);
     pthread_mutex_destroy(&a->shared_lock);
     pthread_mutex_destroy(&a->lock);

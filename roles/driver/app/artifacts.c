@@ -76,6 +76,19 @@ struct sc_error *sc_app_share(struct sc_app *app, const char *digest, const char
     return e;
 }
 
+struct sc_error *sc_app_share_open(struct sc_app *app, const char *digest, int fd) {
+    pthread_mutex_lock(&app->shared_lock);
+    struct shared_file *file = sc_map_get(&app->shared, sc_str_c(digest));
+    if (file) { /* never to be unshared */
+        file->count++;
+    } else if ((file = SC_NEW(&app->shared_mem, struct shared_file))) {
+        *file = (struct shared_file){1, sc_arena_printf(&app->shared_mem, "/proc/self/fd/%d", fd)};
+        file = file->path && sc_map_put(&app->shared_mem, &app->shared, sc_str_c(digest), file) ? file : NULL;
+    }
+    pthread_mutex_unlock(&app->shared_lock);
+    return file ? NULL : sc_error_no_memory();
+}
+
 void sc_app_unshare(struct sc_app *app, const char *digest) {
     if (!app)
         return;

@@ -102,9 +102,11 @@ struct sc_app {
     struct sc_rpc_traffic traffic;
     struct sc_hook flush;    /* sends what the core wants to say, once links that opened are in place */
 
-    pthread_mutex_t shared_lock; /* of the next four; the loop's thread never takes it */
+    pthread_mutex_t shared_lock; /* of the next six; the loop's thread never takes it */
     struct sc_arena shared_mem;
     struct sc_map shared;        /* by digest: the artifacts that executors may download */
+    struct sc_arena copies_mem;
+    struct sc_map copies;        /* by the path and version of a file: its copy (copies.c) */
     struct sc_arena unknown_pools_mem;
     struct sc_map unknown_pools; /* that the user was warned of */
 
@@ -158,6 +160,12 @@ void sc_app_evict_state(struct sc_runner *r, const char *run_id);
 
 /* artifacts.c: on the loop's thread. */
 void sc_app_serve_artifact(struct sc_app *a, uint64_t peer, const Sc__FetchArtifact *m);
+
+/* Any thread. Shares an open file for good; the caller keeps it open. */
+struct sc_error *sc_app_share_open(struct sc_app *app, const char *digest, int fd);
+
+/* copies.c */
+void sc_app_free_copies(struct sc_app *app);
 
 /* accumulators.c */
 uint64_t sc_app_find_collector(const struct sc_app *a, const struct sc_cancel *cancel); /* under a->lock; 0: none */

@@ -66,6 +66,7 @@ struct sc_runner {
     void (*drop)(struct sc_runner *r, uint32_t stage); /* takes effect before any later job starts */
     /* ret[i]: the executor of shards[i] is gone. */
     struct sc_error *(*find_lost)(struct sc_runner *r, const struct sc_retained_shard *shards, uint32_t n, bool *ret);
+    struct sc_runner *engine; /* the engine's own runner, if this one only stands before it; else NULL */
     struct sc_cache *cache; /* of all sessions that use this runner; NULL: it retains nothing */
     /* Where several threads share a session: calls `fn`, which may wait long but must not touch the session, while the others may
      * use it. `fn` gets a copy of `conf`. Else NULL. */

@@ -7,7 +7,9 @@
 #include "base/cancel.h"
 
 struct sc_app;
+struct sc_artifact_digest;
 struct sc_runner;
+struct sc_storage;
 
 struct sc_app *sc_app_of_runner(struct sc_runner *r); /* NULL unless it is an application's own */
 
@@ -15,6 +17,9 @@ struct sc_app *sc_app_of_runner(struct sc_runner *r); /* NULL unless it is an ap
 
 /* Offers a file that never changes, by a link in `directory`: a private one on its file system. Calls are counted. */
 struct sc_error *sc_app_share(struct sc_app *app, const char *digest, const char *path, const char *directory);
+/* Offers a copy of a file until the application ends. Each version of it is copied once. Errors: those of storage. */
+struct sc_error *sc_app_share_copy(struct sc_app *app, const struct sc_storage *storage, struct sc_str path,
+                                   const struct sc_cancel *cancel, struct sc_artifact_digest *ret);
 /* The last call also evicts it. */
 void sc_app_unshare(struct sc_app *app, const char *digest);
 /* Executors remove their copy, or their directory of a session, before any later job starts. */

@@ -242,6 +242,10 @@ static void walk_function(struct walk *w, const struct sc_ast_function *f) {
     const struct sc_ast_expr *value = NULL;
     size_t end = 0;
     put_use(w, "definition", f->name.at, f->name.parts, f->name.n);
+    for (uint32_t i = 0; i < f->n_jars; i++)
+        put_use(w, "required_jar", f->name.at, &f->jars[i], 1);
+    if (f->java_class.p)
+        return;
     sc_error_free(f->body_is_query ? sc_parse(&mem, NULL, f->body, 0, &query, &end)
                                    : sc_parse_expression(&mem, NULL, f->body, &value));
     w->base += f->body_at.start;

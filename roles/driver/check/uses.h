@@ -7,6 +7,7 @@
  *     source      a format, then the names of its options
  *     path        a location
  *     setting     a key and its value
+ *     required_jar  a path after USING JAR
  *     jar, archive  a path that is added
  */
 #ifndef SC_CHECK_USES_H

@@ -57,6 +57,8 @@ struct sc_error *sc_run_show_serde(struct sc_run *x, const struct sc_table *t); 
 bool sc_run_needs_serde_syntax(const struct sc_table *t); /* would USING and OPTIONS describe another table? */
 struct sc_error *sc_run_load(struct sc_run *x, const struct sc_ast_load *s);
 struct sc_error *sc_run_resources(struct sc_run *x, const struct sc_ast_resources *s);
+/* As ADD JAR, but it must exist. *path becomes absolute. */
+struct sc_error *sc_run_use_jar(struct sc_run *x, struct sc_str *path);
 struct sc_error *sc_run_refresh(struct sc_run *x, const struct sc_ast_statement *s);
 
 #endif

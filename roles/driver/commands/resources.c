@@ -1,4 +1,5 @@
-/* ADD and LIST of JARs, files and archives. The session keeps their paths; only files have a use, for TRANSFORM. */
+/* ADD and LIST of JARs, files and archives. The session keeps their paths; files are for TRANSFORM, and JARs for Java
+ * and Scala functions. */
 #include "commands.h"
 
 #define RESOURCES_MAX 4096u
@@ -54,11 +55,18 @@ static struct sc_error *add_jar(struct sc_run *x, struct sc_str path) {
     struct sc_error *e = check_exists(x, path);
     bool missing = e && e->cls == SC_E_PATH_NOT_FOUND;
     sc_error_free(e);
-    sc_warn(x->s->env.warner,
-            "ADD JAR " SC_STR_FMT " has no effect: %ssparkc runs no Java code, so functions and SerDes from a JAR are "
-            "not available. Use SQL functions or TRANSFORM instead.",
-            SC_STR_ARG(path), missing ? "the file does not exist, and " : "");
+    if (missing)
+        sc_warn(x->s->env.warner, "ADD JAR " SC_STR_FMT " has no effect: the file does not exist.", SC_STR_ARG(path));
     return missing ? NULL : remember(x, SC_RESOURCE_JAR, path);
+}
+
+struct sc_error *sc_run_use_jar(struct sc_run *x, struct sc_str *path) {
+    SC_TRY(normalize(x, path));
+    struct sc_error *e = check_exists(x, *path);
+    if (!e || e->cls != SC_E_PATH_NOT_FOUND)
+        return e ? e : remember(x, SC_RESOURCE_JAR, *path);
+    sc_error_free(e);
+    return SC_ERR(JAR_NOT_FOUND, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(*path))}, {"source", "USING JAR"});
 }
 
 static struct sc_error *add_archive(struct sc_run *x, struct sc_str path) {

@@ -82,6 +82,9 @@ struct sc_routine {
     struct sc_str at_schema;    /* where its names are looked up */
     struct sc_str settings;     /* of the session that created it: "key=value", separated as schemas are; empty: today's */
 };
+/* The settings of a function that is a Java class. Its body is then the class and its JARs, separated as schemas are. */
+#define SC_JAVA_ROUTINE "spark.sparkc.java=true"
+static inline bool sc_routine_is_java(const struct sc_routine *r) { return sc_str_eqc(r->settings, SC_JAVA_ROUTINE); }
 #define SC_COLLATION_SETTING "spark.sparkc.collation" /* among those of a view: its DEFAULT COLLATION */
 #define SC_CACHED_SETTING "spark.sparkc.cached"       /* likewise, of CACHE TABLE … AS: "now_us seed" of that statement, which hold for good */
 

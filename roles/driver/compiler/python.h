@@ -1,10 +1,15 @@
 /* Python functions, as a front end hands them to the compiler. Their records (roles/common/plan/record.h) are for
  * contrib/python/sparkc_worker; "groups" counts the DataFrames of a function of groups. With "sorted", its input is
- * their rows, whose first "keys" columns are the keys; else a row for each group. The analyzer copies what it keeps. */
+ * their rows, whose first "keys" columns are the keys; else a row for each group. The analyzer copies what it keeps.
+ * Java and Scala functions take the same way, with records for contrib/java (planner/java/java.h). */
 #ifndef SC_COMPILER_PYTHON_H
 #define SC_COMPILER_PYTHON_H
 
 #include "roles/common/column/type.h"
+#include "roles/common/plan/record.h"
+
+#define SC_JAVA_WORK "java"   /* the field that the record of every Java or Scala function has */
+#define SC_JAVA_ORDER "order" /* one for each column that orders a group: A or D, and F or L for its nulls */
 
 enum sc_python_kind {
     SC_PYTHON_SCALAR,
@@ -13,17 +18,26 @@ enum sc_python_kind {
     SC_PYTHON_TABLE,     /* a table function (UDTF) */
 };
 
-enum { SC_PYTHON_ALONE, SC_PYTHON_OF_LISTS }; /* families: of functions over iterators; of aggregates */
+/* Families: of functions over iterators; of aggregates; of scalar functions in Java or Scala. */
+enum { SC_PYTHON_ALONE, SC_PYTHON_OF_LISTS, SC_PYTHON_OF_JVM };
 
 struct sc_python_function {
     struct sc_str name;
     struct sc_str record;
     const struct sc_type *returns; /* MAP, TABLE: the struct of a row. TABLE: NULL if its `analyze` decides */
     enum sc_python_kind kind;
-    uint32_t family; /* calls of one family share a pass through a worker, except for the two above */
+    uint32_t family; /* calls of one family share a pass through a worker, except for the first two above */
     bool is_deterministic;
     bool takes_batches; /* TABLE: it is called for a batch of rows, so its results belong to no one row */
+    /* Java and Scala. `returns` is NULL if a class decides it by the arguments. */
+    const struct sc_type *takes; /* a struct of the parameters; NULL: they are not known */
+    bool is_never_null;
 };
+
+static inline bool sc_is_java_record(struct sc_str function) {
+    struct sc_str work;
+    return sc_record_find(&function, SC_JAVA_WORK, &work);
+}
 
 struct sc_python_session {
     struct sc_str id;     /* a worker serves only one */

@@ -1,6 +1,7 @@
 /* groupBy(), rollup(), cube(), groupingSets(), pivot() and unpivot(). */
 #include "roles/common/conf/flag.h"
 #include "step.h"
+#include "java/java.h"
 
 #define GROUP_TYPE(name) CONNECT__AGGREGATE__GROUP_TYPE__GROUP_TYPE_##name
 #define PIVOT_VALUES_DEFAULT 10000
@@ -99,6 +100,10 @@ struct sc_error *sc_plan_aggregate(struct sc_df_planner *p, const Connect__Aggre
     const struct sc_ast_rel *from;
     sc_tree_expr *keys;
     sc_tree_expr *aggregates;
+    *ret = NULL;
+    SC_TRY(sc_plan_java_aggregate(p, m, ret));
+    if (*ret)
+        return NULL;
     SC_TRY(sc_plan_tree(p, m->input, &from));
     SC_TRY(sc_plan_exprs(p, m->grouping_expressions, m->n_grouping_expressions, &keys));
     SC_TRY(sc_plan_exprs(p, m->aggregate_expressions, m->n_aggregate_expressions, &aggregates));

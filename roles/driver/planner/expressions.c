@@ -1,5 +1,6 @@
 /* Expressions, but for literals and function calls. */
 #include "step.h"
+#include "java/java.h"
 
 struct sc_error *sc_plan_name(struct sc_df_planner *p, const char *text, struct sc_ast_name *ret) {
     SC_VEC(struct sc_str) parts = {0};
@@ -358,6 +359,8 @@ static struct sc_error *node(struct sc_df_planner *p, const Connect__Expression 
         return call_function(p, m->call_function, ret);
     case CONNECT__EXPRESSION__EXPR_TYPE_COMMON_INLINE_USER_DEFINED_FUNCTION:
         return sc_plan_python_call(p, m->common_inline_user_defined_function, ret);
+    case CONNECT__EXPRESSION__EXPR_TYPE_TYPED_AGGREGATE_EXPRESSION:
+        return sc_plan_java_row_call(p, m->typed_aggregate_expression->scalar_scala_udf, "Aggregator", true, ret);
     case CONNECT__EXPRESSION__EXPR_TYPE_SUBQUERY_EXPRESSION:
         return subquery(p, m->subquery_expression, ret);
     default:

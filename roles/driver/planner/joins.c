@@ -2,6 +2,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/driver/cache/fingerprint.h"
 #include "step.h"
+#include "java/java.h"
 
 #define JOIN_TYPE(name) CONNECT__JOIN__JOIN_TYPE__JOIN_TYPE_##name
 #define SET_OP(name) CONNECT__SET_OPERATION__SET_OP_TYPE__SET_OP_TYPE_##name
@@ -50,8 +51,6 @@ struct sc_error *sc_plan_join(struct sc_df_planner *p, const Connect__Join *m, c
     struct sc_ast_rel r = {0};
     struct sc_str *using = SC_NEW_N(p->a, struct sc_str, m->n_using_columns);
     SC_TRY_ALLOC(using);
-    if (m->join_data_type)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Dataset.joinWith"});
     if (m->join_condition && m->n_using_columns)
         return sc_plan_invalid("a join has both a condition and a list of columns");
     SC_TRY(set_join_type(m->join_type, &r));
@@ -65,6 +64,8 @@ struct sc_error *sc_plan_join(struct sc_df_planner *p, const Connect__Join *m, c
     r.join.n_using = (uint32_t)m->n_using_columns;
     if (m->join_condition)
         SC_TRY(sc_plan_expr(p, m->join_condition, &r.join.on));
+    if (m->join_data_type)
+        return sc_plan_join_with(p, m->join_data_type, r, ret);
     *ret = sc_tree_rel(p, r);
     return NULL;
 }

@@ -4,6 +4,7 @@
  * keys, a group travels as one row with the list of its rows, which must fit in memory. A cogroup is a union. */
 #include "roles/driver/compiler/python.h"
 
+#include "java/java.h"
 #include "profile.h"
 #include "roles/common/column/json.h"
 #include "roles/common/plan/record.h"
@@ -28,7 +29,7 @@ static const struct eval_type {
 static struct sc_error *find_eval_type(const Connect__CommonInlineUserDefinedFunction *m,
                                        const struct eval_type **ret) {
     if (!m || m->function_case != CONNECT__COMMON_INLINE_USER_DEFINED_FUNCTION__FUNCTION_PYTHON_UDF)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "user-defined functions in Scala or Java"});
+        return sc_plan_invalid("a Python function is missing");
     for (*ret = eval_types; *ret < eval_types + SC_COUNTOF(eval_types); ++*ret)
         if ((*ret)->number == m->python_udf->eval_type)
             return NULL;
@@ -55,12 +56,10 @@ static struct sc_error *describe(struct sc_df_planner *p, int32_t eval_type, con
     return sc_record_end(&record, p->a, ret);
 }
 
-static struct sc_error *make_call(struct sc_df_planner *p, const struct sc_python_function *fn,
-                                  Connect__Expression *const *arguments, size_t n, struct sc_ast_expr **ret) {
-    sc_tree_expr *args;
+struct sc_error *sc_plan_call_of(struct sc_df_planner *p, const struct sc_python_function *fn, const sc_tree_expr *args,
+                                 size_t n, struct sc_ast_expr **ret) {
     struct sc_ast_more *more = SC_NEW(p->a, struct sc_ast_more);
     SC_TRY_ALLOC(more);
-    SC_TRY(sc_plan_exprs(p, arguments, n, &args));
     *ret = sc_tree_call(p, "python function", args, n);
     SC_TRY(sc_tree_error(p));
     more->python = fn;
@@ -68,9 +67,18 @@ static struct sc_error *make_call(struct sc_df_planner *p, const struct sc_pytho
     return NULL;
 }
 
+static struct sc_error *make_call(struct sc_df_planner *p, const struct sc_python_function *fn,
+                                  Connect__Expression *const *arguments, size_t n, struct sc_ast_expr **ret) {
+    sc_tree_expr *args;
+    SC_TRY(sc_plan_exprs(p, arguments, n, &args));
+    return sc_plan_call_of(p, fn, args, n, ret);
+}
+
 struct sc_error *sc_plan_python_function(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                          struct sc_python_function **ret) {
     const struct eval_type *type;
+    if (sc_is_java_function(m))
+        return sc_plan_java_function(p, m, ret);
     SC_TRY(find_eval_type(m, &type));
     const Connect__PythonUDF *udf = m->python_udf;
     struct sc_python_function *fn = *ret = SC_NEW(p->a, struct sc_python_function);
@@ -181,6 +189,8 @@ struct sc_error *sc_plan_map_partitions(struct sc_df_planner *p, const Connect__
                                         const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     uint32_t cpus;
+    if (sc_is_java_function(m->func))
+        return sc_plan_java_partitions(p, m, ret);
     SC_TRY(sc_profile_cpus(m->profile_id, &cpus));
     SC_TRY(sc_plan_input(p, m->input, &in));
     return map_rows(p, m->func, &(struct map_input){in.rel, 1, {in.schema}, .is_barrier = m->is_barrier, .cpus = cpus},
@@ -256,10 +266,12 @@ static struct sc_error *map_groups(struct sc_df_planner *p, const Connect__Commo
 
 struct sc_error *sc_plan_group_map(struct sc_df_planner *p, const Connect__GroupMap *m, const struct sc_ast_rel **ret) {
     struct map_input in = {.n = 1, .n_keys = (uint32_t)m->n_grouping_expressions};
+    if (sc_is_java_function(m->func))
+        return sc_plan_java_groups(p, m, ret);
     if (m->transform_with_state_info)
         return sc_plan_transform_with_state(p, m, ret);
     if (m->initial_input || m->n_sorting_expressions)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "flatMapGroupsWithState and sorted groups of Scala and Java"});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "an initial state or sorted groups for this Python function"});
     SC_TRY(keyed_rows(p, m->input, m->grouping_expressions, 0, &in, &in.rel));
     return map_groups(p, m->func, &in, ret);
 }
@@ -269,11 +281,13 @@ struct sc_error *sc_plan_cogroup_map(struct sc_df_planner *p, const Connect__CoG
     struct map_input in = {.n = 2, .n_keys = (uint32_t)m->n_input_grouping_expressions};
     const struct sc_ast_rel **sides = SC_NEW_N(p->a, const struct sc_ast_rel *, 2);
     SC_TRY_ALLOC(sides);
+    if (sc_is_java_function(m->func))
+        return sc_plan_java_cogroups(p, m, ret);
     if (in.n_keys != m->n_other_grouping_expressions)
         return sc_plan_invalid(
             SC_F("Cogroup keys must have same size: %" PRIu32 " != %zu", in.n_keys, m->n_other_grouping_expressions));
     if (m->n_input_sorting_expressions || m->n_other_sorting_expressions)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "sorted cogroups"});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "sorted cogroups for a Python function"});
     SC_TRY(keyed_rows(p, m->input, m->input_grouping_expressions, 0, &in, &sides[0]));
     SC_TRY(keyed_rows(p, m->other, m->other_grouping_expressions, 1, &in, &sides[1]));
     in.rel = sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_SETOP,

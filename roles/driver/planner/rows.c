@@ -4,6 +4,7 @@
 #include "roles/driver/cache/action.h"
 #include "roles/driver/streaming/query.h"
 #include "step.h"
+#include "java/java.h"
 
 #define POISSON_MEAN_MAX 10000.0
 
@@ -35,6 +36,12 @@ struct sc_error *sc_plan_filter(struct sc_df_planner *p, const Connect__Filter *
     const struct sc_ast_select *aggregate;
     sc_tree_expr condition;
     SC_TRY(input_of(p, m->input, &from, &aggregate));
+    if (sc_java_of_objects(m->condition)) {
+        struct sc_ast_expr *call;
+        SC_TRY(sc_plan_java_row_call(p, sc_java_of_objects(m->condition), "filter", false, &call));
+        *ret = sc_tree_filter(p, from, call);
+        return NULL;
+    }
     SC_TRY(sc_plan_expr(p, m->condition, &condition));
     if (aggregate && condition->kind == SC_A_CALL) {
         struct sc_ast_select having = *aggregate;

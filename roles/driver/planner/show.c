@@ -2,6 +2,7 @@
 #include "roles/driver/session/show.h"
 
 #include "roles/driver/cache/action.h"
+#include "roles/common/conf/java.h"
 #include "step.h"
 
 static struct sc_error *make_text(struct sc_df_planner *p, const Connect__Relation *input, struct sc_show how,
@@ -21,6 +22,16 @@ static struct sc_error *make_text(struct sc_df_planner *p, const Connect__Relati
     return e;
 }
 
+/* Classic Spark prints one after the table, and its JVM client does not. */
+static struct sc_error *add_newline(struct sc_arena *a, struct sc_str *text) {
+    char *longer = sc_arena_alloc(a, text->n + 1);
+    SC_TRY_ALLOC(longer);
+    memcpy(longer, text->p, text->n);
+    longer[text->n] = '\n';
+    *text = (struct sc_str){longer, text->n + 1};
+    return NULL;
+}
+
 static struct sc_error *plan_text(struct sc_df_planner *p, const Connect__Relation *input, struct sc_show how,
                                   struct sc_str name, const struct sc_ast_rel **ret) {
     struct sc_field *column = SC_NEW(p->a, struct sc_field);
@@ -30,6 +41,8 @@ static struct sc_error *plan_text(struct sc_df_planner *p, const Connect__Relati
         return sc_error_no_memory();
     SC_TRY(make_text(p, input, how, &text->s));
     *column = (struct sc_field){name, sc_type_of(SC_T_STRING), false};
+    if (sc_conf_runs_jar(sc_session_conf(p->session)))
+        SC_TRY(add_newline(p->a, &text->s));
     *row = text;
     *ret = sc_tree_rows(p, &(struct sc_plan_rows){{1, column}, 1, row});
     return NULL;

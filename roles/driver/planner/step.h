@@ -50,6 +50,8 @@ struct sc_error *sc_plan_deduplicate_stream(struct sc_df_planner *p, const struc
                                             bool within_watermark, const struct sc_ast_rel **ret);
 
 /* python.c */
+struct sc_error *sc_plan_call_of(struct sc_df_planner *p, const struct sc_python_function *fn, const sc_tree_expr *args,
+                                 size_t n, struct sc_ast_expr **ret);
 struct sc_error *sc_plan_python_call(struct sc_df_planner *p, const Connect__CommonInlineUserDefinedFunction *m,
                                      struct sc_ast_expr **ret);
 

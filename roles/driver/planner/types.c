@@ -298,7 +298,8 @@ struct sc_error *sc_plan_type_message(struct sc_arena *a, const struct sc_type *
         SC_TRY(sc_plan_type_message(a, t->fields[0].type, &m->map->key_type));
         return sc_plan_type_message(a, t->fields[1].type, &m->map->value_type);
     case KIND(STRING):
-        m->string->collation = unconst(sc_collation_name(a, t->collation ? t->collation : SC_COLL_BINARY));
+        /* Spark's JVM client shows any name, also the default's. */
+        m->string->collation = unconst(t->collation ? sc_collation_name(a, t->collation) : "");
         return m->string->collation ? NULL : sc_error_no_memory();
     default:
         write_parameters(t, m);

@@ -5,7 +5,7 @@
 
 /* Its process may have been killed, or be broken on that host only. */
 static bool is_python_worker_failure(const struct sc_error *e) {
-    return e->cls == SC_E_PYTHON_CRASHED || e->cls == SC_E_PYTHON_START;
+    return e->cls == SC_E_PYTHON_CRASHED || e->cls == SC_E_PYTHON_START || e->cls == SC_E_JAVA_CRASHED || e->cls == SC_E_JAVA_SETUP;
 }
 
 /* Errors that the statement or its data caused: another attempt would end alike, and the user wants to see them as they are. */
@@ -156,7 +156,7 @@ static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *s
         sc_sched_end(s, now, j, e);
         return;
     }
-    if (e->cls == SC_E_PYTHON_EXCEPTION && retries_exception(s, t, e)) {
+    if (sc_is_function_exception(e) && retries_exception(s, t, e)) {
         sc_error_free(e);
         return;
     }

@@ -266,6 +266,10 @@ bool sc_artifact_store_directory(const struct sc_artifact_store *s, struct sc_st
     return s->directory != NULL;
 }
 
+bool sc_artifact_store_is_remote(const struct sc_artifact_store *s) {
+    return s->o.is_remote;
+}
+
 void sc_artifact_store_describe(const struct sc_artifact_store *s, struct sc_str session, struct sc_buf *record) {
     struct sc_buf path = {0};
     if (!sc_artifact_store_directory(s, session, &path))

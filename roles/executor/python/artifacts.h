@@ -26,6 +26,7 @@ void sc_artifact_store_free(struct sc_artifact_store *s); /* after the loop; NUL
 
 /* Appends the directory for the files of `session`, which may not exist yet. False: the executor has none. */
 bool sc_artifact_store_directory(const struct sc_artifact_store *s, struct sc_str session, struct sc_buf *ret);
+bool sc_artifact_store_is_remote(const struct sc_artifact_store *s);
 /* Adds the fields of a job's record that say where its worker puts the files of `session`. */
 void sc_artifact_store_describe(const struct sc_artifact_store *s, struct sc_str session, struct sc_buf *record);
 /* Appends the path of a read-only file with that content, or nothing if the driver has no such artifact. */

@@ -26,6 +26,6 @@ struct sc_error *sc_python_blame_groups(const struct sc_plan *root, size_t limit
     const struct sc_plan *python = e && e->cls == SC_E_MEMORY_LIMIT ? find_function_of_groups(root) : NULL;
     if (!python)
         return e;
-    const char *group = SC_F("a group of rows for the Python function " SC_STR_FMT, SC_STR_ARG(python->python.name));
+    const char *group = SC_F("a group of rows for the function " SC_STR_FMT, SC_STR_ARG(python->python.name));
     return sc_error_because(SC_ERR(VALUE_MEMORY, {"functionName", group}, {"limitBytes", SC_F("%zu", limit_bytes)}), e);
 }

@@ -13,9 +13,14 @@
 #include <unistd.h>
 
 #include "accumulators.h"
+#include "artifacts.h"
 #include "base/arena.h"
 #include "net/daemon/child.h"
 #include "python_worker_files.h"
+#include "roles/common/conf/java.h"
+#include "roles/common/plan/plan.h"
+#include "roles/common/plan/record.h"
+#include "roles/executor/jvm/process.h"
 
 #define DAEMONS_MAX 16u
 #define IDLE_MAX 64u
@@ -23,6 +28,7 @@
 #define IDLE_BUFFER_BYTES ((size_t)4 << 20)
 #define SOCKET_BUFFER_BYTES (4 << 20) /* or what the kernel grants: a batch in it keeps the other side busy */
 #define EXIT_WAIT_MS 2000
+#define JAVA_KEY "" /* of a lease; those of Python have a newline */
 
 /* Descriptor 3 is the control socket. 4 has the sources: paths and texts with a NUL after each. */
 static const char bootstrap[] = "s=open(4,'rb').read().decode().split('\\0');s=dict(zip(s[::2],s[1::2]));m={};"
@@ -46,6 +52,7 @@ struct sc_python_pool {
     const char *const *variables;
     struct sc_artifact_store *artifacts;
     struct sc_accumulators accumulators;
+    struct sc_jvm *jvm;
     pthread_mutex_t lock; /* of all below */
     struct daemon daemons[DAEMONS_MAX];
     struct lease *idle; /* the most recently used first */
@@ -254,11 +261,56 @@ const char *sc_python_interpreter(struct sc_str interpreter) {
     return interpreter.n ? interpreter.p : variable && *variable ? variable : "python3";
 }
 
+static struct lease *lease_new(void) {
+    struct lease *l = calloc(1, sizeof *l);
+    if (l)
+        l->worker = (struct sc_python_worker){.socket = -1, .lifeline = -1, .usage.sampled.python = -1};
+    return l;
+}
+
+static struct sc_error *connect_to_jvm(struct sc_python_pool *pool, struct sc_arena *a, const struct sc_python_job *job,
+                                       const struct sc_cancel *cancel, struct sc_python_worker *w) {
+    struct sc_jvm_request request = {.host = pool->host,
+                                     .python = sc_python_interpreter(job->interpreter),
+                                     .environment = make_environment(a, pool->variables),
+                                     .role = "worker",
+                                     .cancel = cancel};
+    struct sc_str fields[] = {job->record, job->record}, home = SC_STR(""), scratch;
+    struct sc_buf path = {0};
+    (void)sc_record_find(&fields[0], SC_JAVA_OPTIONS, &request.options);
+    (void)sc_record_find(&fields[1], "spark home", &home);
+    if (!sc_artifact_store_directory(pool->artifacts, SC_STR("jvm"), &path))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Java and Scala functions without spark.local.dir"});
+    SC_TRY(sc_record_end(&path, a, &scratch));
+    request.scratch = scratch.p;
+    if (!request.environment || !(request.home = sc_arena_str(a, home).p))
+        return sc_error_no_memory();
+    return sc_jvm_connect(pool->jvm, &request, !sc_artifact_store_is_remote(pool->artifacts), w);
+}
+
+struct sc_error *sc_python_acquire_java(struct sc_python_pool *pool, const struct sc_python_job *job,
+                                        const struct sc_cancel *cancel, struct sc_python_worker **ret) {
+    struct sc_error *e = NULL;
+    pthread_mutex_lock(&pool->lock);
+    struct lease *l = take_idle(pool, JAVA_KEY);
+    pthread_mutex_unlock(&pool->lock);
+    if (!l) {
+        struct sc_arena a = {0};
+        SC_TRY_ALLOC(l = lease_new());
+        e = (l->key = strdup(JAVA_KEY)) ? connect_to_jvm(pool, &a, job, cancel, &l->worker) : sc_error_no_memory();
+        sc_arena_free(&a);
+    }
+    if (e)
+        lease_free(l);
+    else
+        *ret = &l->worker;
+    return e;
+}
+
 struct sc_error *sc_python_acquire(struct sc_python_pool *pool, const char *interpreter, struct sc_str session,
                                    struct sc_python_worker **ret) {
-    struct lease *l = calloc(1, sizeof *l);
+    struct lease *l = lease_new();
     SC_TRY_ALLOC(l);
-    l->worker = (struct sc_python_worker){.socket = -1, .lifeline = -1, .usage.sampled.python = -1};
     if (asprintf(&l->key, SC_STR_FMT "\n%s", SC_STR_ARG(session), interpreter) < 0) {
         free(l);
         return sc_error_no_memory();
@@ -284,7 +336,10 @@ void sc_python_release(struct sc_python_pool *pool, struct sc_python_worker *w, 
     struct lease *l = (struct lease *)w;
     if (!l)
         return;
-    sc_python_usage_charge(&w->usage);
+    if (!strcmp(l->key, JAVA_KEY))
+        sc_jvm_charge(pool->jvm);
+    else
+        sc_python_usage_charge(&w->usage);
     if (!is_done || sc_python_unsent(w)) {
         lease_free(l);
         return;
@@ -307,7 +362,8 @@ void sc_python_release(struct sc_python_pool *pool, struct sc_python_worker *w, 
 struct sc_error *sc_python_pool_new(const char *host, const char *const *variables, struct sc_artifact_store *artifacts,
                                     struct sc_python_pool **ret) {
     struct sc_python_pool *pool = calloc(1, sizeof *pool);
-    if (!pool || !(pool->host = strdup(host && *host ? host : "localhost"))) {
+    if (!pool || !(pool->host = strdup(host && *host ? host : "localhost")) || !(pool->jvm = sc_jvm_new())) {
+        free(pool ? pool->host : NULL);
         free(pool);
         return sc_error_no_memory();
     }
@@ -338,6 +394,10 @@ struct sc_accumulators *sc_python_accumulators(struct sc_python_pool *pool) {
     return &pool->accumulators;
 }
 
+struct sc_jvm *sc_python_jvm(const struct sc_python_pool *pool) {
+    return pool->jvm;
+}
+
 void sc_python_pool_free(struct sc_python_pool *pool) {
     if (!pool)
         return;
@@ -347,6 +407,7 @@ void sc_python_pool_free(struct sc_python_pool *pool) {
     }
     for (size_t i = 0; i < DAEMONS_MAX; i++)
         stop_daemon(&pool->daemons[i]);
+    sc_jvm_free(pool->jvm);
     pthread_mutex_destroy(&pool->accumulators.lock);
     pthread_mutex_destroy(&pool->lock);
     free(pool->host);

@@ -294,7 +294,7 @@ static struct sc_error *join_pipe(struct run *r, struct sc_pipe *p, uint32_t thr
     for (uint64_t m; !e && flow != SC_DONE && take_morsel(r, p, thread, &m);) {
         flow = SC_NEED_INPUT;
         e = run_morsel(&c, m, &flow);
-        if (e && e->cls == SC_E_PYTHON_EXCEPTION && p->sink->sink->defer) {
+        if (e && sc_is_function_exception(e) && p->sink->sink->defer) {
             p->sink->sink->defer(c.sink, e);
             flow = SC_DONE;
             e = end_morsel(&c, &flow);

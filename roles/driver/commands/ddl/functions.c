@@ -3,6 +3,7 @@
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/commands/commands.h"
 #include "roles/common/expr/function.h"
+#include "roles/driver/session/java.h"
 
 /* The type of a parameter or a result as the function has it; NULL: none was said. */
 static struct sc_error *declared(struct sc_run *x, struct sc_error_place at, const struct sc_type **t) {
@@ -120,6 +121,23 @@ static struct sc_error *try_out(struct sc_run *x, struct sc_routine *r, bool rep
     return NULL;
 }
 
+/* As in Spark, the class is not looked at until it is called. */
+static struct sc_error *java_routine(struct sc_run *x, const struct sc_ast_function *f, struct sc_routine *r) {
+    const char *body = sc_arena_strndup(x->a, f->java_class.p, f->java_class.n);
+    bool is_valid = f->java_class.n && !memchr(f->java_class.p, SC_PATH_PART[0], f->java_class.n);
+    for (uint32_t i = 0; body && i < f->n_jars; i++) {
+        struct sc_str path = f->jars[i];
+        SC_TRY(sc_run_use_jar(x, &path));
+        is_valid &= !memchr(path.p, SC_PATH_PART[0], path.n);
+        body = sc_arena_printf(x->a, "%s" SC_PATH_PART SC_STR_FMT, body, SC_STR_ARG(path));
+    }
+    SC_TRY_ALLOC(body);
+    r->body = sc_str_c(body);
+    r->settings = SC_STR(SC_JAVA_ROUTINE);
+    r->returns = sc_type_of(SC_T_VOID);
+    return is_valid ? NULL : SC_ERR(INVALID_ARGUMENT, {"what", "CREATE FUNCTION"}, {"reason", "its class is empty, or it or a JAR has a control character"});
+}
+
 struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_function *f = &s->function;
     struct sc_routine r = {.returns = f->returns, .is_table = f->is_table, .body_is_query = f->body_is_query, .body = f->body, .comment = f->comment,
@@ -138,7 +156,7 @@ struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_st
     SC_TRY(check_defaults(x, f, name, r.params));
     if (!f->temporary && f->if_not_exists) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, r.schema, r.name, &there));
     if (there) return NULL;
-    SC_TRY(try_out(x, &r, f->or_replace, f->name.at));
+    SC_TRY(f->java_class.p ? java_routine(x, f, &r) : try_out(x, &r, f->or_replace, f->name.at));
     if (f->temporary) return sc_error_at(sc_function_set_put(&x->s->functions, &r, f->or_replace), f->name.at);
     SC_TRY(sc_txn_lock(&x->txn)); /* what was checked above may have changed */
     SC_TRY(sc_run_schema(x, &(struct sc_ast_name){.n = 1, .parts = &r.schema, .at = f->name.at}, &r.schema));
@@ -191,6 +209,16 @@ struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_stat
     return gone || s->drop.if_exists ? NULL : not_found(schema, name, n->at);
 }
 
+/* Adds the function's JARs to the session, and makes all of the session's the fact's bytes. */
+static struct sc_error *load_jars(struct sc_run *x, struct sc_fact *fact) {
+    struct sc_str rest = fact->routine->body, path;
+    struct sc_buf record = {0};
+    for (sc_path_next(&rest, &path); sc_path_next(&rest, &path);) SC_TRY(sc_run_use_jar(x, &path));
+    struct sc_error *e = sc_session_put_jars(x->s, x->r->cancel, &record);
+    if (e) sc_buf_free(&record);
+    return e ? e : sc_record_end(&record, x->a, &fact->bytes);
+}
+
 struct sc_error *sc_run_routine_fact(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret) {
     struct sc_str schema = what->n_parts > 1 ? what->parts[1] : what->schema, name = what->parts[2];
     *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
@@ -202,5 +230,5 @@ struct sc_error *sc_run_routine_fact(struct sc_run *x, const struct sc_fact_requ
     bool is_elsewhere = what->n_parts > 1 && (sc_conf_is_named_catalog(&x->s->conf, first) || (sc_path_namespace(what->schema).n && !sc_names_session_catalog(first)));
     if (!own && !is_elsewhere) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &ret->routine));
     if (ret->routine) ret->kind = SC_FACT_ROUTINE;
-    return NULL;
+    return ret->routine && sc_routine_is_java(ret->routine) ? load_jars(x, ret) : NULL;
 }

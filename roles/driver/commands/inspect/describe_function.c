@@ -93,10 +93,16 @@ static struct sc_error *settings(const struct lines *l, struct sc_str all) {
 }
 
 static struct sc_error *routine(struct sc_run *x, const struct sc_routine *r, bool extended) {
-    const struct lines l = {x, extended ? (int)strlen("Deterministic:") : (int)strlen("Function:")};
+    const struct lines l = {x, sc_routine_is_java(r) ? 0 : extended ? (int)strlen("Deterministic:") : (int)strlen("Function:")};
     const char *name = r->schema.n ? sc_arena_printf(x->a, "%s." SC_STR_FMT "." SC_STR_FMT, SC_CATALOG_NAME, SC_STR_ARG(r->schema), SC_STR_ARG(r->name))
                                    : sc_arena_strndup(x->a, r->name.p, r->name.n);
     SC_TRY(line(&l, "Function:", name));
+    if (sc_routine_is_java(r)) {
+        struct sc_str body = r->body, class_name;
+        sc_path_next(&body, &class_name);
+        SC_TRY(line(&l, "Class:", sc_arena_str(x->a, class_name).p));
+        return line(&l, "Usage:", "N/A.");
+    }
     SC_TRY(line(&l, "Type:", r->is_table ? "TABLE" : "SCALAR"));
     SC_TRY(columns(&l, "Input:", r->params, r->n_params, extended));
     if (r->is_table) SC_TRY(columns(&l, "Returns:", r->columns, r->n_columns, extended));

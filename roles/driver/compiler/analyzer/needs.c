@@ -157,6 +157,7 @@ static struct sc_error *walk_call(const struct walk *w, const struct sc_ast_expr
     if (f->kind != SC_FACT_ROUTINE) return NULL;
     for (size_t i = 0; i < an->routines.n; i++)
         if (an->routines.v[i].routine == f->routine) return NULL;
+    if (sc_routine_is_java(f->routine)) return NULL;
     SC_TRY(sc_an_routine_body(an, f->routine, &s));
     SC_TRY(walk_query(w, s->query, &(struct sc_around){.schema = f->routine->at_schema}));
     for (uint32_t i = 0; i < f->routine->n_params; i++) {

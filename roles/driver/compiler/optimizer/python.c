@@ -1,8 +1,9 @@
 /* ExtractPythonFunctions: expressions cannot call Python, so each call becomes a column that an operator below
- * computes. As in Spark, it is then computed for every row, also inside a CASE branch that the row does not take. */
+ * computes. As in Spark, it is then computed for every row, also inside a CASE branch that the row does not take;
+ * a Java or Scala function is not (guards.h). */
 #include "roles/driver/compiler/python.h"
 
-#include "optimizer.h"
+#include "guards.h"
 
 /* The calls that one operator will compute over `input`. */
 struct extraction {
@@ -11,6 +12,7 @@ struct extraction {
     struct sc_ids available; /* its columns */
     struct sc_exprs calls;
     SC_VEC(struct sc_attr) attrs;
+    bool is_of_join;        /* whose conditions may be computed in any order */
     bool is_closed;         /* it takes no more calls */
     struct sc_error *error; /* why `replace` returned NULL */
 };
@@ -58,24 +60,25 @@ static struct sc_error *can_take(struct extraction *x, const struct sc_expr *cal
     return NULL;
 }
 
-static const struct sc_expr *replace(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
+/* A call whose guard needs the result of another one waits for a later operator. */
+static const struct sc_expr *replace(void *ctx, const struct sc_expr *e, const struct sc_expr *guarded) {
     struct extraction *x = ctx;
+    struct sc_arena *a = x->o->a;
     bool takes;
-    if (!is_python(e))
-        return e;
     for (size_t i = 0; i < x->calls.n; i++)
-        if (sc_expr_same_value(x->calls.v[i], e))
+        if (sc_expr_same_value(x->calls.v[i], e) || sc_expr_same_value(x->calls.v[i], guarded) ||
+            sc_opt_call_covers(x->calls.v[i], guarded))
             return sc_opt_attr(a, &x->attrs.v[i]);
-    x->error = can_take(x, e, &takes);
+    x->error = can_take(x, guarded, &takes);
     if (x->error || !takes)
         return x->error ? NULL : e;
     const struct sc_attr attr = {.id = x->o->next_id++, .name = e->name, .type = e->type, .nullable = true};
-    return sc_vec_push(a, &x->calls, e) && sc_vec_push(a, &x->attrs, attr) ? sc_opt_attr(a, &attr) : NULL;
+    return sc_vec_push(a, &x->calls, guarded) && sc_vec_push(a, &x->attrs, attr) ? sc_opt_attr(a, &attr) : NULL;
 }
 
 static struct sc_error *replace_in(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
     struct extraction *x = ctx;
-    *ret = sc_expr_map(o->a, e, replace, x);
+    *ret = sc_opt_map_calls(o->a, e, x->is_of_join, replace, x);
     return x->error || *ret ? x->error : sc_error_no_memory();
 }
 
@@ -98,7 +101,7 @@ static struct sc_error *make_operator(const struct extraction *x, const struct s
 static struct sc_error *extract_over(struct sc_opt *o, uint32_t child, const struct sc_logical **n) {
     for (;;) {
         const struct sc_logical *children[] = {(*n)->children[0], (*n)->children[(*n)->n_children - 1]};
-        struct extraction x = {.o = o, .input = children[child]};
+        struct extraction x = {.o = o, .input = children[child], .is_of_join = (*n)->op == SC_L_JOIN};
         if (!sc_ids_add_out(o->a, &x.available, x.input))
             return sc_error_no_memory();
         SC_TRY(sc_opt_map_exprs(o, *n, replace_in, &x, n));

@@ -705,6 +705,9 @@ struct sc_ast_function { /* CREATE FUNCTION */
     const struct sc_type *returns;       /* NULL: the body's */
     struct sc_str comment, body;         /* the expression or query as written */
     struct sc_error_place body_at;
+    struct sc_str java_class;            /* AS 'class'; .p NULL: it is written in SQL */
+    uint32_t n_jars;
+    const struct sc_str *jars;           /* USING JAR */
 };
 
 /* ---- scripts: BEGIN … END -------------------------------------------------------------------------------------- */

@@ -80,6 +80,23 @@ static struct sc_error *body(struct sc_parser *p, struct sc_ast_function *f) {
     return NULL;
 }
 
+/* 'class' [USING JAR 'path', …] */
+static struct sc_error *java_class(struct sc_parser *p, struct sc_ast_function *f) {
+    SC_VEC(struct sc_str) jars = {0};
+    SC_TRY(sc_p_string(p, &f->java_class));
+    for (bool more = sc_p_take_kw(p, SC_KW_USING); more; more = sc_p_take(p, SC_TK_COMMA)) {
+        struct sc_str path;
+        if (sc_p_take_word(p, "file") || sc_p_take_word(p, "archive"))
+            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "USING FILE and USING ARCHIVE; put the files into the function's JAR"});
+        if (!sc_p_take_word(p, "jar")) return sc_p_unexpected(p);
+        SC_TRY(sc_p_string(p, &path));
+        SC_TRY_ALLOC(sc_vec_push(p->a, &jars, path));
+    }
+    f->jars = jars.v;
+    f->n_jars = (uint32_t)jars.n;
+    return NULL;
+}
+
 struct sc_error *sc_p_create_function(struct sc_parser *p, struct sc_ast_statement *s) {
     struct sc_ast_function *f = &s->function;
     column_list params = {0}, returns = {0};
@@ -93,7 +110,7 @@ struct sc_error *sc_p_create_function(struct sc_parser *p, struct sc_ast_stateme
         f->if_not_exists = true;
     }
     SC_TRY(sc_p_name(p, &f->name));
-    if (sc_p_is_kw(p, SC_KW_AS)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "functions implemented as Java classes"});
+    if (sc_p_take_kw(p, SC_KW_AS)) return java_class(p, f);
     SC_TRY(columns(p, true, &params));
     if (!sc_p_words(p, "RETURNS NULL ON") && sc_p_take_word(p, "returns")) {
         f->is_table = sc_p_is_kw(p, SC_KW_TABLE);

@@ -4,6 +4,7 @@
 #include "physical.h"
 #include "roles/common/column/json.h"
 #include "roles/common/conf/flag.h"
+#include "roles/common/conf/java.h"
 #include "roles/common/plan/python_state.h"
 #include "roles/common/plan/stateful.h"
 #include "roles/driver/compiler/barrier.h"
@@ -59,6 +60,21 @@ static void put_worker_policy(struct sc_buf *record, const struct sc_compile_env
                              "spark.sql.execution.pyspark.udf.killOnIdleTimeout is true.");
 }
 
+/* In local mode, as in Spark, the functions of a JAR have the options of its driver. */
+static void put_java_settings(struct sc_buf *record, const struct sc_conf *conf) {
+    const struct sc_str master = sc_str_c(sc_conf_str(conf, SC_K_MASTER));
+    const bool is_local = sc_str_eqc(master, "local") || sc_str_starts(master, SC_STR("local["));
+    const struct sc_str times = sc_str_c(sc_conf_get(conf, "spark.sql.datetime.java8API.enabled"));
+    struct sc_buf options = {0};
+    sc_conf_java_options(conf, is_local && sc_conf_runs_jar(conf), &options);
+    sc_record_move(record, SC_JAVA_OPTIONS, &options);
+    sc_record_put(record, "spark home", sc_str_c(sc_conf_get(conf, "spark.home")));
+    sc_record_put(
+        record, "class path",
+        sc_str_c(sc_conf_get(conf, is_local ? "spark.driver.extraClassPath" : "spark.executor.extraClassPath")));
+    sc_record_put_number(record, "java 8 times", sc_str_ieqc(sc_str_trim(times), "true"));
+}
+
 /* Zero and negative values mean no limit. */
 static int64_t limit_of(const struct sc_conf *conf, struct sc_str key, int64_t most) {
     const char *text = sc_conf_shown(conf, key);
@@ -80,7 +96,12 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     sc_schema_json(&json, &(struct sc_schema){in->n - job.n_passed, in->fields + job.n_passed});
     sc_record_move(record, "arguments", &json);
     put_settings(record, p->env);
-    put_worker_policy(record, p->env);
+    const bool is_java =
+        sc_is_java_record(n->op == SC_L_PYTHON_MAP ? n->python_map.record : n->python_eval.calls[0]->args[0]->value->s);
+    if (is_java)
+        put_java_settings(record, conf);
+    else
+        put_worker_policy(record, p->env);
     sc_record_put_number(record, "batch bytes", (int64_t)batch_bytes(conf));
     sc_record_put_number(record, "attempts", p->topology.attempts);
     const int64_t cpus = n->op == SC_L_PYTHON_MAP ? sc_record_number(n->python_map.record, "cpus") : 0;
@@ -208,33 +229,39 @@ static struct sc_error *groups_with_state(struct sc_planner *p, struct sc_str re
 
 /* Spark merges a small shuffle into one partition, so programs expect few groups in the order of their keys. Ranges
  * give that order and still use all cores. */
-static struct sc_error *groups(struct sc_planner *p, uint32_t n_keys, const struct sc_logical **plan) {
+static struct sc_error *groups(struct sc_planner *p, struct sc_str record, const struct sc_logical **plan) {
     const uint32_t count = count_cores(p) * GROUP_PARTITIONS_PER_CORE;
+    const uint32_t n_keys = (uint32_t)sc_record_number(record, "keys");
+    uint32_t n_sorted = n_keys;
     struct sc_sort_key *keys;
     double bytes;
     if (!n_keys)
         return repartition(p, SC_PARTITIONING_ROUND_ROBIN, 1, NULL, 0, plan);
-    SC_TRY(first_columns(p, *plan, n_keys, &keys));
+    SC_TRY(first_columns(p, *plan, (*plan)->n_out, &keys));
+    for (struct sc_str order; n_sorted < (*plan)->n_out && sc_record_find(&record, SC_JAVA_ORDER, &order); n_sorted++) {
+        keys[n_sorted].desc = sc_str_starts(order, SC_STR("D"));
+        keys[n_sorted].nulls_last = sc_str_ends(order, SC_STR("L"));
+    }
     SC_TRY(sc_stats_bytes(&p->o, *plan, &bytes));
     if (bytes > ORDERED_GROUPS_BYTES_MAX) {
         SC_TRY(repartition(p, SC_PARTITIONING_HASH, count, keys, n_keys, plan));
-        return sort_partitions(p, keys, n_keys, plan);
+        return sort_partitions(p, keys, n_sorted, plan);
     }
     SC_TRY(repartition(p, SC_PARTITIONING_RANGE, count, keys, n_keys, plan));
     if (p->gang)
-        return NULL;
+        return n_sorted > n_keys ? sort_partitions(p, keys, n_sorted, plan) : NULL;
     struct sc_sort_key *range = SC_NEW(p->o.a, struct sc_sort_key); /* one task has cut them, and shares them out */
     SC_TRY_ALLOC(range);
     SC_TRY_ALLOC(range->expr = sc_expr_call(p->o.a, SC_F_SPARK_PARTITION_ID, sc_type_of(SC_T_INT), NULL, 0));
     SC_TRY(repartition(p, SC_PARTITIONING_BY_ID, count, range, 1, plan));
-    return sort_partitions(p, keys, n_keys, plan);
+    return sort_partitions(p, keys, n_sorted, plan);
 }
 
 static struct sc_error *map_sorted(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
     const struct sc_logical *sorted = n->children[0];
     struct sc_buf record = {0};
     if (sc_logical_sorts_groups(n))
-        SC_TRY(groups(p, (uint32_t)sc_record_number(n->python_map.record, "keys"), &sorted));
+        SC_TRY(groups(p, n->python_map.record, &sorted));
     else
         SC_TRY(groups_with_state(p, n->python_map.record, &sorted));
     SC_TRY(sc_physical_lower(p, sorted, f));

@@ -70,19 +70,18 @@ static struct sc_error *check_parts(const char *name, const char *path) {
 }
 
 static struct sc_error *check_name(const char *name) {
-    static const char *const stored[] = {CACHE_PREFIX, "pyfiles/", "files/", ARCHIVE_PREFIX, BROADCAST_PREFIX};
+    static const char *const stored[] = {CACHE_PREFIX,     "pyfiles/", "files/",  ARCHIVE_PREFIX,
+                                         BROADCAST_PREFIX, "jars/",    "classes/"};
     struct sc_str s = sc_str_c(name);
     bool known = false;
     if (s.n > NAME_BYTES_MAX)
         return bad_name(name, SC_F("it is longer than %u bytes", NAME_BYTES_MAX));
-    if (sc_str_starts(s, SC_STR("jars/")) || sc_str_starts(s, SC_STR("classes/")))
-        return SC_ERR(ARTIFACT_JVM, {"name", name});
     if (sc_str_starts(s, SC_STR("forward_to_fs/")))
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "copyFromLocalToFs; copy the file with the system's own tools"});
     for (size_t i = 0; i < SC_COUNTOF(stored); i++)
         known |= sc_str_starts(s, sc_str_c(stored[i]));
     if (!known)
-        return bad_name(name, "it must begin with cache/, pyfiles/, files/, archives/ or broadcasts/");
+        return bad_name(name, "it must begin with cache/, pyfiles/, files/, archives/, broadcasts/, jars/ or classes/");
     SC_TRY(check_parts(name, name));
     return target_of(name) ? check_parts(name, target_of(name)) : NULL;
 }

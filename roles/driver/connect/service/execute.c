@@ -14,13 +14,33 @@
 
 /* ---- spark.sql ---- */
 
-/* Clients before Spark 4.0 put the text and its arguments into the command itself. */
+static struct sc_error *copy_arguments(struct sc_arena *a, const Connect__SqlCommand *m, Connect__SQL *to) {
+    to->pos_args = m->pos_args;
+    to->n_pos_args = m->n_pos_args;
+    to->pos_arguments = m->pos_arguments;
+    to->n_pos_arguments = m->n_pos_arguments;
+    SC_TRY_ALLOC(to->args = SC_NEW_N(a, Connect__SQL__ArgsEntry *, m->n_args));
+    SC_TRY_ALLOC(to->named_arguments = SC_NEW_N(a, Connect__SQL__NamedArgumentsEntry *, m->n_named_arguments));
+    for (size_t i = 0; i < m->n_args; i++) {
+        Connect__SQL__ArgsEntry *x = sc_wire_new(a, &connect__sql__args_entry__descriptor);
+        SC_TRY_ALLOC(to->args[to->n_args++] = x);
+        x->key = m->args[i]->key;
+        x->value = m->args[i]->value;
+    }
+    for (size_t i = 0; i < m->n_named_arguments; i++) {
+        Connect__SQL__NamedArgumentsEntry *x = sc_wire_new(a, &connect__sql__named_arguments_entry__descriptor);
+        SC_TRY_ALLOC(to->named_arguments[to->n_named_arguments++] = x);
+        x->key = m->named_arguments[i]->key;
+        x->value = m->named_arguments[i]->value;
+    }
+    return NULL;
+}
+
+/* The JVM client, and others before Spark 4.0, put the text and its arguments into the command itself. */
 static struct sc_error *sql_input(struct sc_arena *a, const Connect__SqlCommand *m, Connect__Relation **ret) {
     *ret = m->input;
     if (*ret)
         return NULL;
-    if (m->n_args || m->n_pos_args || m->n_named_arguments || m->n_pos_arguments)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "SQL arguments from a client older than Spark 4.0"});
     Connect__SQL *sql = sc_wire_new(a, &connect__sql__descriptor);
     SC_TRY_ALLOC(sql);
     SC_TRY_ALLOC(*ret = sc_wire_new(a, &connect__relation__descriptor));
@@ -28,7 +48,7 @@ static struct sc_error *sql_input(struct sc_arena *a, const Connect__SqlCommand 
     sql->query = (ProtobufCBinaryData){sc_str_c(m->sql).n, (uint8_t *)m->sql};
     (*ret)->rel_type_case = CONNECT__RELATION__REL_TYPE_SQL;
     (*ret)->sql = sql;
-    return NULL;
+    return copy_arguments(a, m, sql);
 }
 
 /* Many conditions are raised by the parser as well as later, so only parsing again tells where this one came from. */

@@ -19,7 +19,8 @@ static bool copy_into(struct sc_arena *a, const struct sc_python_function *from,
     to->name = sc_arena_str(a, from->name);
     to->record = sc_arena_str(a, from->record);
     to->returns = from->returns ? sc_type_copy(a, from->returns) : NULL;
-    return to->name.p && to->record.p && (to->returns || !from->returns);
+    to->takes = from->takes ? sc_type_copy(a, from->takes) : NULL;
+    return to->name.p && to->record.p && (to->returns || !from->returns) && (to->takes || !from->takes);
 }
 
 /* NULL: out of memory. */

@@ -170,6 +170,7 @@ static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *
     s->user = strdup(user);
     s->runner = (struct sc_runner){.topology = unlocked_topology, .run = unlocked_run, .yield = yield};
     s->runner.evict_state = evict_state;
+    s->runner.engine = c->options.env.runner;
     s->runner.cache = c->options.env.runner->cache;
     sc_cond_init(&s->unlocked);
     sc_cond_init(&s->streams.changed);

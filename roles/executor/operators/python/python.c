@@ -1,4 +1,4 @@
-/* Each morsel that has rows is one job of a Python worker; in a barrier stage also one without.
+/* Each morsel that has rows is one job of a Python or Java worker; in a barrier stage also one without.
  *
  * Batches are sent as they fill and results are passed on as
  * they come, so the operators before and after this one run while the worker computes. The thread waits only when the
@@ -9,7 +9,9 @@
 #include "held.h"
 #include "net/loop/loop.h"
 #include "roles/common/arrow/ipc.h"
+#include "roles/common/conf/java.h"
 #include "roles/common/plan/record.h"
+#include "roles/executor/jvm/process.h"
 #include "roles/executor/barrier.h"
 #include "roles/executor/operators/operator.h"
 #include "roles/executor/python/accumulators.h"
@@ -30,6 +32,7 @@ struct python_op {
     sc_ms idle_timeout_ms; /* 0: none */
     bool reuses_workers;
     bool is_barrier;
+    bool is_java;
 };
 
 struct python_state {
@@ -90,6 +93,14 @@ static struct sc_error *put_result_schema(const struct python_state *s, struct s
     return e;
 }
 
+static struct sc_error *acquire_worker(struct python_state *s) {
+    char interpreter[PATH_MAX];
+    if (s->op->is_java)
+        return sc_python_acquire_java(pool_of(s), s->job, &s->w->exec->cancel, &s->worker);
+    SC_TRY(sc_python_find_interpreter(pool_of(s), s->job, &s->w->exec->cancel, interpreter));
+    return sc_python_acquire(pool_of(s), interpreter, s->job->session, &s->worker);
+}
+
 static struct sc_error *begin_job(struct python_state *s, const struct sc_batch *in) {
     const struct sc_task_spec *task = s->w->exec->spec;
     end_job(s, false); /* the rest of an earlier morsel was not wanted */
@@ -98,9 +109,7 @@ static struct sc_error *begin_job(struct python_state *s, const struct sc_batch 
     if (in)
         SC_TRY(sc_python_store_open(&s->store, s->w->exec, s->job->record, in));
     SC_TRY(new_writer(s, &s->op->arguments, &s->writer));
-    char interpreter[PATH_MAX];
-    SC_TRY(sc_python_find_interpreter(task->python, s->job, &s->w->exec->cancel, interpreter));
-    SC_TRY(sc_python_acquire(task->python, interpreter, s->job->session, &s->worker));
+    SC_TRY(acquire_worker(s));
     s->order = s->w->order;
     s->has_ended_input = false;
     s->idle_ms = 0;
@@ -190,6 +199,17 @@ static void yield_to_earlier_errors(const struct python_state *s) {
     }
 }
 
+static struct sc_error *jvm_failure(const struct python_state *s) {
+    char how[SC_JVM_END_CHARS];
+    sc_jvm_describe_end(sc_python_jvm(pool_of(s)), how);
+    const char *remedy = strstr(how, "SIGKILL")
+                             ? "It may have run out of memory: give the executor's machine or cgroup more, or lower "
+                               "its heap with -Xmx in spark.executor.extraJavaOptions."
+                             : "The executor's standard error may say why.";
+    return SC_ERR(JAVA_CRASHED, {"function", s->job->name.p}, {"host", sc_python_host(pool_of(s))}, {"how", how},
+                  {"remedy", remedy});
+}
+
 static struct sc_error *failure(struct python_state *s, struct sc_python_frame f) {
     size_t kept = SC_MIN(f.bytes.n, TRACEBACK_BYTES_MAX);
     const char *text = sc_arena_strndup(&s->mem, f.bytes.p + f.bytes.n - kept, kept);
@@ -198,11 +218,15 @@ static struct sc_error *failure(struct python_state *s, struct sc_python_frame f
     if (f.kind == SC_PYTHON_FAILED) {
         yield_to_earlier_errors(s);
         /* The scheduler tries again if it is told where. */
-        const struct sc_param params[] = {
-            {"function", s->job->name.p}, {"host", host}, {"traceback", text}, {"morsel", SC_F("%" PRIu64, s->order)}};
-        return sc_error_new(SC_E_PYTHON_EXCEPTION, params,
+        const struct sc_param params[] = {{s->op->is_java ? "functionName" : "function", s->job->name.p},
+                                          {"host", host},
+                                          {s->op->is_java ? "reason" : "traceback", text},
+                                          {"morsel", SC_F("%" PRIu64, s->order)}};
+        return sc_error_new(s->op->is_java ? SC_E_JAVA_EXCEPTION : SC_E_PYTHON_EXCEPTION, params,
                             SC_COUNTOF(params) - (sc_record_number(s->job->record, "once") != 0));
     }
+    if (s->op->is_java)
+        return jvm_failure(s);
     if (f.kind == SC_PYTHON_UNUSABLE || !kept)
         return SC_ERR(PYTHON_START, {"interpreter", sc_python_interpreter(s->job->interpreter)}, {"host", host},
                       {"reason", kept ? text : SC_PYTHON_DAEMON_EXITED});
@@ -397,6 +421,8 @@ struct sc_error *sc_python_new(struct sc_exec *x, const struct sc_plan *p, const
     op->idle_timeout_ms = sc_record_number(p->python.record, "idle timeout ms");
     op->reuses_workers = !sc_record_number(p->python.record, "single use");
     op->is_barrier = sc_record_number(p->python.record, "barrier");
+    struct sc_str record = p->python.record, options;
+    op->is_java = sc_record_find(&record, SC_JAVA_OPTIONS, &options);
     op->arguments = (struct sc_schema){in->n - n_passed, in->fields + n_passed};
     if (p->python.skips_repeats) {
         op->nullable_list = in->fields[n_passed];

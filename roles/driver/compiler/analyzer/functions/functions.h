@@ -139,4 +139,15 @@ struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr
 struct sc_error *sc_an_routine_table(struct sc_an *an, const struct sc_around *around, const struct sc_ast_expr *x,
                                      struct sc_source *ret, bool *ret_found);
 
+/* ---- java.c ---- */
+/* Casts x, the call's argument i, to the type of its parameter. */
+struct sc_error *sc_an_java_argument(struct sc_frame *f, const struct sc_ast_expr *call,
+                                     const struct sc_python_function *fn, uint32_t i, struct sc_typed *x);
+/* Completes what *fn says of its result, for these arguments. */
+struct sc_error *sc_an_java_result(struct sc_an *an, const struct sc_expr *const *args, uint32_t n,
+                                   struct sc_python_function *fn);
+/* A call of a class that CREATE FUNCTION has named. The fact's bytes are fields for its record. */
+struct sc_error *sc_an_java_routine(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_fact *fact,
+                                    struct sc_typed *ret);
+
 #endif

@@ -56,7 +56,7 @@ struct sc_error *sc_an_python_expr(struct sc_an *an, const struct sc_python_func
     struct sc_expr *call = sc_expr_call(an->a, SC_F_PYTHON, type, args, n);
     SC_TRY_ALLOC(*ret = call);
     SC_TRY_ALLOC((call->name = sc_arena_str(an->a, fn->name)).p);
-    call->nullable = true;
+    call->nullable = !fn->is_never_null;
     call->col = fn->family;
     call->distinct = !fn->is_deterministic;
     call->call_site = fn->is_deterministic ? 0 : an->next_id++;
@@ -64,17 +64,22 @@ struct sc_error *sc_an_python_expr(struct sc_an *an, const struct sc_python_func
 }
 
 static struct sc_error *resolve_arguments(struct sc_frame *f, const struct sc_ast_expr *x, const char *name,
-                                          const struct sc_expr **args, const struct sc_label **ret_label) {
+                                          const struct sc_python_function *fn, const struct sc_expr **args,
+                                          const struct sc_label **ret_label) {
     struct sc_arena *a = f->an->a;
     const struct sc_label *label = sc_label_of(a, "$(", name);
     for (uint32_t i = 0; i < x->n_args; i++) {
         struct sc_typed arg;
         SC_TRY(sc_an_expr(f, value_of(x->args[i]), &arg));
+        if (sc_is_java_record(fn->record))
+            SC_TRY(sc_an_java_argument(f, x, fn, i, &arg));
         args[i] = arg.e;
         if (x->args[i]->kind == SC_A_NAMED_ARG)
             arg.label = sc_label_of(a, "@ => @", sc_label_text(a, x->args[i]->name.parts[0]), arg.label);
         label = sc_label_of(a, i ? "@, @" : "@@", label, arg.label);
     }
+    if (sc_record_number(fn->record, "row")) /* its argument is ours */
+        label = sc_label_of(a, "$(", name);
     SC_TRY_ALLOC(*ret_label = sc_label_of(a, "@)", label));
     return NULL;
 }
@@ -88,8 +93,23 @@ static const struct sc_ast_expr *builtin(struct sc_arena *a, const struct sc_str
     return x;
 }
 
-/* collect_list(struct(arguments)), with the call's DISTINCT, FILTER and OVER. */
-static struct sc_error *collect_rows(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_expr **ret,
+/* `value` as the type that its argument `typed` was given. */
+static const struct sc_ast_expr *as_typed(struct sc_arena *a, const struct sc_ast_expr *value,
+                                          const struct sc_expr *typed) {
+    struct sc_ast_expr *cast = SC_NEW(a, struct sc_ast_expr);
+    const struct sc_ast_expr **args = SC_NEW(a, const struct sc_ast_expr *);
+    if (!cast || !args)
+        return NULL;
+    *args = value;
+    *cast = (struct sc_ast_expr){
+        .kind = SC_A_CAST, .depth = value->depth + 1, .at = value->at, .args = args, .n_args = 1, .type = typed->type};
+    return cast;
+}
+
+/* collect_list(struct(arguments)), with the call's DISTINCT, FILTER and OVER. `typed`: the arguments as their
+ * parameters take them, or NULL. */
+static struct sc_error *collect_rows(struct sc_frame *f, const struct sc_ast_expr *x,
+                                     const struct sc_expr *const *typed, const struct sc_expr **ret,
                                      const struct sc_label **label) {
     static const struct sc_str names[] = {{"struct", 6}, {"collect_list", 12}};
     struct sc_arena *a = f->an->a;
@@ -101,7 +121,7 @@ static struct sc_error *collect_rows(struct sc_frame *f, const struct sc_ast_exp
     if (x->more)
         *more = (struct sc_ast_more){.filter = x->more->filter, .over = x->more->over};
     for (uint32_t i = 0; i < x->n_args; i++)
-        args[i + 1] = value_of(x->args[i]);
+        SC_TRY_ALLOC(args[i + 1] = typed ? as_typed(a, x->args[i], typed[i]) : value_of(x->args[i]));
     const struct sc_ast_expr row = {.depth = x->depth, .at = x->at, .args = args + 1, .n_args = x->n_args};
     SC_TRY_ALLOC(args[0] = builtin(a, &names[0], row));
     const struct sc_ast_expr *call =
@@ -141,11 +161,13 @@ struct sc_error *sc_an_python_call(struct sc_frame *f, const struct sc_ast_expr 
     if (!args || !name.p)
         return sc_error_no_memory();
     SC_TRY(sc_an_python_record(an, x, fn, &called.record));
-    SC_TRY(resolve_arguments(f, x, name.p, args + 1, &ret->label));
+    SC_TRY(resolve_arguments(f, x, name.p, fn, args + 1, &ret->label));
     SC_TRY(check_syntax(an, x, fn, ret->label));
+    if (sc_is_java_record(fn->record))
+        SC_TRY(sc_an_java_result(an, args + 1, x->n_args, &called));
     if (aggregates)
-        SC_TRY(collect_rows(f, x, &args[1], &ret->label));
-    an->n_volatile += !fn->is_deterministic;
+        SC_TRY(collect_rows(f, x, fn->takes ? args + 1 : NULL, &args[1], &ret->label));
+    an->n_volatile += !called.is_deterministic;
     return sc_an_python_expr(an, &called, args, aggregates ? 2 : x->n_args + 1, &ret->e);
 }
 

@@ -9,11 +9,15 @@
 
 #define BODY_DEPTH_MAX 100u /* functions that call functions */
 
-const struct sc_routine *sc_an_find_routine(const struct sc_an *an, const struct sc_around *around, const struct sc_ast_name *name) {
+static const struct sc_fact *find_fact(const struct sc_an *an, const struct sc_around *around, const struct sc_ast_name *name) {
     struct sc_fact_request want;
     if (name->n > 3 || !name->n) return NULL;
     sc_an_routine_request(around, name, &want);
-    const struct sc_fact *f = sc_an_fact(an, &want);
+    return sc_an_fact(an, &want);
+}
+
+const struct sc_routine *sc_an_find_routine(const struct sc_an *an, const struct sc_around *around, const struct sc_ast_name *name) {
+    const struct sc_fact *f = find_fact(an, around, name);
     return f && f->kind == SC_FACT_ROUTINE ? f->routine : NULL;
 }
 
@@ -198,6 +202,7 @@ struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr
     struct sc_frame in;
     *found = r != NULL;
     if (!r) return NULL;
+    if (sc_routine_is_java(r)) return sc_an_java_routine(f, x, find_fact(an, &f->around, &x->name), ret);
     const char *name = sc_an_quote(an, x->name.parts, x->name.n);
     const char *syntax = x->distinct ? "DISTINCT" : !x->more ? NULL : x->more->filter ? "FILTER" : x->more->over ? "OVER" : NULL;
     if (r->is_table) return sc_error_at(SC_ERR(NOT_A_SCALAR_FUNCTION, {"functionName", name}), x->at);

@@ -1,7 +1,9 @@
-/* The sink of foreach: each batch is the input of a Python function that returns nothing
- * (contrib/python/sparkc_worker/foreach.py). A task or a batch that runs again passes its rows again. */
+/* The sink of foreach: each batch is the input of a function that returns nothing (sparkc_worker/foreach.py, or
+ * Partitions.java). A task or a batch that runs again passes its rows again. */
 #include "roles/common/column/json.h"
 #include "roles/common/plan/record.h"
+#include "roles/driver/compiler/python.h"
+#include "roles/driver/session/java.h"
 #include "roles/driver/tables/sink.h"
 #include "streaming.h"
 
@@ -33,16 +35,17 @@ static void close_sink(struct sc_stream_sink *s) {
     free(s);
 }
 
-struct sc_error *sc_foreach_sink(struct sc_stream_context *c, const Connect__PythonUDF *m,
-                                 struct sc_stream_sink **ret) {
+/* Takes the record over. */
+static struct sc_error *new_sink(struct sc_stream_context *c, struct sc_buf *record, struct sc_stream_sink **ret) {
     struct foreach_sink *s = calloc(1, sizeof *s);
     struct sc_buf schema = {0};
-    SC_TRY_ALLOC(s);
+    if (!s) {
+        sc_buf_free(record);
+        return sc_error_no_memory();
+    }
+    s->record = *record;
     s->sink = (struct sc_stream_sink){
         .description = "ForeachSink", .has_temporary_checkpoint = true, .add_batch = add_batch, .close = close_sink};
-    sc_record_put_number(&s->record, "type", FOREACH_JOB);
-    sc_record_put(&s->record, "python", sc_str_c(m->python_ver));
-    sc_record_put(&s->record, "command", (struct sc_str){(const char *)m->command.data, m->command.len});
     sc_schema_json(&schema, &c->spec.df->schema);
     sc_record_move(&s->record, "input", &schema);
     if (s->record.failed) {
@@ -51,4 +54,24 @@ struct sc_error *sc_foreach_sink(struct sc_stream_context *c, const Connect__Pyt
     }
     *ret = &s->sink;
     return NULL;
+}
+
+struct sc_error *sc_foreach_sink(struct sc_stream_context *c, const Connect__PythonUDF *m,
+                                 struct sc_stream_sink **ret) {
+    struct sc_buf record = {0};
+    sc_record_put_number(&record, "type", FOREACH_JOB);
+    sc_record_put(&record, "python", sc_str_c(m->python_ver));
+    sc_record_put(&record, "command", (struct sc_str){(const char *)m->command.data, m->command.len});
+    return new_sink(c, &record, ret);
+}
+
+struct sc_error *sc_java_foreach_sink(struct sc_request *r, struct sc_stream_context *c,
+                                      const Connect__ScalarScalaUDF *m, struct sc_stream_sink **ret) {
+    struct sc_buf record = {0};
+    sc_record_put(&record, SC_JAVA_WORK, SC_STR("foreach"));
+    sc_record_put(&record, "payload", (struct sc_str){(const char *)m->payload.data, m->payload.len});
+    struct sc_error *e = sc_session_put_jars(r->session->sql, r->cancel, &record);
+    if (e)
+        sc_buf_free(&record);
+    return e ? e : new_sink(c, &record, ret);
 }

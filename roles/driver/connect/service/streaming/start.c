@@ -110,17 +110,23 @@ static struct sc_error *name_checkpoint(const struct sc_conf *conf, struct sc_st
     return NULL;
 }
 
-static struct sc_error *open_function_sink(struct sc_stream_context *c, const message *m) {
+static struct sc_error *open_function_sink(struct sc_request *r, struct sc_stream_context *c, const message *m) {
     const Connect__StreamingForeachFunction *f = m->foreach_batch ? m->foreach_batch : m->foreach_writer;
     if (!f)
         return NULL;
     const char *what = m->foreach_batch ? "foreachBatch" : "foreach";
-    if (f->function_case != CONNECT__STREAMING_FOREACH_FUNCTION__FUNCTION_PYTHON_FUNCTION)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in Scala or Java", what)});
+    const bool is_java = f->function_case == CONNECT__STREAMING_FOREACH_FUNCTION__FUNCTION_SCALA_FUNCTION;
+    if (!is_java && f->function_case != CONNECT__STREAMING_FOREACH_FUNCTION__FUNCTION_PYTHON_FUNCTION)
+        return sc_request_invalid(SC_F("%s has no function", what));
+    if (is_java && m->foreach_batch)
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", "foreachBatch from this Java or Scala client; start the program with sparkc submit"});
     if (m->foreach_batch && m->foreach_writer)
         return SC_ERR(STREAM_PLAN, {"message", "A query cannot have both foreach and foreachBatch. Remove one."});
     if (c->spec.n_partition_by || c->spec.table.n)
         return SC_ERR(STREAM_PLAN, {"message", SC_F("'%s' does not support partitioning or a table.", what)});
+    if (is_java)
+        return sc_java_foreach_sink(r, c, f->scala_function, &c->spec.sink);
     return (m->foreach_batch ? sc_foreach_batch_sink : sc_foreach_sink)(c, f->python_function, &c->spec.sink);
 }
 
@@ -175,7 +181,7 @@ static struct sc_error *prepare(struct sc_request *r, const message *m, struct s
     SC_TRY(specify(r, m, q->context));
     struct sc_error *e = copy_session(r, q->context, &own);
     if (!e)
-        e = open_function_sink(q->context, m);
+        e = open_function_sink(r, q->context, m);
     if (e) {
         sc_session_free(own);
         return e;

@@ -94,6 +94,8 @@ void sc_listeners_await_ends(struct sc_request *r);
 
 /* ---- foreach.c, foreach_batch.c: sinks for sc_stream_spec ---- */
 
+struct sc_error *sc_java_foreach_sink(struct sc_request *r, struct sc_stream_context *c,
+                                      const Connect__ScalarScalaUDF *m, struct sc_stream_sink **ret);
 struct sc_error *sc_foreach_sink(struct sc_stream_context *c, const Connect__PythonUDF *m, struct sc_stream_sink **ret);
 struct sc_error *sc_foreach_batch_sink(struct sc_stream_context *c, const Connect__PythonUDF *m,
                                        struct sc_stream_sink **ret);

@@ -1,0 +1,189 @@
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.tools.JavaFileObject;
+import javax.tools.SimpleJavaFileObject;
+import javax.tools.ToolProvider;
+
+/**
+ * Compiles the other files against Spark's jars, and writes the options of the JVMs that run them.
+ *
+ * <p>Usage: {@code java Build.java WORK CLIENT_JAR TARGET [OPTION_OF_JAVAC ...]}. The sources are
+ * in WORK/sources. WORK becomes TARGET, unless another process has made that meanwhile.
+ */
+public final class Build {
+  /** Spark's other jars are its own engine, which nothing must start by accident. */
+  private static final Pattern SPARK_LIBRARY =
+      Pattern.compile(
+          "spark-(common-utils|config|core|kvstore|launcher|mllib-local|network|sketch|tags"
+              + "|unsafe|variant)[-_].*");
+
+  private static final List<String> OPENED_PACKAGES =
+      List.of(
+          "java.io",
+          "java.lang",
+          "java.lang.invoke",
+          "java.lang.reflect",
+          "java.net",
+          "java.nio",
+          "java.util",
+          "java.util.concurrent",
+          "java.util.concurrent.atomic",
+          "jdk.internal.loader",
+          "sun.nio.ch",
+          "sun.nio.cs",
+          "sun.util.calendar");
+
+  private static final String LOG_SETTINGS = "sparkc-log4j2.properties";
+  private static final Duration UNUSED_MAX = Duration.ofDays(30);
+
+  private Build() {}
+
+  /** A Scala object is a class whose name ends with "$", which would be awkward in a file's. */
+  private static final class Source extends SimpleJavaFileObject {
+    Source(URI file) {
+      super(file, Kind.SOURCE);
+    }
+
+    @Override
+    public CharSequence getCharContent(boolean ignoresErrors) throws IOException {
+      return Files.readString(Path.of(uri));
+    }
+
+    @Override
+    public boolean isNameCompatible(String name, Kind other) {
+      return super.isNameCompatible(name.replace("$", "Object"), other);
+    }
+  }
+
+  private static List<Path> filesIn(Path directory, int depth, String suffix) throws IOException {
+    try (Stream<Path> all = Files.walk(directory, depth)) {
+      return all.filter(path -> path.toString().endsWith(suffix)).sorted().toList();
+    }
+  }
+
+  private static List<Path> jarsIn(Path directory, Predicate<String> isWanted) throws IOException {
+    return filesIn(directory, 1, ".jar").stream()
+        .filter(jar -> isWanted.test(jar.getFileName().toString()))
+        .collect(Collectors.toCollection(ArrayList::new));
+  }
+
+  private static List<Path> libraries(Path client) throws IOException {
+    List<Path> jars =
+        jarsIn(
+            client.getParent().getParent(),
+            name -> !name.startsWith("spark-") || SPARK_LIBRARY.matcher(name).matches());
+    jars.add(0, client);
+    return jars;
+  }
+
+  /** Scala's compiler must know every class that a signature of the API names. */
+  private static List<Path> shellLibraries(Path client) throws IOException {
+    List<Path> jars = jarsIn(client.getParent(), name -> !name.startsWith("spark-"));
+    jars.addAll(jarsIn(client.getParent().getParent(), name -> name.startsWith("spark-sql_")));
+    return jars;
+  }
+
+  private static String join(List<Path> paths) {
+    return paths.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+  }
+
+  private static boolean compile(Path work, List<Path> libraries, List<String> more)
+      throws IOException {
+    List<JavaFileObject> sources = new ArrayList<>();
+    for (Path file : filesIn(work.resolve("sources"), Integer.MAX_VALUE, ".java")) {
+      sources.add(new Source(file.toUri()));
+    }
+    String classes = Files.createDirectory(work.resolve("classes")).toString();
+    List<String> options = new ArrayList<>(more);
+    options.addAll(List.of("-proc:none", "-implicit:none", "-sourcepath", "", "-d", classes));
+    // Concatenation by invokedynamic costs a JVM tens of milliseconds to set up.
+    options.addAll(List.of("-XDstringConcat=inline", "-cp", join(libraries)));
+    String jar = work.resolve("sparkc.jar").toString();
+    Files.copy(work.resolve("sources").resolve(LOG_SETTINGS), Path.of(classes, LOG_SETTINGS));
+    return ToolProvider.getSystemJavaCompiler()
+            .getTask(null, null, null, options, null, sources)
+            .call()
+        && java.util.spi.ToolProvider.findFirst("jar")
+                .orElseThrow()
+                .run(System.out, System.err, "-cf", jar, "-C", classes, ".")
+            == 0;
+  }
+
+  private static void writeOptions(Path file, List<Path> classPath, String... own)
+      throws IOException {
+    List<String> options = new ArrayList<>(List.of("-XX:+IgnoreUnrecognizedVMOptions"));
+    for (String name : OPENED_PACKAGES) {
+      options.add("--add-opens=java.base/" + name + "=ALL-UNNAMED");
+    }
+    options.add("--enable-native-access=ALL-UNNAMED");
+    options.add("-Dio.netty.tryReflectionSetAccessible=true");
+    options.add("-Dorg.sparkproject.io.netty.tryReflectionSetAccessible=true");
+    options.addAll(List.of(own));
+    options.addAll(List.of("-cp", join(classPath)));
+    options.replaceAll(text -> '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"');
+    Files.write(file, options, StandardCharsets.UTF_8);
+  }
+
+  private static void remove(Path directory) throws IOException {
+    try (Stream<Path> all = Files.walk(directory)) {
+      all.sorted(Comparator.reverseOrder()).forEach(path -> path.toFile().delete());
+    }
+  }
+
+  /** Each use of a build renews the time of its directory. */
+  private static void removeUnused(Path cache) throws IOException {
+    for (Path other : filesIn(cache, 1, "")) {
+      if (other.getFileName().toString().matches("[0-9a-f]{24}(\\.\\w{6})?")
+          && other.toFile().lastModified() < Instant.now().minus(UNUSED_MAX).toEpochMilli()) {
+        remove(other);
+      }
+    }
+  }
+
+  public static void main(String[] arguments) throws IOException {
+    Path work = Path.of(arguments[0]);
+    Path client = Path.of(arguments[1]);
+    Path target = Path.of(arguments[2]);
+    List<Path> classPath = libraries(client);
+    List<Path> all = new ArrayList<>(classPath);
+    all.addAll(jarsIn(client.getParent(), name -> !name.startsWith("spark-")));
+    if (!compile(work, all, List.of(arguments).subList(3, arguments.length))) {
+      System.exit(1);
+    }
+    remove(work.resolve("classes"));
+    remove(work.resolve("sources"));
+    classPath.add(0, target.resolve("sparkc.jar"));
+    writeOptions(
+        work.resolve("worker.options"),
+        classPath,
+        "-Darrow.struct.conflict.policy=CONFLICT_APPEND",
+        "-Darrow.enable_null_check_for_get=false",
+        "-Darrow.enable_unsafe_memory_access=true",
+        "-XX:+UseParallelGC");
+    writeOptions(work.resolve("driver.options"), classPath);
+    classPath.addAll(shellLibraries(client));
+    writeOptions(work.resolve("shell.options"), classPath);
+    try {
+      Files.move(work, target, StandardCopyOption.ATOMIC_MOVE);
+      removeUnused(target.getParent());
+    } catch (IOException | java.io.UncheckedIOException error) {
+      if (!Files.isDirectory(target)) {
+        throw error;
+      }
+    }
+  }
+}

@@ -1,0 +1,210 @@
+package sparkc.driver;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.spark.SparkContext;
+import org.apache.spark.sql.connect.client.RetryPolicy;
+import org.apache.spark.sql.connect.client.SparkConnectClient;
+import scala.collection.immutable.List$;
+import sparkc.shared.Failures;
+
+/** The running application: one server and its sessions. It is thread-safe. */
+public final class Application {
+  private static final Set<String> CLIENT_SETTINGS = Set.of("spark.remote", "spark.api.mode");
+  private static final Set<String> QUIET_LEVELS = Set.of("ERROR", "FATAL", "OFF");
+  private static volatile Application running;
+  private static boolean hasShutdownHook;
+  private static volatile boolean hasFailed;
+
+  private final long startTimeMs = System.currentTimeMillis();
+  private final Map<String, String> settings;
+  private final Map<String, String> lateSettings = new ConcurrentHashMap<>(); // of all sessions
+  private final Map<Session, Boolean> sessions = new WeakHashMap<>();
+  private final Server server; // null with --remote
+  private final String url;
+  private SparkContext context;
+  private Session own;
+  private volatile boolean isStopped;
+
+  private Application(Map<String, String> settings) throws IOException, InterruptedException {
+    this.settings = settings;
+    Map<String, String> given = new TreeMap<>(settings);
+    given.keySet().removeAll(CLIENT_SETTINGS);
+    server = settings.containsKey("spark.remote") ? null : new Server(given);
+    setLogLevel(settings.getOrDefault("spark.log.level", "WARN"));
+    url = server == null ? settings.get("spark.remote") : server.awaitAddress();
+  }
+
+  /** The running one; else a new one, with these settings above those of the command line. */
+  public static synchronized Application start(Map<String, String> options) {
+    if (running != null) {
+      return running;
+    }
+    if (System.getenv("SPARKC_LAUNCH_DIR") == null) {
+      throw Failures.unsupported("A function cannot use a SparkSession; only the driver can.");
+    }
+    Map<String, String> settings = Launch.settings();
+    settings.putAll(options);
+    // The program's own JAR stays, as it does in Spark's local mode.
+    settings.merge("spark.jars", System.getProperty("spark.jars", ""), Application::union);
+    try {
+      running = new Application(settings);
+    } catch (IOException | InterruptedException error) {
+      throw new IllegalStateException("sparkc did not start: " + error.getMessage());
+    }
+    if (!hasShutdownHook) {
+      Runtime.getRuntime().addShutdownHook(new Thread(Application::stopRunning, "sparkc-stop"));
+      hasShutdownHook = true;
+    }
+    return running;
+  }
+
+  private static String union(String first, String second) {
+    return String.join(
+        ",", new java.util.LinkedHashSet<>(List.of((second + "," + first).split(","))));
+  }
+
+  static void markFailed() {
+    hasFailed = true;
+  }
+
+  private static void stopRunning() {
+    Application application = running; // without the lock, which a start may hold for long
+    if (application != null) {
+      application.isStopped = true;
+      if (application.server != null) {
+        application.server.stop(hasFailed);
+      }
+    }
+  }
+
+  /** Ends all sessions, and the server. A later builder starts another application. */
+  public void stop() {
+    synchronized (Application.class) {
+      if (running != this) {
+        return;
+      }
+      stopRunning();
+      running = null;
+    }
+    allSessions().forEach(session -> session.disconnect(server == null));
+  }
+
+  public boolean isStopped() {
+    return isStopped;
+  }
+
+  // ---- sessions ----
+
+  /** `id` is that of a session that the server has; null: it is a new one. */
+  Session connect(String id) {
+    SparkConnectClient.Builder builder = SparkConnectClient.builder().connectionString(url);
+    if (id != null) {
+      builder.sessionId(id);
+    }
+    BatchFunctions batches = new BatchFunctions();
+    if (server != null) { // it does not come back once it has ended
+      builder.option("authorization", "Bearer " + server.token);
+      builder.retryPolicy(List$.MODULE$.<RetryPolicy>empty());
+    }
+    Session session = new Session(this, builder.interceptor(batches).build());
+    batches.serve(session);
+    synchronized (sessions) {
+      sessions.put(session, true);
+    }
+    if (id == null) {
+      lateSettings.forEach(session.conf()::set);
+    }
+    if (id == null && server == null) {
+      apply(session, settings, false);
+      for (Path jar : Launch.paths("spark.jars")) {
+        session.addArtifact(jar.toUri());
+      }
+    }
+    return session;
+  }
+
+  void release(Session session) {
+    synchronized (sessions) {
+      sessions.remove(session);
+    }
+    session.disconnect(true);
+  }
+
+  /** Sets those of a builder's options that can still change. */
+  void apply(Session session, Map<String, String> options, boolean areLate) {
+    List<String> ignored = new ArrayList<>();
+    options.forEach(
+        (key, value) -> {
+          if (key.equals("spark.app.name") || CLIENT_SETTINGS.contains(key)) {
+            return;
+          }
+          if (!session.trySet(key, value) && areLate && !Objects.equals(value, settings.get(key))) {
+            ignored.add(key);
+          }
+        });
+    if (!ignored.isEmpty() && (server == null || server.showsWarnings)) {
+      System.err.println(
+          "WARN: The application already runs, so these are ignored: "
+              + String.join(", ", ignored)
+              + ".");
+    }
+  }
+
+  /** Those of `options` that it did not start with. */
+  Map<String, String> changed(Map<String, String> options) {
+    Map<String, String> changed = new TreeMap<>(options);
+    changed.entrySet().removeIf(option -> option.getValue().equals(settings.get(option.getKey())));
+    changed.remove("spark.jars"); // it has got more of them
+    return changed;
+  }
+
+  public List<Session> allSessions() {
+    synchronized (sessions) {
+      return List.copyOf(sessions.keySet());
+    }
+  }
+
+  // ---- for SparkContext ----
+
+  public synchronized SparkContext context() {
+    return context == null ? context = new SparkContext(this) : context;
+  }
+
+  public long startTimeMs() {
+    return startTimeMs;
+  }
+
+  public Map<String, String> settings() {
+    Map<String, String> all = new TreeMap<>(settings);
+    all.putAll(lateSettings);
+    return all;
+  }
+
+  /** A value that the engine has worked out, such as spark.app.id. */
+  public synchronized String ask(String key) {
+    own = own == null ? connect(null) : own;
+    return own.conf().get(key);
+  }
+
+  public void setInAllSessions(String key, String value) {
+    lateSettings.put(key, value);
+    allSessions().forEach(session -> session.conf().set(key, value));
+  }
+
+  /** The engine logs only warnings and errors. */
+  public void setLogLevel(String level) {
+    if (server != null) {
+      server.showsWarnings = !QUIET_LEVELS.contains(level.toUpperCase(Locale.ROOT));
+    }
+  }
+}

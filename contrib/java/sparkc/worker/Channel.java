@@ -1,0 +1,121 @@
+package sparkc.worker;
+
+import java.io.IOException;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.sparkproject.org.apache.arrow.memory.ArrowBuf;
+import org.sparkproject.org.apache.arrow.memory.BufferAllocator;
+import org.sparkproject.org.apache.arrow.memory.RootAllocator;
+
+/**
+ * A worker's frames (roles/executor/python/worker.h). It waits without a deadline: the executor
+ * closes the connection when it gives a job up, and so does its end.
+ */
+final class Channel implements AutoCloseable {
+  static final int BATCH = 2;
+  static final int DONE = 4;
+  static final int FAILED = 5;
+  static final BufferAllocator ALLOCATOR = new RootAllocator();
+
+  private static final int FETCH = 8;
+  private static final int FETCHED = 9;
+  private static final int HEADER_BYTES = 8;
+  private static final int SOCKET_BUFFER_BYTES = 4 << 20; // or what the kernel grants
+
+  /** The executor wants no more. It is an Error so that functions do not catch it by accident. */
+  static final class Closed extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  /** Whoever receives it closes `bytes`. */
+  record Frame(int kind, ArrowBuf bytes, int length) {
+    ByteBuffer view() {
+      return bytes.nioBuffer(0, length);
+    }
+  }
+
+  private final SocketChannel socket;
+  private final ByteBuffer header =
+      ByteBuffer.allocateDirect(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+  private final Deque<Frame> early = new ArrayDeque<>(); // those that came while a request waited
+
+  Channel(SocketChannel socket) throws IOException {
+    this.socket = socket.setOption(StandardSocketOptions.SO_SNDBUF, SOCKET_BUFFER_BYTES);
+  }
+
+  /** A function may leave its thread interrupted, which would close the socket. */
+  private void transfer(boolean writes, ByteBuffer... parts) {
+    boolean wasInterrupted = Thread.interrupted();
+    try {
+      while (parts[0].hasRemaining() || parts[parts.length - 1].hasRemaining()) {
+        if ((writes ? socket.write(parts) : socket.read(parts)) < 0) {
+          throw new Closed();
+        }
+      }
+    } catch (IOException error) {
+      throw new Closed();
+    } finally {
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private Frame read() {
+    transfer(false, header.clear());
+    int length = header.getInt(Integer.BYTES);
+    Frame frame = new Frame(header.getInt(0), ALLOCATOR.buffer(length), length);
+    try {
+      transfer(false, frame.view());
+    } catch (Closed closed) {
+      frame.bytes().close();
+      throw closed;
+    }
+    return frame;
+  }
+
+  Frame receive() {
+    return early.isEmpty() ? read() : early.remove();
+  }
+
+  private static ByteBuffer toHeap(Frame frame) {
+    try {
+      return ByteBuffer.allocate(frame.length()).put(frame.view()).flip();
+    } finally {
+      frame.bytes().close();
+    }
+  }
+
+  ByteBuffer receiveBytes() {
+    return toHeap(receive());
+  }
+
+  void send(int kind, ByteBuffer bytes) {
+    transfer(true, header.clear().putInt(kind).putInt(bytes.remaining()).flip(), bytes);
+  }
+
+  void send(int kind, String text) {
+    send(kind, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /** The path of the executor's copy of an artifact; empty if the driver does not have it. */
+  String fetch(String digest) {
+    send(FETCH, digest);
+    Frame frame;
+    while ((frame = read()).kind() != FETCHED) {
+      early.add(frame);
+    }
+    return Fields.decode(toHeap(frame));
+  }
+
+  @Override
+  public void close() throws IOException {
+    early.forEach(frame -> frame.bytes().close());
+    socket.close();
+  }
+}

@@ -1,0 +1,112 @@
+package sparkc.worker;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import sparkc.shared.Failures;
+import sparkc.shared.Logs;
+import sparkc.shared.TimeClasses;
+
+/** The JVM of an executor (roles/executor/jvm/process.h). Each worker is a thread. */
+public final class Main {
+  private static final int GRACE_MS = 10_000; // for a function that its executor has given up
+  private static final int STUCK_STATUS = 70;
+
+  /** The workers that run a job which their executor still wants. */
+  private static final Set<Thread> BUSY = ConcurrentHashMap.newKeySet();
+
+  private Main() {}
+
+  private static Thread start(String name, Runnable work) {
+    Thread thread = new Thread(null, work, name, 4 << 20); // the stack of Spark's tasks
+    thread.setDaemon(true);
+    thread.start();
+    return thread;
+  }
+
+  /** The executor never writes to such a connection. */
+  private static void awaitEnd(SocketChannel connection) {
+    try (connection) {
+      connection.read(ByteBuffer.allocate(1));
+    } catch (IOException error) {
+      // that is an end too
+    }
+  }
+
+  /** False if it has failed, after which the executor uses this worker no more. */
+  private static boolean run(Channel channel, Fields record) throws IOException {
+    try (Job job = new Job(channel, record)) {
+      job.run();
+    } catch (Channel.Closed closed) {
+      return false;
+    } catch (Throwable error) { // whatever the function throws
+      Thread.interrupted(); // or the channel would close
+      channel.send(Channel.FAILED, Failures.summarize(error));
+      return false;
+    }
+    Thread.interrupted();
+    channel.send(Channel.DONE, "");
+    return true;
+  }
+
+  private static void serve(SocketChannel socket) {
+    try (Channel channel = new Channel(socket)) {
+      for (boolean goesOn = true; goesOn; ) {
+        Fields record = new Fields(channel.receiveBytes());
+        BUSY.add(Thread.currentThread());
+        try {
+          goesOn = run(channel, record);
+        } finally {
+          BUSY.remove(Thread.currentThread());
+        }
+      }
+    } catch (IOException | Channel.Closed error) {
+      // the executor wants no more
+    }
+  }
+
+  /** A thread cannot be killed. One that goes on ends the JVM, as soon as that hurts no job. */
+  private static void watch(SocketChannel lifeline, Thread worker) {
+    awaitEnd(lifeline);
+    BUSY.remove(worker);
+    worker.interrupt();
+    try {
+      for (worker.join(GRACE_MS); worker.isAlive(); worker.join(GRACE_MS / 10)) {
+        BUSY.remove(worker);
+        if (BUSY.isEmpty()) {
+          System.err.println("WARN: A cancelled Java or Scala function goes on; its JVM ends.");
+          Runtime.getRuntime().halt(STUCK_STATUS);
+        }
+      }
+    } catch (InterruptedException error) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  public static void main(String[] arguments) throws IOException {
+    ServerSocketChannel listener = (ServerSocketChannel) System.inheritedChannel();
+    SocketChannel tie = listener.accept();
+    start(
+        "sparkc-tie",
+        () -> {
+          awaitEnd(tie);
+          System.exit(0);
+        });
+    try {
+      Logs.configure(Main.class.getClassLoader());
+      TimeClasses.install(Job::usesJava8Times);
+      for (int number = 0; ; number++) {
+        SocketChannel socket = listener.accept();
+        SocketChannel lifeline = listener.accept();
+        Thread worker = start("sparkc-worker-" + number, () -> serve(socket));
+        start("sparkc-lifeline-" + number, () -> watch(lifeline, worker));
+      }
+    } catch (IOException | RuntimeException | Error error) {
+      error.printStackTrace();
+      Runtime.getRuntime().halt(1); // a thread of the user's must not keep it alive
+    }
+  }
+}

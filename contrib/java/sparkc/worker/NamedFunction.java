@@ -1,0 +1,72 @@
+package sparkc.worker;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import org.apache.spark.sql.catalyst.JavaTypeInference;
+import org.apache.spark.sql.types.DataType;
+import org.sparkproject.org.apache.arrow.vector.VarBinaryVector;
+import sparkc.shared.Failures;
+
+/** A class that registerJavaFunction or CREATE FUNCTION has named. */
+interface NamedFunction {
+  Scalars.Callable callable() throws Exception;
+
+  DataType returns() throws Exception;
+
+  default boolean isDeterministic() {
+    return true;
+  }
+
+  /** One of Spark's interfaces UDF0 to UDF22. */
+  record OfSpark(Object function, Class<?> type, int count) implements NamedFunction {
+    @Override
+    public Scalars.Callable callable() throws ReflectiveOperationException {
+      return Scalars.spread(function, type, "call", count);
+    }
+
+    @Override
+    public DataType returns() {
+      Method call =
+          Arrays.stream(function.getClass().getMethods())
+              .filter(m -> m.getName().equals("call") && m.getParameterCount() == count)
+              .min((x, y) -> Boolean.compare(x.isBridge(), y.isBridge()))
+              .orElseThrow();
+      return JavaTypeInference.inferDataType(call.getGenericReturnType())._1();
+    }
+  }
+
+  static NamedFunction load(Job job, Fields record) throws Exception {
+    Class<?> given = Class.forName(record.text("class"), true, job.loader);
+    int count = record.all("keyword").size();
+    for (int n = 0; n <= 22; n++) {
+      Class<?> type = Class.forName("org.apache.spark.sql.api.java.UDF" + n);
+      if (type.isAssignableFrom(given) && n != count) {
+        throw new IllegalArgumentException("It takes " + n + " arguments, not " + count + ".");
+      }
+      if (type.isAssignableFrom(given)) {
+        return new OfSpark(given.getConstructor().newInstance(), type, count);
+      }
+    }
+    return new HiveFunction(given, record.records("parameters"));
+  }
+
+  /** Answers roles/driver/compiler/analyzer/functions/java.c. */
+  static void describe(Job job) {
+    byte[] reply;
+    try {
+      NamedFunction function = load(job, job.function);
+      byte[] type = Fields.encode("returns", function.returns().json());
+      byte[] flag = Fields.encode("nondeterministic", function.isDeterministic() ? "0" : "1");
+      reply = Arrays.copyOf(type, type.length + flag.length);
+      System.arraycopy(flag, 0, reply, type.length, flag.length);
+    } catch (ClassNotFoundException error) {
+      reply = Fields.encode("refusal", "no JAR has it. Name its JAR in USING JAR or --jars.");
+    } catch (IllegalArgumentException error) {
+      reply = Fields.encode("refusal", String.valueOf(error.getMessage()));
+    } catch (Exception | LinkageError error) {
+      reply = Fields.encode("refusal", Failures.summarize(error));
+    }
+    ((VarBinaryVector) job.output.column(0)).setSafe(0, reply);
+    job.output.endRow();
+  }
+}

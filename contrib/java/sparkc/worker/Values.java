@@ -1,0 +1,128 @@
+package sparkc.worker;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
+import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
+import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
+import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders.EncoderField;
+import org.apache.spark.sql.catalyst.encoders.RowEncoder$;
+import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers;
+import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers$;
+import org.apache.spark.sql.connect.client.arrow.ArrowSerializer;
+import org.apache.spark.sql.connect.client.arrow.ArrowSerializer$;
+import org.apache.spark.sql.util.ArrowUtils;
+import org.sparkproject.org.apache.arrow.vector.BaseVariableWidthVector;
+import org.sparkproject.org.apache.arrow.vector.FieldVector;
+import org.sparkproject.org.apache.arrow.vector.VectorSchemaRoot;
+import org.sparkproject.org.apache.arrow.vector.complex.ListVector;
+import org.sparkproject.org.apache.arrow.vector.types.pojo.ArrowType;
+import org.sparkproject.org.apache.arrow.vector.types.pojo.Field;
+import org.sparkproject.org.apache.arrow.vector.types.pojo.FieldType;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** Between Arrow's vectors and the user's objects, with the converters of Spark's client. */
+final class Values {
+  private final String timeZone;
+
+  Values(String timeZone) {
+    this.timeZone = timeZone;
+  }
+
+  /** The classes that a Row has for that type. A lenient one also writes similar classes. */
+  static AgnosticEncoder<?> untyped(Field field, boolean isLenient) {
+    return RowEncoder$.MODULE$.encoderForDataType(ArrowUtils.fromArrowField(field), isLenient);
+  }
+
+  /** A DataFrame's encoder has no schema; nor has it inside the pairs of joinWith. */
+  private static AgnosticEncoder<?> bound(AgnosticEncoder<?> encoder, Field field) {
+    if (encoder instanceof AgnosticEncoders.UnboundRowEncoder$) {
+      return untyped(field, false);
+    }
+    if (!(encoder instanceof AgnosticEncoders.ProductEncoder<?> product)
+        || !encoder.clsTag().runtimeClass().getName().startsWith("scala.Tuple")
+        || product.fields().size() != field.getChildren().size()) {
+      return encoder;
+    }
+    List<EncoderField> fields = new ArrayList<>();
+    for (EncoderField f : CollectionConverters.asJava(product.fields())) {
+      AgnosticEncoder<?> own = bound(f.enc(), field.getChildren().get(fields.size()));
+      fields.add(
+          new EncoderField(
+              f.name(), own, f.nullable(), f.metadata(), f.readMethod(), f.writeMethod()));
+    }
+    return new AgnosticEncoders.ProductEncoder<>(
+        product.clsTag(),
+        CollectionConverters.asScala(fields).toSeq(),
+        product.outerPointerGetter());
+  }
+
+  /** `data` is a vector or a batch. */
+  private IntFunction<Object> checked(AgnosticEncoder<?> encoder, Object data, IntConsumer check) {
+    ArrowDeserializers.Deserializer<Object> reader =
+        ArrowDeserializers$.MODULE$.deserializerFor(Encoders.forArguments(encoder), data, timeZone);
+    if (check == null) {
+      return reader::get;
+    }
+    return row -> {
+      check.accept(row);
+      return reader.get(row);
+    };
+  }
+
+  /** Of one value. */
+  IntFunction<Object> reader(AgnosticEncoder<?> given, FieldVector vector) {
+    AgnosticEncoder<?> encoder = bound(given, vector.getField());
+    return checked(encoder, vector, Nulls.ofArgument(encoder, vector));
+  }
+
+  /** Of a scalar function's argument. `given` may be null. */
+  IntFunction<Object> argumentReader(AgnosticEncoder<?> given, FieldVector vector) {
+    boolean isUntyped = given == null || given instanceof AgnosticEncoders.UnboundRowEncoder$;
+    return reader(
+        isUntyped ? Encoders.forUntypedArgument(untyped(vector.getField(), false)) : given, vector);
+  }
+
+  private static boolean takesAllColumns(AgnosticEncoder<?> encoder) {
+    return encoder.isStruct() || encoder instanceof AgnosticEncoders.UnboundRowEncoder$;
+  }
+
+  /** Of a Dataset's object, from a struct of all its columns. */
+  IntFunction<Object> objectReader(AgnosticEncoder<?> encoder, FieldVector row) {
+    return reader(encoder, takesAllColumns(encoder) ? row : row.getChildrenFromFields().get(0));
+  }
+
+  /** The same from the columns themselves. */
+  IntFunction<Object> objectReader(AgnosticEncoder<?> given, VectorSchemaRoot columns) {
+    if (!takesAllColumns(given)) {
+      return reader(given, columns.getVector(0));
+    }
+    Field row =
+        new Field(
+            "", FieldType.notNullable(ArrowType.Struct.INSTANCE), columns.getSchema().getFields());
+    AgnosticEncoder<?> encoder = bound(given, row);
+    return checked(encoder, columns, Nulls.ofFields(encoder, columns.getFieldVectors()));
+  }
+
+  /** `data` is a vector or a batch. */
+  static ArrowSerializer.Serializer writer(AgnosticEncoder<?> encoder, Object data) {
+    return ArrowSerializer$.MODULE$.serializerFor(Encoders.forResults(encoder), data);
+  }
+
+  /** About how many bytes the first rows have, while the vector is being written. */
+  static long bytesOf(FieldVector vector, int rows) {
+    if (vector instanceof BaseVariableWidthVector text) {
+      return text.getLastSet() < 0 ? 0 : text.getEndOffset(text.getLastSet());
+    }
+    if (vector instanceof ListVector list) {
+      int last = list.getLastSet();
+      return last < 0 ? 0 : bytesOf(list.getDataVector(), list.getElementEndIndex(last));
+    }
+    long bytes = (long) rows * Long.BYTES;
+    for (FieldVector child : vector.getChildrenFromFields()) {
+      bytes += bytesOf(child, rows);
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,149 @@
+"""Java and Scala: sources, build files, JARs, and what this machine needs to run them."""
+
+from __future__ import annotations
+
+import glob
+import importlib.util
+import os
+import re
+import shutil
+import zipfile
+import zlib
+from typing import NamedTuple
+
+from .project import Place, Project
+
+CLASS_BYTES_MAX = 4 << 20
+JAR_BYTES_MAX = 1 << 30  # of its classes, unpacked
+LIBRARY_PACKAGES = ("org/apache/spark/", "scala/", "io/delta/", "org/apache/iceberg/")
+DATA_SOURCES = "META-INF/services/org.apache.spark.sql.sources.DataSourceRegister"
+CLIENT_JAR = "jars/connect-repl/spark-connect-client-jvm_2.13-*.jar"
+# As in contrib/java/sparkc/shared/Failures.java.
+OF_SCALA_2_12 = re.compile(
+    rb"scala/(Serializable|collection/(generic/CanBuildFrom|mutable/WrappedArray|(Gen)?Traversable))"
+)
+BUILT_FOR_2_12 = re.compile(r"""\bspark-(sql|core)_2\.1[12]\b|(?i:scala[\w.]*version)\W{1,8}2\.1[12]\b""")
+REBUILD = "Build it with Scala 2.13 and Spark 4."
+
+
+class Refusal(NamedTuple):
+    what: str
+    remedy: str
+    in_source: str
+    in_class: bytes
+
+
+REFUSALS = (
+    Refusal(
+        "RDDs",
+        "Use a Dataset: it has map, flatMap, mapPartitions and groupByKey.",
+        r"\borg\.apache\.spark\.rdd\b|\bJava(Pair|Double)?RDD\b|\.(rdd|toJavaRDD|javaRDD)\b"
+        r"|\.(parallelize|makeRDD|wholeTextFiles)\(|\b(sc|jsc|sparkContext(\(\))?)\.textFile\(",
+        rb"org/apache/spark/(rdd/|api/java/Java\w*RDD)",
+    ),
+    Refusal(
+        "accumulators",
+        "Use Dataset.observe or an aggregation.",
+        r"\.(long|double|collection)Accumulator\b|\bAccumulatorV2\b",
+        rb"org/apache/spark/util/\w*Accumulator",
+    ),
+    Refusal(
+        "functions with state",
+        "Use an aggregation, or Python's applyInPandasWithState or transformWithState.",
+        r"\.((flatM|m)apGroupsWithState|transformWithState)\b",
+        rb"apGroupsWithState|transformWithState",
+    ),
+    Refusal(
+        "MLlib, GraphX or DStreams",
+        "Use pyspark.ml, GraphFrames or Structured Streaming.",
+        r"\borg\.apache\.spark\.(ml|mllib|graphx|streaming)\.",
+        rb"org/apache/spark/(ml|mllib|graphx|streaming)/",
+    ),
+)
+
+
+def _has_java() -> bool:
+    home = os.environ.get("JAVA_HOME")
+    return bool(shutil.which("java", path=os.path.join(home, "bin") if home else None))
+
+
+def _has_jars() -> bool:
+    pyspark = importlib.util.find_spec("pyspark")
+    homes = [os.environ.get("SPARK_HOME"), *((pyspark and pyspark.submodule_search_locations) or ())]
+    return any(home and glob.glob(os.path.join(glob.escape(home), CLIENT_JAR)) for home in homes)
+
+
+def require_runtime(project: Project, place: Place) -> None:
+    """As roles/executor/jvm/runtime.c looks for it. One finding for each lack is enough."""
+    if project.requires_java:
+        return
+    project.requires_java = True
+    if not _has_java():
+        message = "This requires Java, and this machine has none in JAVA_HOME or PATH."
+        project.add(place, "blocker", "java", message, "Install a JDK 17 or later.")
+    if not _has_jars():
+        message = "This requires Spark's jars, and this machine has none in SPARK_HOME or in pyspark."
+        project.add(place, "blocker", "java", message, "Install pyspark 4, or set SPARK_HOME to a Spark 4.")
+
+
+def _line_of(text: str, found: re.Match[str]) -> int:
+    return text.count("\n", 0, found.start()) + 1
+
+
+def read_source(project: Project, text: str, path: str) -> None:
+    code = re.sub(r"(?m)^[ \t]*(//|/?\*).*", "", text)  # comments that have their lines to themselves
+    imports = re.search(r"(?m)^[ \t]*import +(static +)?org\.apache\.spark\b", code)
+    if not imports:
+        return
+    place = Place(path, 0, _line_of(code, imports))
+    project.add(place, "unchecked", "language", "The SQL, data sources and settings of this code are not checked.")
+    require_runtime(project, place)
+    for refusal in REFUSALS:
+        if found := re.search(refusal.in_source, code):
+            message = f"sparkc has no {refusal.what} in Java or Scala."
+            project.add(Place(path, 0, _line_of(code, found)), "blocker", "java", message, refusal.remedy)
+
+
+def read_build(project: Project, text: str, path: str) -> None:
+    if "org.apache.spark" in text and (found := BUILT_FOR_2_12.search(text)):
+        message = "This is built for Scala 2.12 or older, but Spark 4 requires Scala 2.13."
+        project.add(Place(path, 0, _line_of(text, found)), "blocker", "java", message, REBUILD)
+
+
+def _read_classes(project: Project, jar: zipfile.ZipFile, place: Place) -> None:
+    entries = [
+        e for e in jar.infolist() if e.filename.endswith(".class") and not e.filename.startswith(LIBRARY_PACKAGES)
+    ]
+    if sum(min(entry.file_size, CLASS_BYTES_MAX) for entry in entries) > JAR_BYTES_MAX:
+        project.add(place, "unchecked", "file", f"Its classes have more than {JAR_BYTES_MAX >> 20} MiB.")
+        return
+    problems: dict[str, tuple[str, str]] = {}  # the first class with each, and the remedy
+    for entry in entries:
+        with jar.open(entry) as file:
+            code = file.read(CLASS_BYTES_MAX)
+        if b"org/apache/spark/" not in code:
+            continue
+        name = entry.filename.removesuffix(".class").replace("/", ".")
+        require_runtime(project, place)
+        if OF_SCALA_2_12.search(code):
+            problems.setdefault("was compiled for Scala 2.12, but Spark 4 requires Scala 2.13", (name, REBUILD))
+        for refusal in REFUSALS:
+            if re.search(refusal.in_class, code):
+                what = f"uses {refusal.what}, which sparkc does not have in Java or Scala"
+                problems.setdefault(what, (name, refusal.remedy))
+    for what, (name, remedy) in problems.items():
+        project.add(place, "blocker", "java", f"The class {name} {what}.", remedy)
+
+
+def read_jar(project: Project, path: str) -> None:
+    """Nothing in it is run or unpacked to a file."""
+    place = Place(path)
+    try:
+        with zipfile.ZipFile(path) as jar:
+            project.files_read += 1
+            if DATA_SOURCES in jar.namelist():
+                remedy = "Use a built-in format (docs/data-sources.md), or write a Python data source."
+                project.add(place, "warning", "jar", "Its data sources are not loaded.", remedy)
+            _read_classes(project, jar, place)
+    except (zipfile.BadZipFile, zlib.error, EOFError, NotImplementedError, RuntimeError) as error:
+        project.add(place, "unchecked", "file", f"It is not a valid JAR: {error}.")

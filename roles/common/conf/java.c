@@ -1,0 +1,38 @@
+#include "java.h"
+
+#define HEAP_MIB_MIN 256 /* Spark's own classes need that much */
+
+void sc_java_take_option(struct sc_str *text, struct sc_buf *word) {
+    char quote = 0;
+    size_t i = 0;
+    for (; i < text->n && (quote || (unsigned char)text->p[i] > ' '); i++) {
+        const char c = text->p[i];
+        if (c == '\\' && quote != '\'' && i + 1 < text->n)
+            sc_put_u8(word, (uint8_t)text->p[++i]);
+        else if (quote && c == quote)
+            quote = 0;
+        else if (!quote && (c == '"' || c == '\''))
+            quote = c;
+        else
+            sc_put_u8(word, (uint8_t)c);
+    }
+    *text = sc_str_trim(sc_str_sub(*text, i, text->n));
+}
+
+void sc_conf_java_options(const struct sc_conf *c, bool of_driver, struct sc_buf *ret) {
+    static const char *const keys[][2] = {{"spark.executor.defaultJavaOptions", "spark.executor.extraJavaOptions"},
+                                          {"spark.driver.defaultJavaOptions", "spark.driver.extraJavaOptions"}};
+    const int64_t bytes = sc_conf_int(c, of_driver ? SC_K_DRIVER_MEMORY : SC_K_EXECUTOR_MEMORY);
+    sc_put_fmt(ret, "-Xmx%" PRId64 "m", SC_MAX(bytes >> 20, (int64_t)HEAP_MIB_MIN));
+    for (size_t i = 0; i < SC_COUNTOF(keys[0]); i++)
+        if (sc_conf_get(c, keys[of_driver][i]))
+            sc_put_fmt(ret, " %s", sc_conf_get(c, keys[of_driver][i]));
+}
+
+struct sc_str sc_java_path(struct sc_str uri) {
+    const size_t scheme = sc_str_starts(uri, SC_STR("file:"))    ? strlen("file:")
+                          : sc_str_starts(uri, SC_STR("local:")) ? strlen("local:")
+                                                                 : 0;
+    const struct sc_str path = sc_str_sub(uri, scheme, uri.n);
+    return scheme && sc_str_starts(path, SC_STR("///")) ? sc_str_sub(path, 2, path.n) : path;
+}

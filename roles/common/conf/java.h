@@ -1,0 +1,27 @@
+/* The settings of Java and Scala applications. */
+#ifndef SC_CONF_JAVA_H
+#define SC_CONF_JAVA_H
+
+#include "base/buf.h"
+#include "conf.h"
+
+/* Set for every application that is a JAR. Empty: its manifest names the class. */
+#define SC_MAIN_CLASS "spark.sparkc.mainClass"
+#define SC_JAVA_OPTIONS "java options" /* the field by which a job's record asks for a JVM */
+
+static inline bool sc_is_jar(const char *path) {
+    return sc_str_ends(sc_str_c(path), SC_STR(".jar"));
+}
+
+static inline bool sc_conf_runs_jar(const struct sc_conf *c) {
+    return sc_conf_get(c, SC_MAIN_CLASS) != NULL;
+}
+
+/* Removes the next of the JVM's options from *text, with a shell's quoting, and appends it to `word`. */
+void sc_java_take_option(struct sc_str *text, struct sc_buf *word);
+/* Appends the options of the driver's JVM, or of an executor's, as such a text: the size of its heap comes first. */
+void sc_conf_java_options(const struct sc_conf *c, bool of_driver, struct sc_buf *ret);
+/* An item of spark.jars or spark.files without the scheme of local files. It points into `uri`. */
+struct sc_str sc_java_path(struct sc_str uri);
+
+#endif

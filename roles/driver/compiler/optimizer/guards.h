@@ -1,0 +1,21 @@
+/* Java and Scala functions in conditional expressions.
+ *
+ * Spark calls them only for the rows that reach them, and programs rely on that: when(c.isNotNull, f(c)). An operator
+ * sees all rows, so such a call gets a last argument, its guard, and its worker skips the rows where that is false. */
+#ifndef SC_OPTIMIZER_GUARDS_H
+#define SC_OPTIMIZER_GUARDS_H
+
+#include "optimizer.h"
+
+/* Returns what takes the place of a call whose arguments are mapped already, or the call itself. `guarded` is the call
+ * with its guard, or else the same. NULL: it has failed. */
+typedef const struct sc_expr *sc_guarded_call_fn(void *ctx, const struct sc_expr *call, const struct sc_expr *guarded);
+
+/* Maps all calls of Python, Java and Scala functions in e, innermost first. With `are_conjuncts_free`, the operands of
+ * an outermost AND do not guard each other. NULL: out of memory, or `map` has failed. */
+const struct sc_expr *sc_opt_map_calls(struct sc_arena *a, const struct sc_expr *e, bool are_conjuncts_free,
+                                       sc_guarded_call_fn *map, void *ctx);
+/* Are both copies of one call that is not deterministic, and does `earlier` have its value for all rows of `later`? */
+bool sc_opt_call_covers(const struct sc_expr *earlier, const struct sc_expr *later);
+
+#endif

@@ -1,0 +1,247 @@
+#!/usr/bin/env python3
+"""Java and Scala programs (jvm/) under sparkc submit: their output beside Spark's, deploy modes, faults and errors.
+
+usage: check_jvm.py [CASE ...]      (a case, or the name of a program)
+"""
+
+import difflib
+import functools
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import jvm_conditions
+import jvm_programs
+import servers
+from deployment import WAIT, Cluster
+from harness import WAIT_S, until
+from processes import run_tests
+
+SOURCES = Path(__file__).with_name("jvm")
+PROGRAMS = "Report Lambdas Beans HiveFunctions Datasets Scalars Typed Groups Aggregators Streams Errors".split()
+TWO_EXECUTORS = "local-cluster[2,1,1024]"
+OLDEST_PYSPARK = "pyspark==4.0.4"
+STATE = tempfile.TemporaryDirectory(prefix="sc-jvm-")
+ENVIRONMENT = jvm_programs.environment(STATE.name)
+OWN = {key: ENVIRONMENT[key] for key in ("SPARK_HOME", "XDG_CACHE_HOME")}
+
+
+def old_scala():
+    return servers.jars("scala-2.12", ["org.scala-lang:scala-compiler:2.12.20"])
+
+
+def oldest_spark():
+    return next(servers.other_pyspark(OLDEST_PYSPARK).rglob("pyspark/jars")).parent
+
+
+def install():
+    old_scala()
+    oldest_spark()
+    jvm_conditions.table()
+
+
+@functools.cache
+def jar(language, home=jvm_programs.SPARK_HOME):
+    path = Path(tempfile.mkdtemp(dir=STATE.name), f"{language}.jar")
+    if language == "library":
+        return jvm_programs.build(path, [*SOURCES.glob("library/*.java")], home=home)
+    return jvm_programs.build(path, [*SOURCES.glob(f"*.{language}")], [jar("library")], home)
+
+
+def run_program(engine, master, name, home=jvm_programs.SPARK_HOME):
+    """Its output and exit status, and its standard error."""
+    application = jar("scala" if (SOURCES / f"{name}.scala").exists() else "java", home)
+    options = ["--master", master, "--class", name, "--files", "note.txt", "--driver-java-options", "-Dcolor='a b'"]
+    options += ["--conf", "spark.report.owner=me", "--conf", "spark.ui.enabled=false"]
+    options += [] if name == "HiveFunctions" else ["--jars", jar("library")]
+    with tempfile.TemporaryDirectory(dir=STATE.name) as directory:
+        Path(directory, "note.txt").write_text("é")
+        command = [*jvm_programs.SUBMIT[engine], *options, application, directory, jar("library"), "", "--x y"]
+        env = jvm_programs.environment(STATE.name, home) | {"LC_ALL": "C.UTF-8", "TZ": "America/Los_Angeles"}
+        done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=WAIT_S)
+    return f"{done.stdout}exit {done.returncode}\n", done.stderr
+
+
+@functools.cache
+def sparks_output(name):
+    output, errors = run_program("spark", "local[2]", name)
+    assert output.count("\n") > 3 and "fails with" not in output, output + errors[-3000:]
+    return output
+
+
+def compare(name, master, home=jvm_programs.SPARK_HOME):
+    output, errors = run_program("sparkc", master, name, home)
+    difference = "".join(difflib.unified_diff(sparks_output(name).splitlines(True), output.splitlines(True), n=0))
+    assert not difference, f"on {master}:\n{difference}{errors[-3000:]}"
+
+
+def program(name):
+    def case(_):
+        for master in "local[2]", TWO_EXECUTORS:
+            compare(name, master)
+
+    case.__name__ = name
+    return case
+
+
+def the_oldest_release_of_spark_4(_):
+    for name in "Report", "Lambdas", "Typed", "Aggregators", "Streams":
+        compare(name, "local[2]", oldest_spark())
+
+
+def faults(scratch, *steps, options=(), **env):
+    done = scratch.run("submit", *options, "--class", "Faults", jar("java"), *steps, env=OWN | env)
+    return dict(line.split(": ", 1) for line in done.stdout.splitlines()) | {"stderr": done.stderr}
+
+
+def crashes_and_exceptions_are_retried_on_a_cluster(scratch):
+    options = ["--master", TWO_EXECUTORS, "--conf", "spark.executor.extraJavaOptions=-Dweight=2"]
+    got = faults(scratch, "halt once", "throw once", "halt", "option", options=options)
+    assert (got["halt once"], got["throw once"], got["option"]) == ("4950", "4950", "200"), got
+    assert "[JAVA_WORKER_EXITED]" in got["halt"] and "exited with status 9" in got["halt"], got
+
+
+def the_application_goes_on_after_any_failure_of_a_function(scratch):
+    expected = {
+        "halt": "exited with status 9",
+        "recurse": "StackOverflowError",
+        "allocate": "--executor-memory",
+        "session": "only the driver can",
+        "cancel": "CANCEL",
+        "rdd": "Use a Dataset",
+        "accumulator": "Dataset.observe",
+        "all columns": "name them",
+        "sum": "4950",
+    }
+    got = faults(scratch, *expected, "uncaught")
+    assert all(text in got[step] for step, text in expected.items()), got
+    assert "sparkc: sparkc runs no RDDs" in got["stderr"], got
+
+
+def descendants(scratch):
+    """The command lines of the processes in the directory."""
+    found = []
+    for process in Path("/proc").glob("[0-9]*"):
+        try:
+            if os.readlink(process / "cwd") == str(scratch.directory):
+                found.append((process / "cmdline").read_text())
+        except OSError:
+            continue
+    return found
+
+
+def a_signal_leaves_nothing_behind(scratch):
+    local = scratch.directory / "local"
+    local.mkdir()
+    for number in signal.SIGINT, signal.SIGTERM, signal.SIGKILL:
+        arguments = ("--conf", f"spark.local.dir={local}", "--class", "Faults", jar("java"), "spin")
+        default = functools.partial(signal.signal, signal.SIGINT, signal.SIG_DFL)
+        process = scratch.start("submit", *arguments, env=OWN, preexec_fn=default, stdout=subprocess.DEVNULL)
+        until("the function", (scratch.directory / "spinning").exists)
+        process.send_signal(number)
+        assert process.wait(WAIT_S) == (-number if number == signal.SIGKILL else 128 + number)
+        until(lambda: f"the end of {descendants(scratch)}", lambda: not descendants(scratch))
+        assert not list(local.iterdir())
+        (scratch.directory / "spinning").unlink()
+
+
+def cluster_deploy_mode_sends_the_jars(scratch):
+    c = Cluster(scratch, workers=0)
+    for _ in range(2):
+        c.add_worker(env=OWN)
+    options = ("--total-executor-cores", "2", "--executor-cores", "1", "--jars", jar("library"))
+    done = c.deploy(*WAIT, *options, "--class", "Lambdas", jar("java"))
+    driver = done.stdout.strip()
+    assert f"{c.output(driver)}exit {done.returncode}\n" == sparks_output("Lambdas"), c.output(driver, "stderr")
+    done = c.deploy(*WAIT, *options, "--class", "Faults", jar("java"), "sum", "uncaught")
+    assert (done.returncode, c.output(done.stdout.strip())) == (1, "sum: 4950\n"), done
+
+
+def a_shared_server_takes_the_jars(scratch):
+    server = scratch.start("connect", "--port", "0", env=OWN, stdout=subprocess.PIPE, text=True)
+    got = faults(scratch, "sum", options=["--remote", server.stdout.readline().strip()])
+    assert got["sum"] == "4950", got
+
+
+def what_cannot_start_says_why(scratch):
+    def refused(status, words, *arguments, **env):
+        done = scratch.run("submit", *arguments, env=OWN | env)
+        assert done.returncode == status and all(word in done.stderr for word in words), done
+
+    (scratch.directory / "Old.scala").write_text("object Old { def main(a: Array[String]) = println(a.map(_ + 1)) }")
+    scalac = ["java", "-cp", f"{old_scala()}/*", "scala.tools.nsc.Main", "-usejavacp", "-d", "old.jar", "Old.scala"]
+    subprocess.run(scalac, cwd=scratch.directory, timeout=WAIT_S, check=True)
+    (scratch.directory / "text.jar").write_text("no")
+    faulty = ("--class", "Faults", jar("java"))
+    refused(1, ["Scala 2.12", "Build it again"], "--class", "Old", "old.jar")
+    refused(1, ["[JAR_NOT_FOUND]", "gone.jar of the application"], "gone.jar")
+    refused(1, ["[JAR_NOT_FOUND]", "gone.jar of spark.jars"], "--jars", "gone.jar", *faulty)
+    refused(1, ["text.jar is not a valid JAR"], "--class", "A", "text.jar")
+    refused(1, ["Add --class"], jar("java"))
+    refused(101, ["the class Nope"], "--class", "Nope", jar("java"))
+    refused(1, ["library/Words", "--jars"], "--class", "Lambdas", jar("java"))
+    refused(1, ["[JAVA_NOT_AVAILABLE]", "Install a JDK"], *faulty, JAVA_HOME="", PATH="/nowhere")
+    refused(1, ["[JAVA_NOT_AVAILABLE]", "Install pyspark"], *faulty, SPARK_HOME="", PYSPARK_PYTHON="false")
+    got = faults(scratch, "sum", options=["--conf", "spark.executorEnv.JAVA_HOME=/nowhere"])
+    assert "JAVA_HOME is /nowhere" in got["sum"], got
+
+
+def the_shell_runs_functions_of_its_own_classes(scratch):
+    lines = """
+        case class Pair(n: Long, word: String)
+        val factor = 3
+        val pairs = spark.range(1000).map(i => Pair(i * factor, library.Words.shout("w" + i % 2)))
+        println("total " + pairs.filter(_.word == "W1!").select(sum(udf((n: Long) => n + 1).apply($"n"))).head())
+        println("setting " + spark.conf.get("spark.mine"))
+    """
+    link = scratch.directory / "spark-shell"
+    link.symlink_to(jvm_programs.SUBMIT["sparkc"][0])
+    options = ("--jars", jar("library"), "--conf", "spark.mine=x")
+    done = scratch.run(*options, program=link, stdin=lines.encode(), env=OWN | {"HOME": str(scratch.directory)})
+    assert done.returncode == 0 and "total [750500]" in done.stdout and "setting x" in done.stdout, done
+
+
+def python_and_sql_call_classes(scratch):
+    (scratch.directory / "job.py").write_text(
+        "from pyspark.sql import SparkSession\n"
+        "spark = SparkSession.builder.getOrCreate()\n"
+        "spark.udf.registerJavaFunction('shout', 'library.Words$Shout', 'string')\n"
+        "spark.udf.registerJavaFunction('plus', 'library.Words$Add')\n"
+        "spark.udf.register('twice', lambda x: 2 * x, 'long')\n"
+        "calls = 'max(shout(\"a\" || id))', 'sum(plus(twice(plus(id, 1)), 1))'\n"
+        "print(*spark.range(50000).selectExpr(*calls).first())"
+    )
+    env = OWN | {"PYSPARK_PYTHON": sys.executable}
+    for master in "local[2]", TWO_EXECUTORS:
+        done = scratch.run("submit", "--master", master, "--jars", jar("library"), "job.py", env=env)
+        assert done.stdout == "A9999! 2500100000\n", done
+    create = f"CREATE FUNCTION twice AS 'library.Words$Twice' USING JAR '{jar('library')}'"
+    sql = ("sql", "-S", "--conf", "spark.sql.catalogImplementation=hive", "-e")
+    assert scratch.run(*sql, f"{create}; CREATE FUNCTION gone AS 'a.B'", env=OWN).returncode == 0
+    done = scratch.run(*sql, "SELECT twice('é'); SELECT gone(1)", env=OWN)
+    assert done.stdout == "éé\n" and "no JAR has it" in done.stderr, done
+
+
+def the_table_of_conditions_is_current(_):
+    assert jvm_conditions.table() == jvm_conditions.TABLE.read_text(), "run tests/external/jvm_conditions.py"
+
+
+CASES = [
+    *map(program, PROGRAMS),
+    the_oldest_release_of_spark_4,
+    crashes_and_exceptions_are_retried_on_a_cluster,
+    the_application_goes_on_after_any_failure_of_a_function,
+    a_signal_leaves_nothing_behind,
+    cluster_deploy_mode_sends_the_jars,
+    a_shared_server_takes_the_jars,
+    what_cannot_start_says_why,
+    the_shell_runs_functions_of_its_own_classes,
+    python_and_sql_call_classes,
+    the_table_of_conditions_is_current,
+]
+
+if __name__ == "__main__":
+    sys.exit(run_tests(*(case for case in CASES if not sys.argv[1:] or case.__name__ in sys.argv)))
