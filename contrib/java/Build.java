@@ -130,6 +130,10 @@ public final class Build {
       options.add("--add-opens=java.base/" + name + "=ALL-UNNAMED");
     }
     options.add("--enable-native-access=ALL-UNNAMED");
+    if (Runtime.version().feature() >= 24) { // Arrow's memory needs it
+      options.add("--sun-misc-unsafe-memory-access=allow");
+      options.add("-Dorg.sparkproject.io.netty.noUnsafe=false");
+    }
     options.add("-Dio.netty.tryReflectionSetAccessible=true");
     options.add("-Dorg.sparkproject.io.netty.tryReflectionSetAccessible=true");
     options.addAll(List.of(own));

@@ -7,10 +7,13 @@ usage: check_jvm.py [CASE ...]      (a case, or the name of a program)
 import difflib
 import functools
 import os
+import pty
+import select
 import signal
 import subprocess
 import sys
 import tempfile
+import termios
 from pathlib import Path
 
 import jvm_conditions
@@ -204,6 +207,35 @@ def the_shell_runs_functions_of_its_own_classes(scratch):
     assert done.returncode == 0 and "total [750500]" in done.stdout and "setting x" in done.stdout, done
 
 
+def ctrl_c_in_the_shell_cancels_the_query(scratch):
+    ours, theirs = pty.openpty()
+    termios.tcsetwinsize(theirs, (40, 120))
+    env = OWN | {"HOME": str(scratch.directory), "TERM": "xterm"}
+    streams = dict.fromkeys(("stdin", "stdout", "stderr"), theirs)
+    shell = scratch.start("shell", "--scala", "--master", "local[1]", env=env, wrapper=("setsid", "-c"), **streams)
+    screen = bytearray()
+
+    def has(text):
+        if select.select([ours], [], [], 0)[0]:
+            screen.extend(os.read(ours, 1 << 16))
+        return text in screen
+
+    def after_prompt(keys):
+        until(lambda: f"a prompt in {screen[-500:]}", lambda: has(b"scala>"))
+        screen.clear()
+        os.write(ours, keys)
+
+    after_prompt(b'spark.range(1L << 50).map { i => new java.io.File("runs").mkdir(); i }.count\r')
+    until("the function", lambda: has(b"") and (scratch.directory / "runs").exists())
+    screen.clear()
+    os.write(ours, b"\x03")
+    after_prompt(b"spark.range(77).map(_ + 1).count * 1000\r")  # it needs the one slot
+    until(lambda: f"the answer in {screen[-500:]}", lambda: has(b"77000"))
+    del screen[: screen.index(b"77000")]
+    after_prompt(b"\x04")
+    assert shell.wait(WAIT_S) == 0
+
+
 def python_and_sql_call_classes(scratch):
     (scratch.directory / "job.py").write_text(
         "from pyspark.sql import SparkSession\n"
@@ -239,6 +271,7 @@ CASES = [
     a_shared_server_takes_the_jars,
     what_cannot_start_says_why,
     the_shell_runs_functions_of_its_own_classes,
+    ctrl_c_in_the_shell_cancels_the_query,
     python_and_sql_call_classes,
     the_table_of_conditions_is_current,
 ]

@@ -47,6 +47,6 @@ object Aggregators {
       udaf(Total).apply($"y").over(Window.partitionBy("x"))))
     spark.udf.register("total", udaf(Total))
     points.createOrReplaceTempView("points")
-    show("sql")(spark.sql("SELECT x, total(y), total(DISTINCT x), total(y) FILTER (WHERE y < 10) FROM points GROUP BY x HAVING total(x) > 0"))
+    show("sql")(spark.sql("SELECT x, total(y) a, total(DISTINCT x) b, total(y) FILTER (WHERE y < 10) c FROM points GROUP BY x HAVING total(x) > 0"))
   }
 }

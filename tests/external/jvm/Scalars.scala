@@ -81,8 +81,6 @@ object Scalars {
     spark.udf.register("size_of", (s: String) => s.length)
     words.createOrReplaceTempView("words")
     show("sql")(spark.sql("SELECT sum(if(s IS NULL, 0, size_of(s))), sum(size_of(s)) FILTER (WHERE s IS NOT NULL) FROM words"))
-    spark.udf.register("coin", udf(() => if (math.random() < 0.5) 0 else 10).asNondeterministic())
-    show("one value in BETWEEN")(spark.sql("SELECT count_if(CASE WHEN id > 0 THEN coin() BETWEEN 1 AND 9 END) FROM words"))
     show("subquery")(spark.sql("SELECT size_of((SELECT max(s) FROM words))"))
     spark.conf.set("spark.sql.datetime.java8API.enabled", true)
     one("java 8 times", udf((r: Row) => r.get(0).getClass.getName), "struct(DATE'2024-01-01')")

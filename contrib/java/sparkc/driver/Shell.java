@@ -1,12 +1,16 @@
 package sparkc.driver;
 
 import ammonite.Main;
+import ammonite.repl.api.FrontEnd;
 import ammonite.runtime.Storage;
 import ammonite.util.Bind;
 import ammonite.util.Colors;
 import ammonite.util.Res;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.sql.SparkSession;
@@ -28,6 +32,7 @@ public final class Shell {
       val sc = spark.sparkContext
       spark.registerClassFinder(new org.apache.spark.sql.connect.client.AmmoniteClassFinder(repl.sess))
       repl.prompt() = "scala> "
+      repl.frontEnd() = sparkc.driver.Shell.cancelling(repl.frontEnd(), spark)
       """;
   private static final String WITHOUT_TERMINAL =
       """
@@ -40,6 +45,24 @@ public final class Shell {
   private static final int WRAPPERS_AT = 13;
 
   private Shell() {}
+
+  /** Ctrl-C interrupts the thread, which would end the editor and leave the query running. */
+  public static FrontEnd cancelling(FrontEnd editor, SparkSession spark) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("action") && Thread.interrupted()) {
+            spark.interruptAll();
+          }
+          try {
+            return method.invoke(editor, arguments);
+          } catch (InvocationTargetException error) {
+            throw error.getCause();
+          }
+        };
+    return (FrontEnd)
+        Proxy.newProxyInstance(
+            Shell.class.getClassLoader(), new Class<?>[] {FrontEnd.class}, handler);
+  }
 
   /** The parameters that are not given get their defaults. */
   private static Main newRepl(Map<Integer, Object> given) throws ReflectiveOperationException {

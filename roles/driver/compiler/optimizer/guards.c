@@ -105,15 +105,3 @@ const struct sc_expr *sc_opt_map_calls(struct sc_arena *a, const struct sc_expr 
                                        sc_guarded_call_fn *map, void *ctx) {
     return walk(&(struct walk){a, map, ctx}, e, are_conjuncts_free);
 }
-
-/* The stops of the earlier guard must be the first ones of the later. */
-bool sc_opt_call_covers(const struct sc_expr *earlier, const struct sc_expr *later) {
-    if (!earlier->call_site || earlier->call_site != later->call_site ||
-        !sc_record_number(earlier->args[0]->value->s, "guarded") || earlier->n_args != later->n_args)
-        return false;
-    const struct sc_expr *wide = earlier->args[earlier->n_args - 1], *narrow = later->args[later->n_args - 1];
-    bool covers = wide->n_args <= narrow->n_args;
-    for (uint32_t i = 0; covers && i + 1 < wide->n_args; i++)
-        covers = sc_expr_eq(wide->args[i], narrow->args[i]);
-    return covers;
-}

@@ -15,7 +15,4 @@ typedef const struct sc_expr *sc_guarded_call_fn(void *ctx, const struct sc_expr
  * an outermost AND do not guard each other. NULL: out of memory, or `map` has failed. */
 const struct sc_expr *sc_opt_map_calls(struct sc_arena *a, const struct sc_expr *e, bool are_conjuncts_free,
                                        sc_guarded_call_fn *map, void *ctx);
-/* Are both copies of one call that is not deterministic, and does `earlier` have its value for all rows of `later`? */
-bool sc_opt_call_covers(const struct sc_expr *earlier, const struct sc_expr *later);
-
 #endif

@@ -66,8 +66,7 @@ static const struct sc_expr *replace(void *ctx, const struct sc_expr *e, const s
     struct sc_arena *a = x->o->a;
     bool takes;
     for (size_t i = 0; i < x->calls.n; i++)
-        if (sc_expr_same_value(x->calls.v[i], e) || sc_expr_same_value(x->calls.v[i], guarded) ||
-            sc_opt_call_covers(x->calls.v[i], guarded))
+        if (sc_expr_same_value(x->calls.v[i], e) || sc_expr_same_value(x->calls.v[i], guarded))
             return sc_opt_attr(a, &x->attrs.v[i]);
     x->error = can_take(x, guarded, &takes);
     if (x->error || !takes)
