@@ -62,7 +62,8 @@ class MockGcs:
                 return refusal(400, "A component is not encrypted with this key")
             data = b"".join(self.objects[source] for source in sources)
         self.objects[name], self.keys[name] = data, key_of(request)
-        self.stamps[name] = next(self.generations), time.time()
+        # Every reported time ends in .125, and must not lie in the future, where VACUUM would spare the object.
+        self.stamps[name] = next(self.generations), time.time() - 0.125
         return 200, "{}"
 
     def download(self, request, name):
