@@ -27,17 +27,17 @@ def write_ids(scratch, n):
 
 
 def causes(scratch, query, *options, **how):
-    """Returns {cause: its sentences} and the plan."""
+    """Returns {cause: its sentences} and the report on the stages."""
     done = scratch.run("sql", "-S", *options, "-e", f"EXPLAIN ANALYZE {query}", **how)
     assert done.returncode == 0 and "Computed for" in done.stdout, done
-    return dict(re.findall(r"Likely cause: (.*?)\. (.*)", done.stdout)), done.stdout
+    return dict(re.findall(r"Likely cause: (.*?)\. (.*)", done.stdout)), done.stdout.partition("== Stages ==")[2]
 
 
 def expect(result, cause, pattern):
     """On a busy machine any other stage of the query may really wait for a CPU."""
-    found, plan = result
-    assert set(found) - {CONTENTION} == {cause} - {CONTENTION}, plan
-    assert re.search(pattern, found.get(cause, "")), plan
+    found, report = result
+    assert set(found) - {CONTENTION} == {cause} - {CONTENTION}, report
+    assert re.search(pattern, found.get(cause, "")), report
 
 
 def on_two_workers(scratch):
@@ -49,8 +49,8 @@ def on_two_workers(scratch):
 
 def a_balanced_query_has_no_cause_of_its_own(scratch):
     write_ids(scratch, 300000)
-    found, plan = causes(scratch, f"SELECT max({HASH}) FROM ({IDS})", *on_two_workers(scratch))
-    assert set(found) <= {CONTENTION}, plan
+    found, report = causes(scratch, f"SELECT max({HASH}) FROM ({IDS})", *on_two_workers(scratch))
+    assert set(found) <= {CONTENTION}, report
 
 
 def skew(scratch):
@@ -64,11 +64,12 @@ def skew(scratch):
 
 
 def skew_in_bytes(scratch):
+    """The short rows cost next to nothing: there is no skew if a busy machine makes their task take half as long."""
     write_ids(scratch, 300000)
     long_text = "array_join(transform(sequence(1, 3000), i -> md5(id || i)), '')"
-    rows = f"SELECT id % 1000 AS k, IF(id % 1000 = 0, {long_text}, '') AS id FROM ({IDS})"
+    rows = f"SELECT id % 40 AS k, IF(id % 40 = 0, {long_text}, '') AS id FROM ({IDS}) WHERE id < 8000"
     rows = f"SELECT /*+ REPARTITION(8, k) */ * FROM ({rows})"
-    query = f"SELECT max(h) FROM (SELECT sha2(repeat(id, 10), 512) || spark_partition_id() AS h FROM ({rows}))"
+    query = f"SELECT max(h) FROM (SELECT sha2(repeat(id, 30), 512) || spark_partition_id() AS h FROM ({rows}))"
     expect(causes(scratch, query, *on_two_workers(scratch)), "skew", r"Partition \d has \d+ % of the bytes")
 
 
