@@ -3,7 +3,9 @@
 import os
 import time
 
+import pyarrow as pa
 import pytest
+from pyspark import TaskContext
 from pyspark.errors import AnalysisException
 from pyspark.sql import functions as F
 from support.harness import WAIT_S
@@ -44,6 +46,47 @@ def test_a_range_has_its_stated_partitions(two_cores, tmp_path, rows):
     assert df.mapInArrow(lambda batches: iter([next(batches).slice(0, 1)]), "id long").collect() == starts
     df.write.parquet(str(tmp_path / "out"))
     assert len(list(tmp_path.glob("out/*.parquet"))) == 7
+
+
+def no_rows(spark):
+    return spark.range(0, 10, 1, 2).where("id * id = 2")
+
+
+# With the rows that Spark has in each partition.
+SPARSE = {
+    "hash": (lambda spark: spark.range(3).repartition(12, "id"), [0, 1, 0, 0, 0, 1, 0, 0, 1, 0, 0, 0]),
+    "range": (lambda spark: spark.range(0, 3, 1, 8), [0, 0, 1, 0, 0, 1, 0, 1]),
+    "filter": (lambda spark: spark.range(0, 8, 1, 4).where("id < 2"), [2, 0, 0, 0]),
+    "sorted": (lambda spark: spark.range(3).repartition(5, "id").sortWithinPartitions(F.rand(1)), [1, 0, 0, 1, 1]),
+    "sorted range": (lambda spark: spark.range(0, 3, 1, 5).sortWithinPartitions(F.desc("id")), [0, 1, 0, 1, 1]),
+    "cached": (lambda spark: spark.range(4).repartition(7, "id").cache(), [0, 0, 0, 0, 1, 3, 0]),
+    "by range": (lambda spark: spark.range(3).repartitionByRange(6, "id"), [1, 1, 1]),
+    "adaptive": (lambda spark: spark.range(3).repartition("id"), [3]),
+    "no rows": (lambda spark: no_rows(spark).repartition(3), [0, 0, 0]),
+    "no rows in one": (lambda spark: no_rows(spark).coalesce(1), [0]),
+    "no rows, adaptive": (lambda spark: no_rows(spark).repartition("id"), [0]),
+    "empty range": (lambda spark: spark.range(0, 0, 1, 3), []),
+}
+
+
+def rows_by_partition(df):
+    def count(batches):
+        yield pa.record_batch({"p": [TaskContext.get().partitionId()], "n": [sum(map(len, batches))]})
+
+    return sorted(map(tuple, df.mapInArrow(count, "p long, n long").collect()))
+
+
+@pytest.mark.parametrize("name", SPARSE)
+def test_a_function_is_called_once_for_an_empty_partition(two_cores, name):
+    make, rows = SPARSE[name]
+    assert rows_by_partition(make(two_cores)) == list(enumerate(rows))
+
+
+@pytest.mark.parametrize("count", [2, 9, 12, 20, 37])
+def test_tasks_that_share_a_shuffle_have_each_partition_once(two_cores, count):
+    for rows in (count // 2, 8 * count):
+        found = rows_by_partition(two_cores.range(rows).repartition(count, "id"))
+        assert [p for p, _ in found] == list(range(count)) and sum(n for _, n in found) == rows
 
 
 def test_the_file_name_passes_unions_and_joins(two_cores, tmp_path):

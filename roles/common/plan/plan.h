@@ -149,7 +149,13 @@ struct sc_repartition {
     uint64_t min_bytes, target_bytes;
     bool split_skew;
     bool is_implicit; /* the program has not asked for these partitions: files and caches need not keep them */
+    uint32_t shuffle_partitions; /* BY_ID: of the shuffle that it reads, each a range of ids; 0: one task has all */
 };
+
+/* The first id in a shuffle partition, which ends where the next one begins. */
+static inline uint64_t sc_repartition_first_id(const struct sc_repartition *r, uint64_t shuffle_partition) {
+    return (shuffle_partition * r->n + r->shuffle_partitions - 1) / r->shuffle_partitions;
+}
 
 /* Each morsel is one run of a job in a Python worker. The child's first n_passed columns go on as they are, the others
  * go to the worker, and its columns follow in the output. */

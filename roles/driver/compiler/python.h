@@ -1,6 +1,7 @@
 /* Python functions, as a front end hands them to the compiler. Their records (roles/common/plan/record.h) are for
  * contrib/python/sparkc_worker; "groups" counts the DataFrames of a function of groups. With "sorted", its input is
- * their rows, whose first "keys" columns are the keys; else a row for each group. The analyzer copies what it keeps.
+ * their rows, whose first "keys" columns are the keys; else a row for each group. With "also empty", a function of
+ * partitions is called for those without rows, if the program has stated them. The analyzer copies what it keeps.
  * Java and Scala functions take the same way, with records for contrib/java (planner/java/java.h). */
 #ifndef SC_COMPILER_PYTHON_H
 #define SC_COMPILER_PYTHON_H

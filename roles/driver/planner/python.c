@@ -168,6 +168,8 @@ static struct sc_error *map_rows(struct sc_df_planner *p, const Connect__CommonI
     sc_put_bytes(&record, fn->record.p, fn->record.n);
     if (in->has_groups)
         sc_record_put_number(&record, "groups", in->n);
+    else
+        sc_record_put_number(&record, "also empty", 1);
     if (in->is_sorted)
         sc_record_put_number(&record, "sorted", 1);
     if (in->is_barrier)

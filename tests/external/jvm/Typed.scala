@@ -25,6 +25,7 @@ object Typed {
     show("sequences")(items.filter(_.id < 4).map(_.tags))
     show("mapPartitions")(items.mapPartitions(all => Iterator(all.map(_.id).sum)).agg(sum("value")))
     show("each partition once")(items.repartition(5).mapPartitions(_ => Iterator(TaskContext.getPartitionId())))
+    show("empty partitions")(spark.range(3).repartition(12, col("id")).mapPartitions(all => Iterator((TaskContext.getPartitionId(), all.size))))
     show("unread input")(items.repartition(2).mapPartitions(_.take(2)).count())
     show("large results")(spark.range(0, 3, 1, 1).flatMap(i => Iterator.fill(40)("x" * 1000000)).agg(sum(length($"value"))))
     show("many results")(spark.range(2).flatMap(_ => Iterator.range(0, 1000000)).agg(sum("value")))

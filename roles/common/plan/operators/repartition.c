@@ -19,6 +19,7 @@ static void encode(const struct sc_plan *n, struct sc_buf *b) {
     sc_put_varint(b, r->target_bytes);
     sc_put_u8(b, r->split_skew);
     sc_put_u8(b, r->is_implicit);
+    sc_put_varint(b, r->shuffle_partitions);
     sc_put_varint(b, r->n_keys);
     for (uint32_t i = 0; i < r->n_keys; i++) {
         sc_put_u8(b, r->keys[i].desc);
@@ -35,12 +36,14 @@ static bool decode(struct sc_plan *n, struct sc_arena *a, struct sc_reader *in) 
     r->target_bytes = sc_get_varint(in);
     r->split_skew = sc_get_u8(in) != 0;
     r->is_implicit = sc_get_u8(in) != 0;
+    uint64_t shuffle_partitions = sc_get_varint(in);
     size_t count = sc_get_count(in, KEY_BYTES_MIN);
-    if (partitions > SC_REPARTITION_MAX || count > UINT16_MAX) {
+    if (partitions > SC_REPARTITION_MAX || shuffle_partitions > partitions || count > UINT16_MAX) {
         in->failed = true;
         return true;
     }
     r->n = (uint32_t)partitions;
+    r->shuffle_partitions = (uint32_t)shuffle_partitions;
     r->n_keys = (uint32_t)count;
     r->keys = SC_NEW_N(a, struct sc_sort_key, count);
     if (!r->keys)

@@ -216,7 +216,6 @@ static struct sc_error *range_scan(struct sc_planner *p, const struct sc_logical
     SC_TRY_ALLOC(s->splits = SC_NEW_N(p->o.a, struct sc_split, pieces));
     for (uint32_t i = 0; i < pieces; i++) {
         uint64_t at = sc_range_morsel_start(count, stated, i), len = sc_range_morsel_start(count, stated, i + 1) - at;
-        if (!len) continue;
         s->splits[s->n_splits++] = (struct sc_split){.path = SC_STR("range"), .off = at, .len = len, .rows = len, .file_size = count * sizeof(int64_t), .number = i + 1};
     }
     ret->spread = SC_SPREAD_SPLITS;

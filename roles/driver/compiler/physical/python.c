@@ -157,6 +157,7 @@ static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, do
         SC_TRY(sc_physical_whole_partitions(p, child, f));
     sc_record_put(&record, "function", n->python_map.record);
     sc_record_put_number(&record, "once", sc_record_number(n->python_map.record, "once"));
+    sc_record_put_number(&record, "also empty", sc_record_number(n->python_map.record, "also empty"));
     f->n_keys = 0;
     return add_operator(p, n, rows, job, &record, f);
 }

@@ -117,10 +117,11 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     return sc_physical_arrange(p, n->out, n->n_out, f);
 }
 
-/* Ids 0 … count - 1 in `parts` shuffle partitions, each a range of them. */
+/* Ids 0 … count - 1 in `parts` shuffle partitions, as sc_repartition_first_id says. No bound is close to an id. */
 static struct sc_error *shuffle_by_id(struct sc_planner *p, struct sc_sort_key *id, uint32_t count, uint32_t parts,
                                       struct sc_frag *f) {
-    return parts > 1 ? sc_exchange_range(p, f, id, 1, -0.5, count - 0.5, parts) : sc_exchange_single(p, f);
+    const double margin = 0.5 / parts;
+    return parts > 1 ? sc_exchange_range(p, f, id, 1, -margin, count - margin, parts) : sc_exchange_single(p, f);
 }
 
 static struct sc_error *by_id(struct sc_planner *p, const struct sc_logical *n, const struct sc_expr *id,
@@ -129,8 +130,10 @@ static struct sc_error *by_id(struct sc_planner *p, const struct sc_logical *n, 
     uint64_t slots = (uint64_t)p->topology.executors * SC_MAX(p->topology.slots_each, 1u);
     uint64_t parts = SC_MIN(slots * SHUFFLE_PARTITIONS_PER_SLOT, (uint64_t)SC_MIN(count, SHUFFLE_PARTITIONS_MAX));
     SC_TRY(append_id(p, n, id, f, &how.keys));
-    if (!p->gang)
+    if (!p->gang) {
+        how.shuffle_partitions = parts > 1 ? (uint32_t)parts : 0;
         SC_TRY(shuffle_by_id(p, how.keys, count, (uint32_t)parts, f));
+    }
     return add_operator(p, n, how, f);
 }
 

@@ -51,6 +51,7 @@ struct sc_error *sc_plan_java_partitions(struct sc_df_planner *p, const Connect_
     struct sc_plan_input in;
     SC_TRY(sc_plan_input(p, m->input, &in));
     SC_TRY(plan_function(p, m->func, "mapPartitions", "partitions", &fn));
+    SC_TRY(sc_record_append(p->a, &fn->record, "also empty", SC_STR("1")));
     return apply(p, fn, as_objects(p, in.rel), ret);
 }
 

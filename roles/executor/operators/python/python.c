@@ -1,4 +1,5 @@
-/* Each morsel that has rows is one job of a Python or Java worker; in a barrier stage also one without.
+/* Each morsel that has rows is one job of a Python or Java worker. So is one without in a barrier stage, and for a
+ * function of partitions that the program has stated.
  *
  * Batches are sent as they fill and results are passed on as
  * they come, so the operators before and after this one run while the worker computes. The thread waits only when the
@@ -14,6 +15,7 @@
 #include "roles/executor/jvm/process.h"
 #include "roles/executor/barrier.h"
 #include "roles/executor/operators/operator.h"
+#include "roles/executor/operators/repartition/owned.h"
 #include "roles/executor/python/accumulators.h"
 #include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/environment.h"
@@ -29,6 +31,7 @@ struct python_op {
     bool *used;          /* of the columns that it passes on */
     struct sc_schema arguments, results;
     struct sc_field nullable_list;
+    struct sc_owned_partitions even_if_empty;
     sc_ms idle_timeout_ms; /* 0: none */
     bool reuses_workers;
     bool is_barrier;
@@ -373,7 +376,7 @@ static struct sc_error *drain(void *state, uint64_t morsel, bool first, struct s
     (void)morsel;
     if (s->worker && s->order != s->w->order)
         end_job(s, false);
-    if (!s->worker && first && s->op->is_barrier)
+    if (!s->worker && first && (s->op->is_barrier || sc_owns_partition(&s->op->even_if_empty, s->w->partition)))
         SC_TRY(begin_job(s, NULL));
     if (s->worker && first) {
         if (sc_ipc_writer_rows(s->writer))
@@ -421,6 +424,8 @@ struct sc_error *sc_python_new(struct sc_exec *x, const struct sc_plan *p, const
     op->idle_timeout_ms = sc_record_number(p->python.record, "idle timeout ms");
     op->reuses_workers = !sc_record_number(p->python.record, "single use");
     op->is_barrier = sc_record_number(p->python.record, "barrier");
+    if (sc_record_number(p->python.record, "also empty"))
+        SC_TRY(sc_owned_partitions_find(x, p->children[0], &op->even_if_empty));
     struct sc_str record = p->python.record, options;
     op->is_java = sc_record_find(&record, SC_JAVA_OPTIONS, &options);
     op->arguments = (struct sc_schema){in->n - n_passed, in->fields + n_passed};

@@ -126,7 +126,7 @@ static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     const bool can_search = cutter.plan->cut == SC_CUT_BY_ID && op->sort.runs_fit_all &&
                             cutter.n <= SEARCHES_PER_THREAD_MAX * node->exec->width;
     node->one_reader = op->sort.from_runs && !can_search;
-    *ret_morsels = cutter.rows ? cutter.n : 0;
+    *ret_morsels = cutter.rows || node->many_morsels ? cutter.n : 0; /* functions also get empty partitions */
     if (!cutter.rows || op->sort.from_runs || cutter.plan->cut == SC_CUT_BY_ID)
         return NULL;
     struct sc_error *e = survey(op, &cutter);
