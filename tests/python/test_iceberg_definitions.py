@@ -35,3 +35,18 @@ def test_a_writer_defines_the_partitioning_and_must_keep_it(spark):
     assert properties["p"] == "1" and "check-nullability" not in properties
     with pytest.raises(Exception, match="partitioning differs"):
         df.write.format("iceberg").partitionBy("k").mode("append").saveAsTable(TABLE)
+
+
+@pytest.mark.parametrize("provider", ["iceberg", "delta"])
+@pytest.mark.parametrize("partitions", [[], ["k"]])
+def test_columns_with_metadata_can_be_written(spark, provider, partitions):
+    table = TABLE if provider == "iceberg" else f"described_{len(partitions)}"
+    df = spark.range(4).withColumn("k", F.col("id") % 2)
+    df = df.withMetadata("id", {"comment": "the key"}).withMetadata("k", {"a": 1})
+    df.write.format(provider).partitionBy(partitions).saveAsTable(table)
+    df.writeTo(table).append()
+    df.write.insertInto(table)
+    assert spark.table(table).count() == 12
+    df.writeTo(table).overwrite(F.col("k") >= 0)
+    assert sorted(spark.table(table).collect()) == [(0, 0), (1, 1), (2, 0), (3, 1)]
+    assert spark.table(table).schema["id"].metadata["comment"] == "the key"

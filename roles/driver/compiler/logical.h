@@ -61,7 +61,7 @@ struct sc_attr {
     const struct sc_type *type;
     bool nullable;
     bool unnamed; /* its name was made of an expression's text: no name for a column of a view */
-    const struct sc_field *declared; /* its comment and metadata are this field's; NULL: it has neither */
+    const struct sc_field *declared; /* its comment and metadata are this field's, which may have no type; NULL: it has neither */
 };
 
 struct sc_fact_request; /* compile.h */

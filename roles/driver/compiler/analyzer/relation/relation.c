@@ -251,7 +251,7 @@ static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *aroun
     case SC_R_LOCAL: return sc_an_local(an, r, ret);
     case SC_R_PLAN:
         for (const struct sc_attr *c = r->plan->out; c < r->plan->out + r->plan->n_out; c++)
-            if (c->declared) SC_TRY(sc_an_char_column(an, c->id, c->declared->type));
+            if (c->declared && c->declared->type) SC_TRY(sc_an_char_column(an, c->id, c->declared->type));
         return sc_an_source_of(an, r->plan, ret);
     case SC_R_RELATION: return relation(an, r->relation, r->relation->is_versioned ? r->relation->latest : NULL, ret);
     default: return sc_an_unsupported("this kind of relation", r->at);
