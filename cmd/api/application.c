@@ -1,5 +1,6 @@
 #include "application.h"
 
+#include "roles/common/conf/deploy.h"
 #include "roles/common/conf/java.h"
 #include "roles/common/conf/time_zone.h"
 
@@ -108,16 +109,14 @@ static struct sc_error *environment(struct sc_conf *c) {
     return NULL;
 }
 
-bool sc_app_is_deployed(const struct sc_conf *c) { return !strcmp(sc_conf_str(c, SC_K_DEPLOY_MODE), "cluster"); }
-
 /* A default from a settings file must not stop the commands to which it cannot apply. */
 static struct sc_error *check_deploy_mode(const struct sc_app_flags *f, struct sc_conf *c) {
     const char *mode = sc_conf_str(c, SC_K_DEPLOY_MODE);
-    if (!sc_app_is_deployed(c) && strcmp(mode, "client") != 0)
+    if (strcmp(mode, "cluster") != 0 && strcmp(mode, "client") != 0)
         return SC_ERR(CONFIG_INVALID, {"confValue", mode}, {"confName", "spark.submit.deployMode"},
                       {"source", f->deploy_mode ? "--deploy-mode" : "configuration"}, {"reason", "expected client or cluster"});
     const bool is_local = sc_str_starts(sc_str_c(sc_conf_str(c, SC_K_MASTER)), SC_STR("local"));
-    if (!sc_app_is_deployed(c) || (f->can_deploy && (!is_local || f->deploy_mode))) return NULL;
+    if (!sc_conf_deploys(c) || (f->can_deploy && (!is_local || f->deploy_mode))) return NULL;
     if (f->deploy_mode) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "--deploy-mode cluster with this command (use sparkc submit)"});
     fputs("WARN: spark.submit.deployMode=cluster is ignored: it applies to sparkc submit with a cluster only.\n", stderr);
     sc_conf_unset(c, SC_STR("spark.submit.deployMode"));
@@ -128,7 +127,7 @@ static struct sc_error *conditional_options(const struct sc_app_flags *f, struct
     const struct sc_str master = sc_str_c(sc_conf_str(c, SC_K_MASTER));
     unsigned scopes = (f->takes_files ? PYTHON : 0) | (f->runs_jvm ? JVM : 0) | (sc_str_eqc(master, "yarn") ? YARN : 0);
     bool acts[SC_IGNORED_COUNT] = {0};
-    if (sc_app_is_deployed(c)) scopes |= CLUSTER_MODE | (sc_str_starts(master, SC_STR("spark://")) ? STANDALONE_CLUSTER_MODE : 0);
+    if (sc_conf_deploys(c)) scopes |= CLUSTER_MODE | (sc_str_starts(master, SC_STR("spark://")) ? STANDALONE_CLUSTER_MODE : 0);
     for (size_t i = 0; i < SC_COUNTOF(conditional); i++) {
         const enum sc_ignored_option id = conditional[i].id;
         acts[id] = f->ignored[id] && (scopes & conditional[i].scopes);
@@ -137,6 +136,8 @@ static struct sc_error *conditional_options(const struct sc_app_flags *f, struct
     }
     for (size_t i = 0; i < SC_IGNORED_COUNT; i++)
         if (f->ignored[i] && !acts[i]) fprintf(stderr, "WARN: %s is ignored: %s.\n", ignored[i].option, ignored[i].why);
+    if (sc_conf_runs_jar(c) && !f->runs_jvm && !(scopes & YARN) && sc_conf_get(c, "spark.archives")) /* in its server, which has the builder's too */
+        fprintf(stderr, "WARN: spark.archives is ignored: %s.\n", ignored[SC_IGNORED_ARCHIVES].why);
     return NULL;
 }
 

@@ -51,9 +51,6 @@ void sc_app_all_options(struct sc_app_flags *f, const struct sc_opt *own, size_t
  * Prints a warning for each option that is ignored. */
 struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf *c);
 
-/* Does `sparkc submit` hand the application to the cluster, with these settings? */
-bool sc_app_is_deployed(const struct sc_conf *c);
-
 /* A session of the C API with these settings, which it takes over. `cancel` ends all of its statements, now and later; may be NULL. */
 sparkc_session *sc_api_session(struct sc_conf *conf, const char *name, const struct sc_cancel *cancel, struct sc_error **ret_error);
 

@@ -7,6 +7,7 @@
 #include "net/http/client/text.h"
 #include "net/sasl/kerberos.h"
 #include "net/store/store.h"
+#include "roles/common/conf/deploy.h"
 #include "roles/common/conf/kerberos.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/path.h"
@@ -32,7 +33,7 @@ static struct sc_error *add_directory(struct sc_stores *stores, struct sc_arena 
 /* In cluster mode, Spark's driver finds the files of --files on its class path. */
 static struct sc_error *add_sent_hive_site(struct sc_stores *stores, struct sc_arena *a, struct sc_conf *conf) {
     struct sc_str files = sc_str_c(sc_conf_get(conf, "spark.files"));
-    if (strcmp(sc_conf_str(conf, SC_K_DEPLOY_MODE), "cluster") != 0)
+    if (!sc_conf_deploys(conf))
         return NULL;
     for (struct sc_str file; sc_text_next(&files, ',', &file);) {
         SC_TRY(sc_path_normalize(a, &file));
@@ -70,7 +71,7 @@ static struct sc_error *locate_warehouse(struct sc_stores *stores, struct sc_are
 static struct sc_error *log_in(const struct sc_conf *conf) {
     struct sc_login login;
     SC_TRY(sc_conf_login(conf, &login));
-    const bool is_elsewhere = login.is_installed && !strcmp(sc_conf_str(conf, SC_K_DEPLOY_MODE), "cluster");
+    const bool is_elsewhere = login.is_installed && sc_conf_deploys(conf);
     return login.keytab && !is_elsewhere ? sc_kerberos_log_in(login.principal, login.keytab) : NULL;
 }
 

@@ -11,6 +11,7 @@
 #include "cmd/jvm/launch.h"
 #include "cmd/python/launch.h"
 #include "deploy.h"
+#include "roles/common/conf/deploy.h"
 #include "roles/common/conf/java.h"
 
 static int run_sql(const char *path, struct sc_conf *conf) {
@@ -70,14 +71,22 @@ static int run_here(char **argv, struct sc_conf *conf, const char *remote) {
     return sc_interrupt_exit(ends_with(argv[0], ".sql") ? run_sql(argv[0], conf) : run_shared(argc, argv, conf));
 }
 
+/* Programs ask for their deploy mode. Spark's driver on Kubernetes says client. */
+static struct sc_error *note_arrival(struct sc_conf *conf) {
+    if (sc_str_starts(sc_str_c(sc_conf_str(conf, SC_K_MASTER)), SC_STR("k8s://"))) return NULL;
+    SC_TRY(sc_conf_set(conf, SC_STR(SC_IS_IN_CLUSTER), SC_STR("true"), "the submission"));
+    return sc_conf_set(conf, SC_STR("spark.submit.deployMode"), SC_STR("cluster"), "the submission");
+}
+
 int sc_submit_run(char **argv, struct sc_app_flags *flags, const char *remote) {
     struct sc_conf conf = {0};
     flags->takes_files = ends_with(argv[0], ".py");
     flags->runs_jvm = sc_is_jar(argv[0]);
     struct sc_error *e = sc_app_flags_conf(flags, &conf);
-    if (!e && remote && sc_app_is_deployed(&conf))
+    if (!e && flags->submitted) e = note_arrival(&conf);
+    if (!e && remote && sc_conf_deploys(&conf))
         e = SC_ERR(INVALID_ARGUMENT, {"what", "--remote"}, {"reason", "it cannot be combined with cluster deploy mode"});
-    int status = e ? sc_cmd_fail(e) : sc_app_is_deployed(&conf) ? sc_deploy_submit(&conf, argv) : run_here(argv, &conf, remote);
+    int status = e ? sc_cmd_fail(e) : sc_conf_deploys(&conf) ? sc_deploy_submit(&conf, argv) : run_here(argv, &conf, remote);
     sc_conf_free(&conf);
     return status;
 }

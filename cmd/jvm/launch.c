@@ -1,6 +1,7 @@
 #include "launch.h"
 
 #include <errno.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cmd/api/hadoop.h"
@@ -12,7 +13,7 @@
 
 struct launch {
     struct sc_user_program base;
-    unsigned n_downloads;
+    unsigned n_directories;
     struct sc_jvm_command command;
 };
 
@@ -28,7 +29,7 @@ static struct sc_error *localize(struct launch *l, const char *uri, const char *
     const char *path = sc_java_path(sc_str_c(uri)).p;
     char directory[PATH_MAX];
     if (sc_is_remote_path(path))
-        return sc_user_program_download(&l->base, path, SC_F("download-%u", l->n_downloads++), ret);
+        return sc_user_program_download(&l->base, path, SC_F("download-%u", l->n_directories++), ret);
     if (access(path, R_OK) && errno == ENOENT)
         return source ? SC_ERR(JAR_NOT_FOUND, {"path", path}, {"source", source})
                       : SC_ERR(PATH_NOT_FOUND, {"path", path});
@@ -40,6 +41,21 @@ static struct sc_error *localize(struct launch *l, const char *uri, const char *
     return NULL;
 }
 
+/* PATH#NAME becomes a link of that name. */
+static struct sc_error *localize_file(struct launch *l, const char *uri, const char **ret) {
+    const char *alias = access(sc_java_path(sc_str_c(uri)).p, F_OK) ? strrchr(uri, '#') : NULL, *path;
+    if (!alias || !alias[1] || strchr(alias, '/'))
+        return localize(l, uri, NULL, ret);
+    SC_TRY_ALLOC(path = sc_arena_strndup(&l->base.mem, uri, (size_t)(alias - uri)));
+    SC_TRY(localize(l, path, NULL, &path));
+    const char *directory = sc_arena_printf(&l->base.mem, "%s/alias-%u", l->base.scratch.path, l->n_directories++);
+    SC_TRY_ALLOC(directory);
+    SC_TRY_ALLOC(*ret = sc_arena_printf(&l->base.mem, "%s/%s", directory, alias + 1));
+    if (mkdir(directory, 0700) || symlink(path, *ret))
+        return SC_ERR(IO, {"action", "give its alias to"}, {"path", uri}, {"reason", strerror(errno)});
+    return NULL;
+}
+
 /* Rewrites the setting, after `first` if there is one. */
 static struct sc_error *localize_list(struct launch *l, const char *key, const char *first) {
     const bool are_jars = !strcmp(key, "spark.jars");
@@ -47,8 +63,10 @@ static struct sc_error *localize_list(struct launch *l, const char *key, const c
     for (const char *p = given; p && *(p += strspn(p, ", ")); p += strcspn(p, ",")) {
         const char *item = sc_arena_str(&l->base.mem, sc_str_trim((struct sc_str){p, strcspn(p, ",")})).p;
         SC_TRY_ALLOC(item);
-        if (!are_jars || !sc_is_built_in_jar(sc_str_c(item)) || !access(sc_java_path(sc_str_c(item)).p, F_OK))
-            SC_TRY(localize(l, item, are_jars ? "spark.jars (--jars)" : NULL, &item));
+        if (!are_jars)
+            SC_TRY(localize_file(l, item, &item));
+        else if (!sc_is_built_in_jar(sc_str_c(item)) || !access(sc_java_path(sc_str_c(item)).p, F_OK))
+            SC_TRY(localize(l, item, "spark.jars (--jars)", &item));
         SC_TRY_ALLOC(list = sc_arena_printf(&l->base.mem, "%s%s%s", list, *list ? "," : "", item));
     }
     return *list ? set(l, key, list) : NULL;

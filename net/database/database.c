@@ -3,6 +3,7 @@
 #include <poll.h>
 
 #include "backend.h"
+#include "metrics/account/wait.h"
 #include "net/loop/loop.h"
 
 #define CANCEL_CHECK_MS 50
@@ -49,7 +50,7 @@ struct sc_error *sc_db_wait(const struct sc_db *db, int fd, short events, sc_ms 
         return sc_db_error(db, "wait for the database", NULL, "the connection is lost");
     for (int n = 0; n <= 0;) {
         SC_TRY(sc_db_check(db, deadline));
-        if ((n = poll(&p, 1, CANCEL_CHECK_MS)) < 0 && errno != EINTR)
+        if ((n = (int)SC_WAIT(NETWORK, poll(&p, 1, CANCEL_CHECK_MS))) < 0 && errno != EINTR)
             return sc_db_error(db, "wait for the database", NULL, SC_F("poll fails with error %d", errno));
     }
     if (ret_events)

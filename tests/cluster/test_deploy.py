@@ -22,6 +22,9 @@ def drivers_run_on_a_worker_and_report_how_they_end(scratch):
     for daemon in c.master, c.workers[0]:
         assert driver in page(daemon, "/") and '<b>"x' not in page(daemon, "/")
 
+    mode = c.submit(*WAIT, c.write("mode.sql", "SET spark.submit.deployMode;"))
+    assert c.output(mode) == "spark.submit.deployMode\tcluster\n", c.output(mode, "stderr")
+
     failed = c.deploy(*WAIT, c.write("bad.sql", "SELECT * FROM nowhere;"))
     assert failed.returncode == 1 and "FAILED with exit status 1" in failed.stderr, failed
     assert "[TABLE_OR_VIEW_NOT_FOUND]" in failed.stderr, failed

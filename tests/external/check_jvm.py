@@ -159,8 +159,15 @@ def cluster_deploy_mode_sends_the_jars(scratch):
     done = c.deploy(*WAIT, *options, "--class", "Lambdas", jar("java"))
     driver = done.stdout.strip()
     assert f"{c.output(driver)}exit {done.returncode}\n" == sparks_output("Lambdas"), c.output(driver, "stderr")
-    done = c.deploy(*WAIT, *options, "--class", "Faults", jar("java"), "sum", "uncaught")
-    assert (done.returncode, c.output(done.stdout.strip())) == (1, "sum: 4950\n"), done
+    done = c.deploy(*WAIT, *options, "--class", "Faults", jar("java"), "sum", "mode", "uncaught")
+    assert (done.returncode, c.output(done.stdout.strip())) == (1, "sum: 4950\nmode: cluster cluster\n"), done
+
+
+def files_have_aliases_and_archives_a_warning(scratch):
+    (scratch.directory / "three").write_text("abc")
+    options = "--files", "three#alias", "--conf", "spark.archives=a.tar", "--class", "Faults"
+    done = scratch.run("submit", *options, jar("java"), "file", env=OWN)
+    assert done.stdout == "file: 300\n" and done.stderr.count("spark.archives is ignored") == 1, done
 
 
 def a_shared_server_takes_the_jars(scratch):
@@ -268,6 +275,7 @@ CASES = [
     the_application_goes_on_after_any_failure_of_a_function,
     a_signal_leaves_nothing_behind,
     cluster_deploy_mode_sends_the_jars,
+    files_have_aliases_and_archives_a_warning,
     a_shared_server_takes_the_jars,
     what_cannot_start_says_why,
     the_shell_runs_functions_of_its_own_classes,

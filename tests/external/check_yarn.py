@@ -8,6 +8,7 @@ import contextlib
 import io
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -17,6 +18,7 @@ import time
 import traceback
 from pathlib import Path
 
+import jvm_programs
 import pyarrow as pa
 import pyarrow.parquet as pq
 import servers
@@ -266,6 +268,24 @@ def python_in_cluster_mode(c):
     assert job.finish(0, "RUNNING: on 127.0.0.", "FINISHED with exit status 0") == application["id"] + "\n"
     assert answers(c.cluster.output(application["id"])) == [ANSWER]
     c.expect_end("SUCCEEDED")
+
+
+def a_jar_in_both_modes(c):
+    sources = Path(__file__).with_name("jvm")
+    jar = jvm_programs.build(c.directory / "faults.jar", [sources / "Faults.java"])
+    # The containers' user may be unable to read this user's files.
+    home = c.directory / "spark"
+    shutil.copytree(jvm_programs.SPARK_HOME / "jars", home / "jars")
+    c.directory.chmod(0o755)
+    words = "--num-executors", "1", *conf(home=home, executor_memory="1g"), "--files", c.file("three", "abc") + "#alias"
+    words += "--class", "Faults", jar, "sum", "file", "mode", "heap"
+    for mode in "client", "cluster":
+        output = c.start("--deploy-mode", mode, *words, XDG_CACHE_HOME=str(c.directory)).finish()
+        application = c.expect_end("SUCCEEDED")
+        output = output if mode == "client" else c.cluster.output(application["id"])
+        found = dict(re.findall(r"^(sum|file|mode|heap): (.*)", output, re.M))
+        assert 450 < int(found.pop("heap")) <= 512, output  # the engine has the other half
+        assert found == {"sum": "4950", "file": "300", "mode": f"{mode} {mode}"}, output
 
 
 def sql_and_shared_object_in_cluster_mode(c):
@@ -605,6 +625,7 @@ CASES = [
     sql_in_client_mode,
     python_in_client_mode,
     python_in_cluster_mode,
+    a_jar_in_both_modes,
     sql_and_shared_object_in_cluster_mode,
     manual,
     time_to_first_answer,

@@ -44,7 +44,7 @@ def no_jvm(name: str, remedy: str = "", module: str = "") -> Exception:
     """
     if library := JVM_LIBRARIES.get(".".join(module.split(".")[:2])):
         return unsupported(*library)
-    message = f"`{name}` requires a JVM; sparkc has none. {remedy or 'Use the Python API of PySpark.'}"
+    message = f"`{name}` requires Spark's JVM, which sparkc does not run. {remedy or 'Use the Python API of PySpark.'}"
     return error("PySparkAttributeError", "JVM_ATTRIBUTE_NOT_SUPPORTED", message)
 
 

@@ -88,7 +88,9 @@ class Rules:
     def member(self, chain: Chain, line: int) -> Chain:
         """For each new member or call at the end of a chain."""
         if refusal := self._jvm.refusal(chain.names, self._java_imports):
-            self._refuse(line, "jvm", f"`{refusal.name}` requires a JVM; sparkc has none.", refusal.remedy)
+            self._refuse(
+                line, "jvm", f"`{refusal.name}` requires Spark's JVM, which sparkc does not run.", refusal.remedy
+            )
             return Chain(("?",))
         name = chain.names[-1]
         if name in READERS_AND_WRITERS and not (chain.is_import and chain.names[0] in libraries.OTHER_DATAFRAMES):

@@ -19,10 +19,20 @@ void sc_java_take_option(struct sc_str *text, struct sc_buf *word) {
     *text = sc_str_trim(sc_str_sub(*text, i, text->n));
 }
 
+static bool halves_executors(const struct sc_conf *c) {
+    const struct sc_str master = sc_str_c(sc_conf_str(c, SC_K_MASTER));
+    return sc_conf_runs_jar(c) && (sc_str_eqc(master, "yarn") || sc_str_starts(master, SC_STR("k8s://")) ||
+                                   sc_str_starts(master, SC_STR("mesos://")));
+}
+
+int64_t sc_conf_executor_share(const struct sc_conf *c) {
+    return sc_conf_int(c, SC_K_EXECUTOR_MEMORY) / (halves_executors(c) ? 2 : 1);
+}
+
 void sc_conf_java_options(const struct sc_conf *c, bool of_driver, struct sc_buf *ret) {
     static const char *const keys[][2] = {{"spark.executor.defaultJavaOptions", "spark.executor.extraJavaOptions"},
                                           {"spark.driver.defaultJavaOptions", "spark.driver.extraJavaOptions"}};
-    const int64_t bytes = sc_conf_int(c, of_driver ? SC_K_DRIVER_MEMORY : SC_K_EXECUTOR_MEMORY);
+    const int64_t bytes = of_driver ? sc_conf_int(c, SC_K_DRIVER_MEMORY) : sc_conf_executor_share(c);
     sc_put_fmt(ret, "-Xmx%" PRId64 "m", SC_MAX(bytes >> 20, (int64_t)HEAP_MIB_MIN));
     for (size_t i = 0; i < SC_COUNTOF(keys[0]); i++)
         if (sc_conf_get(c, keys[of_driver][i]))

@@ -17,6 +17,9 @@ static inline bool sc_conf_runs_jar(const struct sc_conf *c) {
     return sc_conf_get(c, SC_MAIN_CLASS) != NULL;
 }
 
+/* The bytes of an executor's engine, and those of its JVM's heap: each has spark.executor.memory, or half of it where
+ * a container limits both together and the application is a JAR. */
+int64_t sc_conf_executor_share(const struct sc_conf *c);
 /* Removes the next of the JVM's options from *text, with a shell's quoting, and appends it to `word`. */
 void sc_java_take_option(struct sc_str *text, struct sc_buf *word);
 /* Appends the options of the driver's JVM, or of an executor's, as such a text: the size of its heap comes first. */

@@ -1,5 +1,6 @@
 #include "manager.h"
 
+#include "roles/common/conf/java.h"
 #include "roles/common/proto/environment.h"
 
 #define OVERHEAD_FACTOR_PYTHON 0.4 /* Spark's for applications outside the JVM, whose workers share the limit */
@@ -32,7 +33,7 @@ struct sc_error *sc_executor_environment(struct sc_arena *a, const struct sc_con
         {SC_ENV_APP_ID, app_id},
         {SC_ENV_EXECUTOR_ID, sc_arena_printf(a, "%u", executor)},
         {SC_ENV_CORES, sc_arena_printf(a, "%u", spec->cores)},
-        {SC_ENV_MEMORY_BYTES, sc_arena_printf(a, "%" PRIu64, spec->memory_bytes)},
+        {SC_ENV_MEMORY_BYTES, sc_arena_printf(a, "%" PRId64, sc_conf_executor_share(conf))},
         {SC_ENV_UNREACHABLE_MS, sc_arena_printf(a, "%" PRId64, sc_conf_int(conf, SC_K_SHUFFLE_UNREACHABLE))},
     };
     struct sc_option *v = SC_NEW_N(a, struct sc_option, SC_COUNTOF(own) + conf->values.n);

@@ -44,7 +44,7 @@ struct sc_executor_spec {
     uint16_t driver_port;
     const char *web_url; /* of the driver's UI; NULL: there is none */
     uint32_t cores;
-    uint64_t memory_bytes; /* that the executor manages; the manager adds sc_executor_overhead_bytes */
+    uint64_t memory_bytes; /* spark.executor.memory; the manager adds sc_executor_overhead_bytes */
     unsigned char key[SC_KEY_BYTES];
 };
 

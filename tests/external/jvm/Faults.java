@@ -2,6 +2,7 @@ import static org.apache.spark.sql.functions.sum;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.spark.SparkFiles;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.java.function.MapFunction;
@@ -56,6 +57,10 @@ public final class Faults {
       case "spin", "cancel" -> total(spark, x -> spin(mark));
       case "session" -> total(spark, x -> SparkSession.builder().getOrCreate().range(1).count());
       case "option" -> total(spark, x -> Long.getLong("weight"));
+      case "heap" -> total(spark, x -> x > 0 ? 0 : Runtime.getRuntime().maxMemory() >> 20);
+      case "file" -> total(spark, x -> Files.size(Path.of(SparkFiles.get("alias"))));
+      case "mode" ->
+          spark.sparkContext().deployMode() + " " + spark.conf().get("spark.submit.deployMode");
       case "rdd" -> new JavaSparkContext(spark.sparkContext()).textFile("x");
       case "accumulator" -> spark.sparkContext().longAccumulator();
       case "all columns" -> spark.range(1).groupBy().sum().head();

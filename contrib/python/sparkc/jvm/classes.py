@@ -78,7 +78,7 @@ DEFAULT_IMPORTS = (
 LOGGING = "Loggers write to standard error in Spark's layout; use Python's logging for other targets and layouts."
 # By the beginning of the name; the first that fits.
 REMEDIES = {
-    "java.sql.": "Use the database's Python driver, such as psycopg, PyMySQL or pyodbc.",
+    "java.sql.": "Use format('jdbc'), or the database's Python driver, such as psycopg, PyMySQL or pyodbc.",
     "java.time.": "Use Python's datetime and zoneinfo.",
     "java.text.": "Use Python's datetime and format.",
     "java.io.": "Use Python's io and pathlib.",

@@ -4,6 +4,7 @@
 #include "container.h"
 #include "net/sasl/kerberos.h"
 #include "net/store/hdfs/user.h"
+#include "roles/common/conf/deploy.h"
 #include "roles/common/conf/kerberos.h"
 #include "roles/common/conf/storage.h"
 
@@ -248,7 +249,7 @@ struct sc_error *sc_yarn_read_renewal(const struct sc_conf *conf, struct sc_yarn
     ret->renews = ret->has_keytab || sc_str_eqc(source, "ccache");
     if (!sc_str_eqc(source, "keytab") && !sc_str_eqc(source, "ccache"))
         return sc_yarn_invalid_setting(source_key, source, "expected keytab or ccache");
-    if (ret->renews && !ret->has_keytab && !strcmp(sc_conf_str(conf, SC_K_DEPLOY_MODE), "cluster"))
+    if (ret->renews && !ret->has_keytab && sc_conf_deploys(conf))
         return sc_yarn_invalid_setting(source_key, source,
                                        "a driver in cluster mode has no ticket cache; give --keytab");
     return NULL;

@@ -93,8 +93,9 @@ static struct sc_error *not_allowed(const struct sc_p_storage *s, const char *me
 }
 
 static struct sc_error *unsupported(const struct sc_p_storage *s, const char *what, struct sc_str name) {
-    const char *feature = SC_F("the %s %s; Hive tables can be delimited text, OpenCSVSerde, JsonSerDe, Parquet or Avro",
-                               what, TEXT(name));
+    const char *feature =
+        SC_F("the %s %s; Hive tables can be delimited text, OpenCSVSerde, JsonSerDe, Parquet, ORC or Avro", what,
+             TEXT(name));
     return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", feature}), s->at);
 }
 

@@ -1,6 +1,7 @@
 /* The planner's entry, and its iterations while a query runs (stages.h). */
 #include "physical.h"
 #include "roles/common/conf/flag.h"
+#include "roles/common/conf/java.h"
 #include "roles/driver/compiler/barrier.h"
 #include "roles/driver/compiler/python.h"
 
@@ -32,7 +33,7 @@ static void read_broadcast_limits(const struct sc_conf *conf, struct sc_cluster_
     s->estimated_limit = sc_conf_int(conf, SC_K_BROADCAST_THRESHOLD);
     s->measured_limit = measured == unset ? s->estimated_limit : measured;
     bool is_chosen = estimated != unset || measured != unset;
-    s->cheaper_limit = is_chosen ? -1 : sc_conf_int(conf, SC_K_EXECUTOR_MEMORY) / BROADCAST_SHARE;
+    s->cheaper_limit = is_chosen ? -1 : sc_conf_executor_share(conf) / BROADCAST_SHARE;
 }
 
 static struct sc_task_sizing read_sizing(const struct sc_conf *conf, bool is_adaptive) {
