@@ -17,6 +17,13 @@ object Scalars {
     one("no arguments", udf(() => 7))
     one("primitives", udf((a: Byte, b: Short, c: Int, d: Long, e: Float, f: Double, g: Boolean) => s"$a $b $c $d $e $f $g"),
       "1Y", "2S", "3", "4L", "5.5F", "6.5D", "true")
+    show("unboxed numbers") { // only some batches have a null
+      val (i, l, d) = (expr("CAST(nullif(id, 70000) AS INT)"), expr("nullif(id, 70000) * 100000"), expr("nullif(id, 70000) / 4D"))
+      val calls = Seq(udf((x: Int) => -x).apply(i), udf((x: Int) => x * 100000L).apply(i), udf((x: Int) => x / 2.0).apply(i),
+        udf((x: Long) => x.toInt).apply(l), udf((x: Long) => x + 1).apply(l), udf((x: Long) => x / 8.0).apply(l),
+        udf((x: Double) => x.toInt).apply(d), udf((x: Double) => x.round).apply(d), udf((x: Double) => x * 2).apply(d))
+      spark.range(100000).select(calls.zipWithIndex.map { case (c, n) => c.as(s"c$n") }: _*).selectExpr(calls.indices.map(n => s"struct(sum(c$n), count(c$n))"): _*)
+    }
     one("null primitive", udf((x: Int) => x + 1), "CAST(NULL AS INT)")
     one("null literal", udf((x: String) => x == null), "NULL")
     one("boxed", udf((x: java.lang.Integer) => if (x == null) -1 else x + 1), "CAST(NULL AS INT)")

@@ -10,18 +10,21 @@ import org.sparkproject.org.apache.arrow.vector.BitVectorHelper;
 import org.sparkproject.org.apache.arrow.vector.FieldVector;
 import org.sparkproject.org.apache.arrow.vector.Float8Vector;
 import org.sparkproject.org.apache.arrow.vector.IntVector;
+import scala.Function1;
 
 /** The fast path of scalar functions, for a column of ints, longs or doubles. */
 final class Numbers {
   private final BaseFixedWidthVector vector;
   private final boolean isDouble;
   private final boolean isInt;
+  private final boolean isPrimitive; // in the function's signature
   private ArrowBuf data;
   private ArrowBuf validity;
   private boolean hasNulls;
 
-  private Numbers(BaseFixedWidthVector vector) {
+  private Numbers(BaseFixedWidthVector vector, boolean isPrimitive) {
     this.vector = vector;
+    this.isPrimitive = isPrimitive;
     isDouble = vector instanceof Float8Vector;
     isInt = vector instanceof IntVector;
   }
@@ -40,7 +43,7 @@ final class Numbers {
             && isPlain
             && (encoder == null
                 || encoder.dataType().equals(ArrowUtils.fromArrowField(vector.getField())))
-        ? new Numbers((BaseFixedWidthVector) vector)
+        ? new Numbers((BaseFixedWidthVector) vector, encoder != null && encoder.isPrimitive())
         : null;
   }
 
@@ -80,6 +83,57 @@ final class Numbers {
       data.setDouble((long) row * Double.BYTES, (Double) value);
     } else {
       data.setLong((long) row * Long.BYTES, (Long) value);
+    }
+  }
+
+  /**
+   * Sets all rows without boxing, by the methods that Scala specializes. False if the function or
+   * this batch needs more than primitives.
+   */
+  boolean setAll(Function1<Object, Object> f, Numbers argument, int rows) {
+    if (!isPrimitive || argument == null || !argument.isPrimitive || argument.hasNulls) {
+      return false;
+    }
+    ArrowBuf in = argument.data;
+    for (int row = 0; row < rows; row++) {
+      if (argument.isInt) {
+        setOfInt(row, f, in.getInt((long) row * Integer.BYTES));
+      } else if (argument.isDouble) {
+        setOfDouble(row, f, in.getDouble((long) row * Double.BYTES));
+      } else {
+        setOfLong(row, f, in.getLong((long) row * Long.BYTES));
+      }
+    }
+    return true;
+  }
+
+  private void setOfInt(long row, Function1<Object, Object> f, int x) {
+    if (isInt) {
+      data.setInt(row * Integer.BYTES, f.apply$mcII$sp(x));
+    } else if (isDouble) {
+      data.setDouble(row * Double.BYTES, f.apply$mcDI$sp(x));
+    } else {
+      data.setLong(row * Long.BYTES, f.apply$mcJI$sp(x));
+    }
+  }
+
+  private void setOfLong(long row, Function1<Object, Object> f, long x) {
+    if (isInt) {
+      data.setInt(row * Integer.BYTES, f.apply$mcIJ$sp(x));
+    } else if (isDouble) {
+      data.setDouble(row * Double.BYTES, f.apply$mcDJ$sp(x));
+    } else {
+      data.setLong(row * Long.BYTES, f.apply$mcJJ$sp(x));
+    }
+  }
+
+  private void setOfDouble(long row, Function1<Object, Object> f, double x) {
+    if (isInt) {
+      data.setInt(row * Integer.BYTES, f.apply$mcID$sp(x));
+    } else if (isDouble) {
+      data.setDouble(row * Double.BYTES, f.apply$mcDD$sp(x));
+    } else {
+      data.setLong(row * Long.BYTES, f.apply$mcJD$sp(x));
     }
   }
 }

@@ -130,6 +130,9 @@ final class Scalars {
   /** The output is empty. */
   private void computeNumbers(int rows) throws Throwable {
     numbers.beginWriting(rows);
+    if (unary != null && guard == null && numbers.setAll(unary, arguments[0].numbers, rows)) {
+      return;
+    }
     for (int row = 0; row < rows; row++) {
       numbers.set(row, compute(row));
     }

@@ -12,6 +12,9 @@
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */
 /* Functions of groups never see these batches. Small ones stay in the cache, and let the worker begin early. */
 #define GROUPS_BYTES_MAX ((uint64_t)4 << 20)
+/* Java functions never see them either. Each batch costs their worker as much as some thousand cheap calls. */
+#define JAVA_BATCH_ROWS 32768u
+#define JAVA_BATCH_BYTES ((uint64_t)1 << 20)
 #define GROUP_PARTITIONS_PER_CORE 4   /* so that a few slow groups are unlikely to meet */
 #define ORDERED_GROUPS_BYTES_MAX 32e6 /* estimated; one task sorts so much without delaying the others for long */
 
@@ -113,6 +116,10 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     SC_TRY_ALLOC((job.interpreter = sc_arena_str(p->o.a, sc_str_c(sc_conf_get(conf, "spark.pyspark.python")))).p);
     job.batch_rows = (uint32_t)limit_of(conf, SC_STR("spark.sql.execution.arrow.maxRecordsPerBatch"), INT32_MAX);
     job.batch_bytes = batch_bytes(conf);
+    if (is_java) {
+        job.batch_rows = JAVA_BATCH_ROWS;
+        job.batch_bytes = JAVA_BATCH_BYTES;
+    }
     if (n->op == SC_L_PYTHON_MAP && sc_record_number(n->python_map.record, "groups"))
         job.batch_bytes = SC_MIN(job.batch_bytes, GROUPS_BYTES_MAX);
     if (sc_logical_sorts_groups(n))
