@@ -316,6 +316,8 @@ struct sc_plan *sc_plan_origin(const struct sc_plan *p, uint32_t *col);
 
 /* The Repartition whose partitions the rows of p are still in, or NULL. */
 const struct sc_plan *sc_plan_partitioning(const struct sc_plan *p);
+/* Does this key of a Repartition leave each row in its partition, as for sortWithinPartitions? */
+bool sc_repartition_key_keeps(const struct sc_expr *key);
 
 void sc_split_encode(struct sc_buf *b, const struct sc_split *s);
 bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *ret);

@@ -29,7 +29,7 @@ struct sc_manager_context {
     const struct sc_warner *warner;   /* any thread; may be NULL */
     const struct sc_cancel *cancel;   /* of the blocking calls, except `stop`; may be NULL */
     const char *binary;               /* the absolute path of this installation's sparkc; NULL: it was not found */
-    bool uses_python;                 /* the driver is a Python program or a Connect server */
+    bool uses_python;                 /* the driver is a Python program, a JAR or a Connect server */
     /* For sc_driver_ops.submit, on YARN only. The driver finds them with sc_hadoop_own_token; executors get none. */
     const struct sc_driver_token *tokens;
     size_t n_tokens;

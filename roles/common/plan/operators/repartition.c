@@ -11,6 +11,10 @@ const struct sc_plan *sc_plan_partitioning(const struct sc_plan *p) {
     return p->op == SC_OP_REPARTITION ? p : NULL;
 }
 
+bool sc_repartition_key_keeps(const struct sc_expr *key) {
+    return key->kind == SC_X_CALL && key->fn == SC_F_SPARK_PARTITION_ID;
+}
+
 static void encode(const struct sc_plan *n, struct sc_buf *b) {
     const struct sc_repartition *r = &n->repartition;
     sc_put_u8(b, r->cut);
@@ -99,8 +103,7 @@ static void explain(const struct sc_plan *n, struct sc_arena *a, struct sc_buf *
 static bool is_deterministic(const struct sc_plan *n) {
     for (uint32_t i = 0; i < n->repartition.n_keys; i++) {
         const struct sc_expr *key = n->repartition.keys[i].expr;
-        bool keeps_partition = key->kind == SC_X_CALL && key->fn == SC_F_SPARK_PARTITION_ID;
-        if (!keeps_partition && !sc_expr_is_deterministic(key))
+        if (!sc_repartition_key_keeps(key) && !sc_expr_is_deterministic(key))
             return false;
     }
     return true;

@@ -29,12 +29,9 @@ static void add_repartitioned(const struct sc_task_spec *task, const struct sc_r
     }
 }
 
-/* As after sortWithinPartitions. */
 static bool keeps_partitions(const struct sc_plan *p) {
-    if (p->op != SC_OP_REPARTITION || p->repartition.cut != SC_CUT_BY_ID)
-        return false;
-    const struct sc_expr *id = p->repartition.keys[0].expr;
-    return id->kind == SC_X_CALL && id->fn == SC_F_SPARK_PARTITION_ID;
+    return p->op == SC_OP_REPARTITION && p->repartition.cut == SC_CUT_BY_ID &&
+           sc_repartition_key_keeps(p->repartition.keys[0].expr);
 }
 
 struct sc_error *sc_owned_partitions_find(struct sc_exec *x, const struct sc_plan *p, struct sc_owned_partitions *ret) {
