@@ -2,6 +2,7 @@
 #include "executor.h"
 
 #include "base/condition.h"
+#include "base/remote.h"
 #include "private.h"
 #include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/pool.h"

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "base/remote.h"
 #include "private.h"
 #include "roles/common/proto/messages.h"
 #include "roles/common/shuffle/cipher_stream.h"

@@ -1,5 +1,6 @@
 #include "storage.h"
 
+#include "base/remote.h"
 #include "base/vec.h"
 
 #define OWN_PREFIX "spark.sparkc.storage."

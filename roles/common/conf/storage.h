@@ -3,7 +3,7 @@
 #ifndef SC_CONF_STORAGE_H
 #define SC_CONF_STORAGE_H
 
-#include "base/remote.h"
+#include "base/storage.h"
 #include "conf.h"
 #include "option.h"
 

@@ -3,9 +3,12 @@
 #ifndef SC_FORMATS_FORMAT_H
 #define SC_FORMATS_FORMAT_H
 
-#include "base/remote.h"
+#include "base/buf.h"
+#include "base/storage.h"
 #include "base/warn.h"
 #include "roles/common/plan/plan.h"
+
+struct sc_prefetch; /* base/remote.h */
 
 /* Keeps files open and what was parsed of their footers, between the splits of a scan and between statements. A file that
  * changed (size or time) is read anew. Any thread; free it after the last reader is closed. */

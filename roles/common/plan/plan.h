@@ -18,12 +18,6 @@ enum sc_op {
     SC_OP_COUNT
 };
 
-enum sc_optimization {
-#define SC_OPTIMIZATION(id, name) SC_OPTIMIZE_##id,
-#include "optimizations.def"
-#undef SC_OPTIMIZATION
-};
-
 enum sc_join_type {
     SC_JOIN_INNER,
     SC_JOIN_LEFT,  /* every row of children[0] */
@@ -283,8 +277,6 @@ struct sc_stage {
      * (neighbouring partitions together; every READ but broadcast ones alike). VALUES and RANGE leaves give all their rows in
      * every task, so a union with one of them under several tasks must read it from a stage of its own. */
 };
-
-static inline bool sc_optimizes(uint32_t excluded, enum sc_optimization what) { return !(excluded >> what & 1); }
 
 struct sc_adaptive;
 

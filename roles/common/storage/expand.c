@@ -2,6 +2,7 @@
 #include <limits.h>
 #include <unistd.h>
 
+#include "base/remote.h"
 #include "glob.h"
 #include "storage.h"
 #include "walk.h"

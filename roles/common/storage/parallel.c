@@ -1,5 +1,7 @@
 #include "parallel.h"
 
+#include "base/remote.h"
+
 #define WIDTH_MAX 32u
 
 struct work {

@@ -2,7 +2,7 @@
 #ifndef SC_STORAGE_PARALLEL_H
 #define SC_STORAGE_PARALLEL_H
 
-#include "base/remote.h"
+#include "base/storage.h"
 
 /* `a` is the calling thread's own, and ends with the arena given to sc_storage_for_each. */
 typedef struct sc_error *sc_storage_item_fn(struct sc_arena *a, void *arg, size_t i);

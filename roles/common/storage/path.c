@@ -1,5 +1,7 @@
 #include "path.h"
 
+#include "base/remote.h"
+
 static struct sc_str without_trailing_slashes(struct sc_str path) {
     while (path.n && path.p[path.n - 1] == '/')
         path.n--;

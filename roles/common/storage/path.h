@@ -2,7 +2,8 @@
 #ifndef SC_STORAGE_PATH_H
 #define SC_STORAGE_PATH_H
 
-#include "base/remote.h"
+#include "base/storage.h"
+#include "base/uri.h"
 
 /* `name` in `directory`; `name` itself if it is absolute, `directory` if it is empty. In `a`; .p NULL: out of memory.
  */

@@ -1,5 +1,6 @@
 #include "table_formats.h"
 
+#include "base/remote.h"
 #include "path.h"
 
 #define ICEBERG_METADATA "metadata"

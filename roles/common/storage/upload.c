@@ -1,5 +1,6 @@
 #include "upload.h"
 
+#include "base/remote.h"
 #include "path.h"
 
 #define UNIQUE_CHARS 8u /* of the name: only attempts of one task need telling apart */

@@ -2,7 +2,7 @@
 #ifndef SC_STORAGE_UPLOAD_H
 #define SC_STORAGE_UPLOAD_H
 
-#include "base/remote.h"
+#include "base/storage.h"
 
 #define SC_WRITE_ID_CHARS 36u /* a UUID, with which the name of a staging directory ends */
 /* An option of a write: this and a partition's name, for the absolute directory of one that is located elsewhere. */

@@ -1,6 +1,7 @@
 #include "walk.h"
 
 #include "base/map.h"
+#include "base/remote.h"
 #include "base/vec.h"
 #include "glob.h"
 #include "parallel.h"

@@ -1,4 +1,5 @@
 /* The settings that travel with a job's stages. */
+#include "base/remote.h"
 #include "private.h"
 #include "roles/common/conf/storage.h"
 

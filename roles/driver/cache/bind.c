@@ -1,6 +1,7 @@
 /* Makes a statement read datasets. One pass finds the subplans that are cached; a second one replaces the outermost of
  * them, so that nothing is computed that a larger dataset already contains. */
 #include "action.h"
+#include "base/uri.h"
 #include "file_index.h"
 #include "private.h"
 #include "roles/common/storage/path.h"

@@ -2,6 +2,7 @@
 
 #include <xxhash.h>
 
+#include "base/uri.h"
 #include "roles/common/conf/redact.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commit/record.h"

@@ -1,5 +1,6 @@
 #include "transaction.h"
 
+#include "base/remote.h"
 #include "external/external.h"
 #include "intent.h"
 #include "roles/common/storage/path.h"

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "base/map.h"
+#include "base/remote.h"
 #include "journal.h"
 #include "marks.h"
 #include "roles/common/storage/path.h"

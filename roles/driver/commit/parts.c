@@ -2,6 +2,7 @@
 
 #include <limits.h>
 
+#include "base/remote.h"
 #include "commit.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"

@@ -1,6 +1,7 @@
 #include "uploads.h"
 
 #include "base/map.h"
+#include "base/remote.h"
 #include "marks.h"
 #include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"

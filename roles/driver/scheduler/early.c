@@ -1,5 +1,6 @@
 #include "early.h"
 
+#include "roles/common/plan/optimizations.h"
 #include "roles/common/proto/messages.h"
 #include "state.h"
 

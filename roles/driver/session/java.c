@@ -1,5 +1,6 @@
 #include "java.h"
 
+#include "base/uri.h"
 #include "roles/common/conf/java.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/conf/storage.h"

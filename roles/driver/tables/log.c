@@ -2,6 +2,7 @@
 
 #include <limits.h>
 
+#include "base/remote.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commit/lock.h"
 

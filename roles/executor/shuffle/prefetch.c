@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include "base/remote.h"
 #include "metrics/account/thread.h"
 #include "metrics/account/wait.h"
 #include "roles/common/shuffle/files.h"

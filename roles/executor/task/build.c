@@ -1,6 +1,7 @@
 /* From plan to pipelines. Each node is built knowing what comes after it up to the next sink (`struct tail`), so a union
  * simply builds every child with the same tail, and a join's late rows start one more pipeline with it. */
 #include "pipeline.h"
+#include "roles/common/plan/optimizations.h"
 #include "roles/executor/operators/state/node.h"
 
 #define FILTERED_INPUTS_MAX 8u /* of a union: each gets a runtime filter of its own */

@@ -12,6 +12,7 @@
 #include "metrics/account/thread.h"
 #include "pipeline.h"
 #include "roles/common/formats/format.h"
+#include "roles/common/plan/optimizations.h"
 #include "roles/executor/python/groups.h"
 
 #define VALUE_SHARE 4u /* of memory that what is computed for one row may take */

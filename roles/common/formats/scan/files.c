@@ -3,6 +3,7 @@
 #include <pthread.h>
 
 #include "base/map.h"
+#include "base/remote.h"
 
 #define BYTES_BEFORE_SPLIT 64u            /* a line end tells whether a record begins with the split */
 #define BYTES_AFTER_SPLIT ((uint64_t)1 << 20) /* the last record ends there, and readers read ahead */

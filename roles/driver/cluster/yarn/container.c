@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/remote.h"
 #include "base/vec.h"
 #include "net/http/client/text.h"
 #include "roles/common/storage/storage.h"

@@ -2,6 +2,7 @@
  * external table are never removed or moved. A table without a partition list has its directories changed instead,
  * where they are its own. */
 #include "base/map.h"
+#include "base/remote.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"

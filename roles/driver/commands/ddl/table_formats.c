@@ -1,5 +1,6 @@
 /* The catalog's part in changing the tables of table formats. An entry has a name and a location: the directory of a
  * managed table, or else the option `path`. */
+#include "base/remote.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"

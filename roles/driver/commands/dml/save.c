@@ -1,5 +1,6 @@
 /* DataFrameWriter: save, saveAsTable and insertInto, as the statements that they amount to. */
 #include "base/map.h"
+#include "base/remote.h"
 #include "base/uuid.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/plan/table_formats.h"

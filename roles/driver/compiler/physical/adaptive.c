@@ -2,6 +2,7 @@
 #include "physical.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/java.h"
+#include "roles/common/plan/optimizations.h"
 #include "roles/driver/compiler/barrier.h"
 #include "roles/driver/compiler/python.h"
 

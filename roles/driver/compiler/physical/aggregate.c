@@ -3,6 +3,7 @@
 #include "physical.h"
 
 #include "roles/common/functions/aggregate/aggregate.h"
+#include "roles/common/plan/optimizations.h"
 
 /* Grouping before the exchange is worth its work when it leaves at most so many of the rows. */
 #define PARTIAL_MOST 0.7

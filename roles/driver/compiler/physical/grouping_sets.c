@@ -2,6 +2,7 @@
  * first grouped by the keys of all sets together, and the Expand repeats those groups with their aggregation states.
  * Merging states is what a final aggregate does after any shuffle, so types, FILTER and overflow stay as they were. */
 #include "physical.h"
+#include "roles/common/plan/optimizations.h"
 #include "roles/driver/compiler/optimizer/grouping/sets.h"
 
 /* Where no set has all keys, grouping by all of them must be expected to leave at most this share of the rows. */

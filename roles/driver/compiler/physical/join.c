@@ -1,6 +1,8 @@
 /* Joins: their keys, which side is built, and the operator. How the rows of both sides meet: join_exchange.c. */
 #include "join.h"
 
+#include "roles/common/plan/optimizations.h"
+
 /* The larger side is worth building when the other one, which would have to be built instead, is so many times larger. */
 #define TURN_FACTOR 2.0
 #define ROW_WEIGHT 48.0 /* bytes */

@@ -7,6 +7,7 @@
  * Also here: the list of splits of any stage with several scans. */
 #include "physical.h"
 #include "roles/common/formats/scan/prune.h"
+#include "roles/common/plan/optimizations.h"
 
 #define REPEATED_MAX 1.5  /* bytes read, over the bytes of the splits */
 #define IMBALANCE_MAX 2.0 /* bytes of the largest task, over the mean */

@@ -1,5 +1,6 @@
 /* Leaves, operators with one input, and the dispatch over all. */
 #include "physical.h"
+#include "roles/common/plan/optimizations.h"
 
 #include <math.h>
 

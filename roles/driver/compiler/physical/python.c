@@ -1,4 +1,5 @@
 /* Python operators. They stay in their child's stage; the job's record tells the worker all that it needs. */
+#include "roles/common/plan/optimizations.h"
 #include "roles/driver/compiler/python.h"
 
 #include "physical.h"

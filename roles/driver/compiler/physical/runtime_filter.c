@@ -2,6 +2,7 @@
  * Where such a scan is in an earlier stage, that stage gets a RuntimeFilter operator right above the scan. It reads the
  * keys from the stage that the join's build side reads, so rows without a match are never aggregated or shuffled. */
 #include "physical.h"
+#include "roles/common/plan/optimizations.h"
 
 #define SCAN_ROWS_MIN 1e5
 #define SELECTIVITY_MAX 0.5  /* keys, over the distinct values of the scan's column */

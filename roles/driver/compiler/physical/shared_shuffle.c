@@ -5,6 +5,7 @@
  * them is large, so the sizes of the partitions decide in the end: skewed ones are divided among tasks that aggregate
  * partially, and the usual exchanges follow. */
 #include "physical.h"
+#include "roles/common/plan/optimizations.h"
 
 #define GROUPS_PER_SLOT_MIN 64
 #define SLOT_SHARES_MAX 1.5 /* of the rows, in one group or partition */

@@ -1,5 +1,6 @@
 /* Drafts become stages (stages.h): in an order in which each reads only earlier ones, and equal ones only once. */
 #include "join.h"
+#include "roles/common/plan/optimizations.h"
 
 static struct sc_str key_bytes(const struct sc_exchange_key *key) {
     return (struct sc_str){(const char *)key, sizeof *key};

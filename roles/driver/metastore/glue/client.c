@@ -2,6 +2,7 @@
 
 #include "base/buf_arena.h"
 #include "base/map.h"
+#include "base/remote.h"
 
 #define PAGES_MAX 1000000u
 

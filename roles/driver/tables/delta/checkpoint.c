@@ -1,4 +1,5 @@
 /* Checkpoints and their sidecars. The rows of Parquet files become the trees that commits have. */
+#include "base/remote.h"
 #include "log.h"
 #include "roles/common/formats/scan/files.h"
 #include "roles/common/formats/scan/prune.h"

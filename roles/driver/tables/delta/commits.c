@@ -1,4 +1,5 @@
 /* Files with an action on each line. */
+#include "base/remote.h"
 #include "log.h"
 #include "roles/common/formats/scan/files.h"
 

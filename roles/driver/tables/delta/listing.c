@@ -1,4 +1,5 @@
 /* The names of a log's files. */
+#include "base/remote.h"
 #include "log.h"
 #include "roles/common/storage/path.h"
 

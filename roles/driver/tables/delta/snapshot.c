@@ -3,6 +3,7 @@
  * Sessions share the cache, but each statement lists a remote log with its own credentials before it gets an entry. */
 #include "snapshot.h"
 
+#include "base/remote.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/catalog/caches.h"
 

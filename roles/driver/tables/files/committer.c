@@ -1,5 +1,6 @@
 #include "committer.h"
 
+#include "base/uri.h"
 #include "roles/common/conf/storage.h"
 
 #define CONFLICT_MODE "committer.staging.conflict-mode"

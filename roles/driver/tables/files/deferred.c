@@ -1,6 +1,7 @@
 #include "deferred.h"
 
 #include "base/map.h"
+#include "base/remote.h"
 #include "files.h"
 #include "folders.h"
 #include "layout.h"

@@ -1,6 +1,7 @@
 /* Reading: partition pruning and data skipping, by the statistics of whole files. */
 #include "files.h"
 
+#include "base/remote.h"
 #include "deferred.h"
 #include "relations.h"
 #include "roles/common/formats/scan/prune.h"

@@ -2,6 +2,7 @@
 
 #include "acid.h"
 #include "base/buf.h"
+#include "base/remote.h"
 #include "base/vec.h"
 #include "partitions.h"
 #include "remote.h"

@@ -1,5 +1,6 @@
 #include "layout.h"
 
+#include "base/remote.h"
 #include "folders.h"
 #include "partitions.h"
 #include "roles/common/storage/parallel.h"

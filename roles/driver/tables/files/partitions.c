@@ -2,6 +2,7 @@
 
 #include "acid.h"
 #include "base/map.h"
+#include "base/remote.h"
 #include "base/vec.h"
 #include "deferred.h"
 #include "folders.h"

@@ -2,6 +2,7 @@
  * partition list are committed together. What it replaces is decided here, under the locks, so of two overwrites the
  * later one wins whole. */
 #include "base/map.h"
+#include "base/remote.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"

@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "base/name_index.h"
+#include "base/remote.h"
 #include "deferred.h"
 #include "folders.h"
 #include "ids.h"

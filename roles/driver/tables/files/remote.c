@@ -1,6 +1,8 @@
 #include "remote.h"
 
 #include "base/map.h"
+#include "base/remote.h"
+#include "base/uri.h"
 #include "base/vec.h"
 #include "partitions.h"
 #include "roles/common/conf/storage.h"

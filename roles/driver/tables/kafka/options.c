@@ -1,3 +1,4 @@
+#include "base/remote.h"
 #include "kafka.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/driver/session/run.h"

@@ -4,6 +4,7 @@
  * read; else that of one file, as a sample. The other files are summed up in one entry without splits. */
 #include <math.h>
 
+#include "base/remote.h"
 #include "private.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/driver/tables/files/files.h"

@@ -1,4 +1,5 @@
 #include "base/buf_arena.h"
+#include "base/remote.h"
 #include "private.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/formats/scan/origin.h"

@@ -2,6 +2,7 @@
 #ifndef SC_SNAPSHOT_PRIVATE_H
 #define SC_SNAPSHOT_PRIVATE_H
 
+#include "base/remote.h"
 #include "file_set.h"
 
 /* One request of the planner. Arrays are by column of the request's node. */

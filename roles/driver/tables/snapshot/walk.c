@@ -1,5 +1,6 @@
 #include "walk.h"
 
+#include "base/remote.h"
 #include "roles/common/storage/path.h"
 
 #include <sys/stat.h>

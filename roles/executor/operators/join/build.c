@@ -2,6 +2,7 @@
 #include "disjuncts.h"
 #include "merge.h"
 #include "range.h"
+#include "roles/common/plan/optimizations.h"
 #include "roles/executor/memory/each.h"
 
 #define JOB_PAGES 8u /* whose rows one job inserts */

@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include "base/remote.h"
 #include "base/vec.h"
 #include "roles/common/formats/scan/files.h"
 #include "roles/common/formats/snapshot/entry.h"

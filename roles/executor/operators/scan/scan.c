@@ -1,6 +1,7 @@
 /* Scan: rows of files. A morsel is a split; the format's reader applies the filters. */
 #include <pthread.h>
 
+#include "base/remote.h"
 #include "lookahead.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"

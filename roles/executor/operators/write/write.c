@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <sys/random.h>
 
+#include "base/remote.h"
 #include "base/vec.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/partition.h"

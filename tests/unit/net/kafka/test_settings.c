@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/remote.h"
 #include "net/kafka/kafka.h"
 
 struct translated {

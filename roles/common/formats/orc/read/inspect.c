@@ -1,4 +1,5 @@
 /* What planning learns of a file: its schema, splits and statistics. */
+#include "base/remote.h"
 #include "reader.h"
 
 #include "base/vec.h"

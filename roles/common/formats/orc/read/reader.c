@@ -1,6 +1,7 @@
 /* Scanning stripes: matching a file's columns, and the operations of ../../columnar/windows.h. */
 #include "reader.h"
 
+#include "base/remote.h"
 #include "base/vec.h"
 #include "roles/common/formats/orc/codec/varints.h"
 #include "roles/common/formats/orc/meta/statistics.h"

@@ -1,4 +1,5 @@
 /* What planning learns of a file: schema, one split a row group, statistics over all of them. */
+#include "base/remote.h"
 #include "roles/common/formats/scan/prune.h"
 #include "pages.h"
 #include "reader.h"

@@ -1,6 +1,7 @@
 /* Scanning row groups: matching a file's columns, pruning, and the operations of ../../columnar/windows.h. */
 #include "reader.h"
 
+#include "base/remote.h"
 #include "base/vec.h"
 #include "roles/common/serde/forms.h"
 

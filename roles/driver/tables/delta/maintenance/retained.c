@@ -2,6 +2,7 @@
  * link. Such a path protects every file of its name, and a local one also the file that it leads to. */
 #include "retained.h"
 
+#include "base/remote.h"
 #include "roles/common/storage/path.h"
 
 #include <sys/stat.h>

@@ -1,4 +1,5 @@
 /* A trigger looks only at the end of the log and at the commits of its batch, however long the table's history is. */
+#include "base/remote.h"
 #include "base/uuid.h"
 #include "private.h"
 #include "roles/driver/session/loans.h"

@@ -1,6 +1,7 @@
 /* Tasks stage their files as for a plain table, so that failed attempts and dead writers leave nothing for VACUUM. The
  * log is the commit point, so the files are moved without a journal. */
 #include "files.h"
+#include "base/uri.h"
 #include "roles/common/column/json.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/formats/snapshot/data_file.h"

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "base/json_writer.h"
+#include "base/remote.h"
 #include "base/uri.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/storage/path.h"

@@ -1,4 +1,6 @@
 /* The options and the schema of a stream of files, which a path or a table names. */
+#include "base/remote.h"
+#include "base/uri.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/serde/forms.h"

@@ -1,5 +1,6 @@
 #include "overlap.h"
 
+#include "base/remote.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "source.h"

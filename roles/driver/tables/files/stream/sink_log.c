@@ -1,5 +1,6 @@
 #include "sink_log.h"
 
+#include "base/remote.h"
 #include "file_log.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/serde/forms.h"

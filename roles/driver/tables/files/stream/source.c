@@ -3,6 +3,8 @@
 #include "source.h"
 
 #include "base/map.h"
+#include "base/remote.h"
+#include "base/uri.h"
 #include "file_log.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"

@@ -2,6 +2,7 @@
  */
 #include "directory.h"
 
+#include "base/remote.h"
 #include "metadata_file.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/value/text.h"

@@ -1,5 +1,6 @@
 /* Iceberg's `hadoop` catalog: below the warehouse, a directory with numbered metadata files is a table, and any other
  * is a namespace. It keeps nothing else, so namespaces have no properties and tables cannot move. */
+#include "base/remote.h"
 #include "directory.h"
 #include "kinds.h"
 #include "metadata_file.h"

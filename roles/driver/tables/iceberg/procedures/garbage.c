@@ -1,6 +1,7 @@
 #include "garbage.h"
 
 #include "base/calendar.h"
+#include "base/remote.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/snapshot/walk.h"
 

@@ -1,6 +1,7 @@
 /* A checkpoint is one file with the classic name, which the protocol allows for V2 too. The snapshot says which files
  * are live. Their actions and the tombstones are copied from the log, since a snapshot keeps only what readers need. */
 #include "action_file.h"
+#include "base/remote.h"
 #include "commit.h"
 #include "roles/driver/tables/delta/write/definition.h"
 #include "roles/common/storage/path.h"

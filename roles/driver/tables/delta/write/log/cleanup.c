@@ -1,4 +1,5 @@
 /* Deleting the expired files of a log. What stays begins with a checkpoint. */
+#include "base/remote.h"
 #include "commit.h"
 #include "roles/driver/tables/delta/write/definition.h"
 #include "roles/common/storage/path.h"

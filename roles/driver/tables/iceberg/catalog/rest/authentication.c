@@ -1,4 +1,6 @@
 /* From a catalog's options to its address, headers and credentials. */
+#include "base/remote.h"
+#include "base/uri.h"
 #include "rest.h"
 #include "roles/common/conf/storage.h"
 

@@ -2,6 +2,7 @@
 #ifndef SC_ICEBERG_REST_H
 #define SC_ICEBERG_REST_H
 
+#include "base/remote.h"
 #include "net/store/web_service.h"
 #include "roles/driver/tables/iceberg/catalog/kinds.h"
 #include "roles/driver/tables/iceberg/metadata/document.h"

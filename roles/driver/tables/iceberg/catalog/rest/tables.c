@@ -1,4 +1,5 @@
 /* Finding, loading, dropping and renaming tables. The root namespace has none. */
+#include "base/remote.h"
 #include "rest.h"
 #include "roles/common/serde/forms.h"
 
