@@ -29,13 +29,18 @@ static struct sc_error *runs_of(struct sc_call *c, const struct sc_lambdas *l, s
     return NULL;
 }
 
-void sc_lambda_forget(struct sc_call *c) {
-    struct runs *r = (struct runs *)*c->local;
-    for (uint32_t i = 0; r && i < r->n; i++)
-        if (r->v[i]) sc_arena_reset(&r->v[i]->heap);
+/* Lends the heap to the run. The caller may itself be the body of a lambda, whose results outlive many calls. */
+static struct sc_error *eval_in(struct sc_arena *heap, struct sc_run *run, const struct sc_batch *in, struct sc_vec *ret) {
+    const struct sc_arena own = run->heap;
+    run->heap = *heap;
+    struct sc_error *e = sc_run_eval(run, in, ret);
+    *heap = run->heap;
+    run->heap = own;
+    return e;
 }
 
-struct sc_error *sc_lambda_run(struct sc_call *c, uint32_t which, const struct sc_vec *params, const uint32_t *rows, uint32_t n, struct sc_vec *ret) {
+struct sc_error *sc_lambda_run(struct sc_call *c, uint32_t which, const struct sc_vec *params, const uint32_t *rows, uint32_t n,
+                               enum sc_lambda_lifetime lifetime, struct sc_vec *ret) {
     const struct sc_lambdas *all = c->state;
     const struct sc_lambda *l = &all->v[which];
     struct runs *r;
@@ -52,5 +57,8 @@ struct sc_error *sc_lambda_run(struct sc_call *c, uint32_t which, const struct s
     SC_TRY_ALLOC(cols);
     memcpy(cols, params, l->n_params * sizeof *cols);
     for (uint32_t i = 0; i < l->n_outer; i++) SC_TRY(sc_vec_take(&r->taken, &c->args[l->from + i], rows, n, &cols[l->n_params + i]));
-    return sc_run_eval(r->v[which], &(struct sc_batch){.rows = n, .n_cols = l->n_params + l->n_outer, .cols = cols}, ret);
+    const struct sc_batch in = {.rows = n, .n_cols = l->n_params + l->n_outer, .cols = cols};
+    if (lifetime == SC_LAMBDA_RESULT) return eval_in(c->heap, r->v[which], &in, ret);
+    sc_arena_reset(&r->v[which]->heap);
+    return sc_run_eval(r->v[which], &in, ret);
 }

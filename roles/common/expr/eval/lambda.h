@@ -19,11 +19,15 @@ struct sc_lambdas { /* state of a call's step */
     struct sc_lambda v[];
 };
 
-/* The function `which` of a call for n <= SC_LAMBDA_ROWS places: params are vectors of n rows, rows[k] is the row of the batch
- * that place k belongs to. *ret is valid until the function runs again; bytes of
- * its strings until sc_lambda_forget, which every kernel calls first. */
-struct sc_error *sc_lambda_run(struct sc_call *c, uint32_t which, const struct sc_vec *params, const uint32_t *rows, uint32_t n, struct sc_vec *ret);
+/* How long the bytes of the strings that a lambda computes are valid. */
+enum sc_lambda_lifetime {
+    SC_LAMBDA_RESULT,    /* as long as the call's result: they are in its heap */
+    SC_LAMBDA_TEMPORARY, /* until the function runs again */
+};
 
-void sc_lambda_forget(struct sc_call *c);
+/* The function `which` of a call for n <= SC_LAMBDA_ROWS places: params are vectors of n rows, rows[k] is the row of the batch
+ * that place k belongs to. *ret is valid until the function runs again. */
+struct sc_error *sc_lambda_run(struct sc_call *c, uint32_t which, const struct sc_vec *params, const uint32_t *rows, uint32_t n,
+                               enum sc_lambda_lifetime lifetime, struct sc_vec *ret);
 
 #endif

@@ -25,7 +25,6 @@ static struct sc_error *begin(struct sc_call *c, const struct sc_type *result, u
     p->from[0] = p->from[1] = p->from[2] = NULL;
     p->n_params = ((const struct sc_lambdas *)c->state)->v[0].n_params;
     p->n = 0;
-    sc_lambda_forget(c);
     SC_TRY(sc_build_init(&p->values, c->heap, result));
     sc_build_reserve(&p->values, (uint32_t)SC_MIN(expected, UINT32_MAX));
     return NULL;
@@ -89,7 +88,7 @@ static struct sc_error *flush(struct places *p) {
     struct sc_vec params[3], v;
     if (!p->n) return NULL;
     for (uint32_t k = 0; k < SC_MIN(p->n_params, 3u); k++) SC_TRY(param(p, k, &params[k]));
-    SC_TRY(sc_lambda_run(p->c, 0, params, p->row, p->n, &v));
+    SC_TRY(sc_lambda_run(p->c, 0, params, p->row, p->n, SC_LAMBDA_RESULT, &v));
     sc_build_range(&p->values, &v, 0, p->n);
     p->n = 0;
     return NULL;
@@ -369,10 +368,9 @@ static struct sc_error *reduce_rows(struct reduce *r) {
         struct sc_arena *to = &r->mem[turn ^= 1];
         sc_arena_reset(to);
         SC_TRY(sc_vec_take(to, &c->args[0].child[0], at, active, &params[1]));
-        SC_TRY(sc_lambda_run(c, 0, params, row, active, &next));
+        SC_TRY(sc_lambda_run(c, 0, params, row, active, SC_LAMBDA_TEMPORARY, &next));
         SC_TRY(sc_batch_copy(to, &(struct sc_batch){.rows = active, .n_cols = 1, .cols = &next}, &kept));
         value = kept.cols[0];
-        sc_lambda_forget(c);
     }
     r->n = 0;
     return NULL;
@@ -399,7 +397,7 @@ static struct sc_error *finish_values(struct reduce *r, struct sc_vec *v) {
         m = SC_MIN(r->n_done - from, SC_LAMBDA_ROWS);
         for (uint32_t i = 0; i < m; i++) at[i] = from + i;
         SC_TRY(sc_vec_take(r->c->heap, v, at, m, &x));
-        SC_TRY(sc_lambda_run(r->c, 1, &x, r->row_of + from, m, &y));
+        SC_TRY(sc_lambda_run(r->c, 1, &x, r->row_of + from, m, SC_LAMBDA_RESULT, &y));
         sc_build_range(&b, &y, 0, m);
     }
     return sc_build_end(&b, v);
@@ -413,7 +411,6 @@ static struct sc_error *k_aggregate(struct sc_call *c) {
     r->c = c;
     SC_TRY_ALLOC(r->row_of = SC_NEW_N(c->heap, uint32_t, c->total));
     SC_TRY(sc_build_init(&r->done, c->heap, c->args[1].type));
-    sc_lambda_forget(c);
     struct sc_error *e = reduce_all(r);
     for (int i = 0; i < 2; i++) sc_arena_free(&r->mem[i]);
     if (e) return e;
@@ -475,7 +472,7 @@ static struct sc_error *step(struct sorter *s, struct merge *w, uint32_t m) {
     }
     struct sc_error *e = sc_vec_take(&mem, s->v, y, m, &params[0]);
     if (!e) e = sc_vec_take(&mem, s->v, x, m, &params[1]);
-    if (!e) e = sc_lambda_run(s->c, 0, params, row, m, &order);
+    if (!e) e = sc_lambda_run(s->c, 0, params, row, m, SC_LAMBDA_TEMPORARY, &order);
     for (uint32_t i = 0; i < m && !e; i++) {
         bool null = sc_vec_is_null(&order, i);
         if (null && !s->c->e->legacy) {
@@ -489,7 +486,6 @@ static struct sc_error *step(struct sorter *s, struct merge *w, uint32_t m) {
         else
             w[i].i++;
     }
-    sc_lambda_forget(s->c);
     sc_arena_free(&mem);
     return e;
 }
@@ -525,7 +521,6 @@ static struct sc_error *k_sort_by(struct sc_call *c) {
     struct sorter s = {.c = c, .v = &c->args[0].child[0], .from = SC_NEW_N(c->heap, uint32_t, total), .to = SC_NEW_N(c->heap, uint32_t, total),
                        .work = SC_NEW_N(c->heap, struct merge, total / 2 + 1)};
     if (!s.from || !s.to || !s.work) return sc_error_no_memory();
-    sc_lambda_forget(c);
     SC_EACH(c, i) {
         if (null_row(c, 1, i)) continue;
         struct sc_items l = sc_call_items(c, 0, i);
