@@ -39,7 +39,6 @@ static struct sc_error *raise_levels(struct sc_kll *s, uint32_t levels, struct s
     if (s->levels) memcpy(more, s->level, s->levels * sizeof *more);
     s->level = more;
     s->levels = levels;
-    s->first_room = capacity(s->k, levels, 0);
     s->room = total(s->k, levels);
     return NULL;
 }
@@ -64,18 +63,13 @@ static inline struct sc_error *put(struct sc_kll *s, uint32_t level, union sc_kl
     struct sc_kll_level *l = &s->level[level];
     if (l->n == l->cap) SC_TRY(make_room(l, 1, heap));
     l->v[l->n++] = v;
+    s->retained++;
     return NULL;
-}
-
-static uint32_t retained(const struct sc_kll *s) {
-    uint32_t n = 0;
-    for (uint32_t i = 0; i < s->levels; i++) n += s->level[i].n;
-    return n;
 }
 
 /* While there are too many items, the lowest full level gives every other one to the next, beginning with the first or the second by chance. */
 static struct sc_error *compress(struct sc_kll *s, struct sc_agg_heap *heap) {
-    while (retained(s) > s->room) {
+    while (s->retained > s->room) {
         uint32_t at = 0;
         while (at + 1 < s->levels && s->level[at].n < capacity(s->k, s->levels, at)) at++;
         if (at + 1 == s->levels) SC_TRY(raise_levels(s, s->levels + 1, heap));
@@ -86,6 +80,7 @@ static struct sc_error *compress(struct sc_kll *s, struct sc_agg_heap *heap) {
         s->random ^= s->random << 17;
         uint32_t odd = l->n & 1; /* one stays */
         for (uint32_t i = odd + (s->random >> 40 & 1); i < l->n; i += 2) SC_TRY(put(s, at + 1, l->v[i], heap));
+        s->retained -= l->n - odd;
         l->n = odd;
     }
     return NULL;
@@ -101,7 +96,7 @@ struct sc_error *sc_kll_add(struct sc_kll *s, union sc_kll_item v, struct sc_agg
     note(s, v, v);
     s->n++;
     SC_TRY(put(s, 0, v, heap));
-    return s->level[0].n > s->first_room ? compress(s, heap) : NULL;
+    return s->retained > s->room ? compress(s, heap) : NULL;
 }
 
 struct sc_error *sc_kll_merge(struct sc_kll *s, const struct sc_kll *other, struct sc_agg_heap *heap) {
@@ -159,7 +154,7 @@ static int64_t select_exact(int64_t *items, uint32_t n, double rank) {
 
 struct sc_error *sc_kll_quantile(const struct sc_kll *s, double rank, union sc_kll_item *ret) {
     uint32_t n = 0;
-    union sc_kll_item *all = calloc(retained(s), sizeof *all);
+    union sc_kll_item *all = calloc(s->retained, sizeof *all);
     SC_TRY_ALLOC(all);
     for (uint32_t l = 0; l < s->levels; l++)
         for (uint32_t i = 0; i < s->level[l].n; i++) all[n++] = s->level[l].v[i];
@@ -203,7 +198,7 @@ void sc_kll_write(const struct sc_kll *s, struct sc_buf *out) {
     sc_put_u64(out, s->n);
     const uint8_t more[4] = {(uint8_t)s->k, (uint8_t)(s->k >> 8), (uint8_t)s->levels, 0};
     sc_put_bytes(out, more, sizeof more);
-    uint32_t at = total(s->k, s->levels) - retained(s);
+    uint32_t at = total(s->k, s->levels) - s->retained;
     for (uint32_t l = 0; l < s->levels; at += s->level[l++].n) sc_put_u32(out, at);
     put_item(s, out, s->min);
     put_item(s, out, s->max);
@@ -249,13 +244,19 @@ bool sc_kll_read(struct sc_arena *a, enum sc_kll_kind kind, struct sc_str s, str
     ret->min = get_item(kind, &r);
     ret->max = get_item(kind, &r);
     for (uint32_t l = 0; l < ret->levels; l++) {
-        if (from[l + 1] < from[l] || from[l + 1] - from[l] > sc_get_left(&r)) return false;
-        if ((*ret_no_memory = make_room(&ret->level[l], from[l + 1] - from[l], &heap.base) != NULL)) return false;
-        for (uint32_t i = from[l]; i < from[l + 1] && !r.failed; i++)
+        const uint32_t items = from[l + 1] - from[l]; /* modulo 2^32: releases up to 0.3.0 stored overfull sketches, which begin below zero */
+        if (items > sc_get_left(&r)) return false;
+        if ((*ret_no_memory = make_room(&ret->level[l], items, &heap.base) != NULL)) return false;
+        for (uint32_t i = 0; i < items && !r.failed; i++)
             if ((*ret_no_memory = put(ret, l, get_item(kind, &r), &heap.base) != NULL)) return false;
     }
     unsigned __int128 weight = 0; /* items stand for all values: without one there would be no answer */
     for (uint32_t l = 0; l < ret->levels; l++) weight += (unsigned __int128)ret->level[l].n << l;
     ret->n = n;
-    return !r.failed && weight == n;
+    if (r.failed || weight != n) return false;
+    struct sc_error *e = compress(ret, &heap.base);
+    const bool ok = !e;
+    *ret_no_memory = e && e->cls == SC_E_OUT_OF_MEMORY;
+    sc_error_free(e);
+    return ok;
 }

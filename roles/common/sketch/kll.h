@@ -20,7 +20,7 @@ struct sc_kll_level {
 struct sc_kll {
     enum sc_kll_kind kind;
     uint32_t k, levels;
-    uint32_t first_room, room; /* items of level 0, and of all */
+    uint32_t retained, room; /* items of all levels, and their capacity; the serialized form has no place for more */
     uint64_t n, random;
     union sc_kll_item min, max;
     struct sc_kll_level *level; /* in the heap given */
