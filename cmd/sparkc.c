@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/resource.h>
 
 #include "cmd.h"
 #include "jvm/launch.h"
@@ -56,8 +57,18 @@ static char *linked_command(const char *program) {
     return NULL;
 }
 
+/* As a JVM does: the usual soft limit of 1,024 exists for select(), and is too low for a cluster's connections. Some containers have a hard
+ * limit of a billion, which would stall a child that closes every possible descriptor. */
+static void raise_descriptor_limit(void) {
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    limit.rlim_cur = SC_MAX(limit.rlim_cur, SC_MIN(limit.rlim_max, (rlim_t)1 << 20));
+    (void)setrlimit(RLIMIT_NOFILE, &limit); /* most jobs fit the old limit too */
+}
+
 int sparkc_main(int argc, char **argv) {
     hold_standard_places();
+    raise_descriptor_limit();
     char *linked = argc ? linked_command(argv[0]) : NULL;
     if (linked && (argc != 2 || strcmp(argv[1], "--version") != 0)) {
         static char scala[] = SC_SCALA_SHELL;

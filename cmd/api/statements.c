@@ -45,7 +45,7 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
     SC_TRY(sc_engine_start(&c->conf, &options, &c->engine));
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
-    SC_TRY(sc_file_cache_new(4096, &c->files));
+    SC_TRY(sc_footer_cache_new(4096, &c->files));
     *ret = (struct sc_session_env){.catalog = c->catalog, .runner = sc_engine_runner(c->engine), .storage = sc_stores_root(sc_engine_stores(c->engine)),
                                    .files = c->files, .clock = sc_system_clock(), .conf = &c->conf, .user = sc_str_c(user ? user : "root"),
                                    .warner = sc_warnings_sink(c->warnings), .memory = sc_engine_memory(c->engine)};

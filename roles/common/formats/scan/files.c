@@ -9,6 +9,7 @@
 #define BYTES_AFTER_SPLIT ((uint64_t)1 << 20) /* the last record ends there, and readers read ahead */
 
 struct sc_file_cache {
+    bool closes_local_files;
     pthread_mutex_t lock; /* over all below; never held while a file is read */
     uint64_t clock;
     uint32_t n, cap;
@@ -31,6 +32,12 @@ struct sc_error *sc_file_cache_new(uint32_t max_files, struct sc_file_cache **re
     return NULL;
 }
 
+struct sc_error *sc_footer_cache_new(uint32_t max_files, struct sc_file_cache **ret) {
+    SC_TRY(sc_file_cache_new(max_files, ret));
+    (*ret)->closes_local_files = true;
+    return NULL;
+}
+
 void sc_file_cache_free(struct sc_file_cache *c) {
     if (!c) return;
     for (uint32_t i = 0; i < c->n; i++) sc_table_file_put(c->slots[i].file);
@@ -42,6 +49,7 @@ void sc_table_file_put(struct sc_table_file *f) {
     if (!f || atomic_fetch_sub_explicit(&f->refs, 1, memory_order_acq_rel) != 1) return;
     if (f->free_meta) f->free_meta(f->meta);
     if (f->file) f->storage->close(f->storage->self, f->file);
+    sc_table_file_put(f->footer);
     free(f);
 }
 
@@ -97,12 +105,37 @@ static struct sc_error *check_unchanged(const struct sc_reader_env *env, const s
     return SC_ERR(FILE_CHANGED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(f->path))});
 }
 
+static struct sc_error *open_local(const struct sc_reader_env *env, struct sc_table_file *f) {
+    SC_TRY(env->storage->open(env->storage->self, f->path, env->cancel, &f->file));
+    return check_unchanged(env, f);
+}
+
+/* An open file for an entry of a footer cache. It takes over the caller's reference, and the descriptor of an entry that is not shared yet. */
+static struct sc_error *open_entry(const struct sc_reader_env *env, struct sc_table_file *entry, struct sc_table_file **ret) {
+    struct sc_table_file *f = malloc(sizeof *f);
+    if (!f) {
+        sc_table_file_put(entry);
+        return sc_error_no_memory();
+    }
+    *f = (struct sc_table_file){.storage = entry->storage, .file = entry->file, .path = entry->path, .size = entry->size, .mtime_us = entry->mtime_us,
+                                .version = entry->version, .meta = entry->meta, .footer = entry, .refs = 1};
+    if (f->file) entry->file = NULL;
+    struct sc_error *e = f->file ? NULL : open_local(env, f);
+    if (e)
+        sc_table_file_put(f);
+    else
+        *ret = f;
+    return e;
+}
+
 struct sc_error *sc_table_file_get(const struct sc_reader_env *env, struct sc_file_info file, sc_file_load_fn *load, struct sc_table_file **ret) {
     const struct sc_storage *s = env->storage;
     const struct sc_str path = file.path;
     const bool is_remote = sc_storage_is_remote(s, path);
     uint64_t hash = sc_hash_bytes(path.p, path.n);
     struct sc_table_file *f = env->files ? look_up(env->files, hash, file, load) : NULL;
+    const bool closes = env->files && env->files->closes_local_files && !is_remote;
+    if (f && closes) return open_entry(env, f, ret);
     if (f) {
         *ret = f;
         return NULL;
@@ -112,16 +145,18 @@ struct sc_error *sc_table_file_get(const struct sc_reader_env *env, struct sc_fi
     char *name = (char *)(f + 1);
     if (path.n) memcpy(name, path.p, path.n);
     *f = (struct sc_table_file){.storage = env->storage, .path = {name, path.n}, .size = file.size, .mtime_us = file.mtime_us, .version = file.version, .refs = 1};
-    struct sc_error *e = is_remote ? s->remote->open_listed(s->self, &file, &f->file) : s->open(s->self, path, env->cancel, &f->file);
-    if (!e && !is_remote) e = check_unchanged(env, f);
+    struct sc_error *e = is_remote ? s->remote->open_listed(s->self, &file, &f->file) : open_local(env, f);
     if (!e && load) e = load(f, env->cancel);
     if (s->remote) f->storage = s->remote->root(s->self); /* the file may outlive this view */
     if (e) {
         sc_table_file_put(f);
         return e;
     }
+    if (closes)
+        SC_TRY(open_entry(env, f, ret));
+    else
+        *ret = f;
     if (env->files) keep(env->files, hash, load, f);
-    *ret = f;
     return NULL;
 }
 

@@ -15,6 +15,7 @@ struct sc_table_file {
     uint64_t version;
     void *meta; /* the format's own, immutable; may be NULL */
     void (*free_meta)(void *meta);
+    struct sc_table_file *footer; /* a footer cache's entry, which owns `path` and `meta`; held. NULL: they are this file's own */
     atomic_uint refs;
     uint64_t used; /* the cache's clock at the last use */
 };
