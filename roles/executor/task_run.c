@@ -215,7 +215,7 @@ static struct sc_error *run(struct task *t) {
     if (t->plan->group)
         return run_retained(t, st);
     struct sc_shuffle_spec spec = {.env = &o->shuffle, .stage = st, .memory = o->memory, .local_dirs = o->local_dirs, .time_zone = t->plan->time_zone,
-                                   .width = t->width, .batch_rows = t->plan->batch_rows, .inline_bytes = t->inline_bytes, .compress = t->plan->compress && o->shuffle.remote.fetch};
+                                   .width = t->width, .slots = o->slots, .batch_rows = t->plan->batch_rows, .inline_bytes = t->inline_bytes, .compress = t->plan->compress && o->shuffle.remote.fetch};
     spec.id = (struct sc_shuffle_id){.stage = t->wire, .stage_attempt = t->stage_attempt, .map = t->index, .attempt = t->attempt};
     snprintf(spec.id.app, sizeof spec.id.app, "%s", o->shuffle.app_id);
     return st->output == SC_OUT_RESULT ? run_result(t, st, &spec) : run_map(t, st, &spec);

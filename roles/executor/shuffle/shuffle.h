@@ -17,13 +17,13 @@ struct sc_shuffle_spec {
     const char *const *local_dirs;
     const char *time_zone;
     uint32_t width, batch_rows;
+    uint32_t slots;            /* of the executor, which share `memory`; the task has `width` of them */
     uint32_t inline_bytes;     /* a result up to this size stays in memory */
     bool compress;
 };
 
 /* The output of a stage that others read: rows gather in memory, are sorted by partition, and written as one data file and one
- * index when the task commits. A task's rows beyond SC_SHUFFLE_RUN_BYTES go to disk in runs that are merged at the end. */
-#define SC_SHUFFLE_RUN_BYTES ((size_t)64 << 20)
+ * index when the task commits. A task's rows beyond its share of memory go to disk in runs that are merged at the end. */
 struct sc_map_writer;
 struct sc_error *sc_map_writer_new(const struct sc_shuffle_spec *spec, struct sc_map_writer **ret);
 struct sc_task_output *sc_map_writer_output(struct sc_map_writer *w);

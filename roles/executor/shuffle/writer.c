@@ -17,6 +17,9 @@
 
 #define HEAD 8u /* bytes before a row's columns: its partition, u32 */
 #define WRITE_BYTES ((size_t)256 << 10) /* of blocks, which are small when partitions are many */
+#define RUN_BYTES_MAX ((size_t)64 << 20)
+#define RUN_BYTES_MIN (2 * SC_PAGE_BYTES)
+#define RUN_SHARE 4u /* of the memory of the task's slots; its operators need the rest */
 
 struct run {
     uint64_t off;     /* in the file of runs */
@@ -231,6 +234,13 @@ static struct sc_error *open_data_file(struct sc_map_writer *w) {
     return w->fd < 0 ? SC_ERR(IO, {"action", "create"}, {"path", w->path}, {"reason", strerror(errno)}) : NULL;
 }
 
+/* A run's pages are pinned, so no other task can get their memory until it ends. */
+static bool is_run_full(const struct sc_map_writer *w) {
+    const size_t bytes = sc_rows_bytes(&w->rows);
+    const size_t share = sc_memory_limit(w->spec.memory) / RUN_SHARE / SC_MAX(w->spec.slots, 1u) * SC_MAX(w->spec.width, 1u);
+    return bytes > RUN_BYTES_MIN && (bytes > SC_MIN(share, RUN_BYTES_MAX) || sc_mem_is_overdrawn(w->pool));
+}
+
 static struct sc_error *put_locked(struct sc_map_writer *w, const struct sc_batch *b) {
     uint32_t n = sc_batch_count(b);
     if (!n) return NULL;
@@ -238,7 +248,7 @@ static struct sc_error *put_locked(struct sc_map_writer *w, const struct sc_batc
     SC_TRY(sc_rows_extend(&w->rows, n, w->ptrs));
     for (uint32_t i = 0; i < n; i++) memcpy(w->ptrs[i], &w->part[i], sizeof w->part[i]);
     for (uint32_t c = 0; c < w->layout->n; c++) SC_TRY(sc_rows_put(&w->rows, c, &b->cols[c], b->sel, n, w->ptrs));
-    const bool is_full = sc_rows_bytes(&w->rows) > SC_SHUFFLE_RUN_BYTES;
+    const bool is_full = is_run_full(w);
     if (w->spec.stage->n_partitions > 1) return is_full ? spill_run(w) : NULL;
     if (!is_full && w->rows.n < SC_BATCH_ROWS_MAX) return NULL;
     SC_TRY(open_data_file(w));
@@ -328,7 +338,7 @@ void sc_map_writer_measure(const struct sc_map_writer *w, uint64_t *sizes, uint6
     }
 }
 
-/* Runs are cut at a fixed size however much memory there is, so they do not count as spill. */
+/* Runs are cut however much memory there is, so they do not count as spill. */
 void sc_map_writer_add_metrics(const struct sc_map_writer *w, const uint64_t *sizes, struct sc_task_metrics *to) {
     for (uint32_t p = 0; p < w->spec.stage->n_partitions; p++) to->v[SC_TM_SHUFFLE_WRITE_BYTES] += sizes[p];
     to->v[SC_TM_SHUFFLE_WRITE_ROWS] += w->n_rows;
