@@ -115,7 +115,7 @@ class _Pair:
 
         replace(connect, "__new__", staticmethod(__new__))
         if self.can_disguise:
-            disguise = type("Disguise", (), {"__class__": property(apparent_class)})
+            disguise = type("Disguise", (), {"__class__": property(apparent_class, vars(object)["__class__"].__set__)})
             replace(classic, "__bases__", (*classic.__bases__, disguise), listed_as="*")
         if "__reduce__" not in vars(classic):
             replace(classic, "__reduce__", __reduce__, listed_as="*")
