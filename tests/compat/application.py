@@ -15,6 +15,13 @@ LISTED = {"job": ("jobs", "jobId"), "stage": ("stages", "stageId"), "execution":
 LISTED |= {"rdd": ("storage/rdd", "id"), "executor": ("executors", "id")}
 
 
+def run_stored(workspace, sample, *arguments):
+    """The lines that the sample's input/stored.py prints."""
+    _, _, *options = workspace.sql_command()
+    options = [word for word in options if word != "--silent"] + [f"--conf=spark.pyspark.python={PYTHON}"]
+    return workspace.output(workspace.binary, "submit", *options, sample / "input/stored.py", *arguments).splitlines()
+
+
 class Application:
     """A sample's input/application.py on a cluster, with the submission API and a history server."""
 

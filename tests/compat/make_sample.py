@@ -17,7 +17,7 @@ import sys
 from functools import partial
 from pathlib import Path
 
-from application import Application
+from application import Application, run_stored
 from sample import Cluster, Workspace, declared_names, digest, find_in_source, lines, table, until
 
 MASTER_STARTS = 3  # an epoch that a master without the directory would not arrive at
@@ -49,6 +49,7 @@ def write_state(binary, sample):
     """Returns what a later build must find in the daemons' state."""
     with Workspace(binary) as workspace:
         workspace.output(*workspace.sql_command(), "--file", sample / "input/create.sql")
+        run_stored(workspace, sample, "write")
         interrupt(workspace, sample / "input/interrupted.txt")
         workspace.output(binary, "keygen")
         workspace.output(binary, "keygen", "--add")
@@ -144,6 +145,7 @@ def main():
             "commit": workspace.output("git", "-C", checkout, "rev-parse", "HEAD").strip(),
             **daemons,
             "client": workspace.client_output(sample / "input/client.c", header),
+            "stored": run_stored(workspace, sample),
             "read": record_answers(workspace, sample / "input/read.sql"),
             "write": record_answers(workspace, sample / "input/write.sql"),
         }

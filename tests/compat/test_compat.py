@@ -8,7 +8,7 @@ import re
 import sys
 from pathlib import Path
 
-from application import Application
+from application import Application, run_stored
 from sample import APP_NAME, Cluster, Workspace, declared_names, digest, table, until
 
 HERE = Path(__file__).resolve().parent
@@ -130,6 +130,11 @@ def unfinished_commits_are_completed_once(sample, workspace):
 
 def the_stored_tables_can_be_changed(sample, workspace):
     assert_none("answers that differ", list(differences(workspace, expected(sample)["write"])))
+
+
+def the_model_predicts_and_the_stream_continues(sample, workspace):
+    output = run_stored(workspace, sample)
+    assert output == expected(sample)["stored"], output
 
 
 def each_stored_key_authenticates_and_no_other(sample, workspace):
@@ -290,11 +295,13 @@ TESTS = [
     exported_symbols_stay,
     a_client_built_with_the_released_header_runs,
     the_same_client_builds_with_the_current_header,
-    a_corrupt_or_missing_file_is_noticed,
-    a_missing_name_is_noticed,
 ]
-# For the samples that have a PySpark application: those from release 0.2.0 on.
-APPLICATION_TESTS = [declared_names_stay, python_names_pages_and_rest_apis_stay]
+# For the samples that have this input file.
+PROGRAM_TESTS = {
+    "application.py": [declared_names_stay, python_names_pages_and_rest_apis_stay],
+    "stored.py": [the_model_predicts_and_the_stream_continues],
+}
+PLANTED_FAULTS = [a_corrupt_or_missing_file_is_noticed, a_missing_name_is_noticed]  # one sample shows that
 
 
 def main():
@@ -302,7 +309,8 @@ def main():
     assert samples, f"no sample in {HERE}"
     failed = False
     for sample in samples:
-        for test in TESTS + (APPLICATION_TESTS if (sample / "input/application.py").exists() else []):
+        more = [test for name, tests in PROGRAM_TESTS.items() if (sample / "input" / name).exists() for test in tests]
+        for test in TESTS + more + (PLANTED_FAULTS if sample == samples[-1] else []):
             name = f"{sample.name}: {test.__name__.replace('_', ' ')}"
             try:
                 with Workspace(SPARKC, sample) as workspace:
