@@ -82,6 +82,8 @@ def test_vectors_in_sql(points, tmp_path):
     assert [row.f for row in arrays.collect()] == [[1, 0, 2.5], [0, 4, 0]]
     back = arrays.select(array_to_vector(F.when(F.col("d")[0] > 0, F.col("f"))))
     assert [row[0] for row in back.collect()] == [ROWS[0][1], None]
+    back.toDF("v").write.parquet(str(tmp_path / "nulls"))
+    assert points.sparkSession.read.parquet(str(tmp_path / "nulls")).where("v IS NULL").count() == 1
     assert [row[0] for row in points.select(F.col("features").cast("string")).collect()] == [str(v) for _, v in ROWS]
     assert "[(3,[1],[4.0])]" in points.select(F.array("features"))._show_string(truncate=False)
     for wrong in (vector_to_array("label"), vector_to_array("features", "int8"), array_to_vector("features")):

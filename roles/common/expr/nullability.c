@@ -61,6 +61,8 @@ static bool item_is_nullable(const struct sc_expr *e) {
 static bool special_is_nullable(const struct sc_expr *e, uint32_t n_nullable) {
     if (sc_fn_info((enum sc_fn)e->fn)->sig || e->fn == SC_F_AGGREGATE || e->fn == SC_F_PYTHON)
         return true;
+    if (e->fn == SC_F_NATIVE) /* as the analyzer has declared it, whatever becomes of its arguments */
+        return e->nullable;
     if (e->fn == SC_F_ARRAY_INSERT || e->fn == SC_F_ARRAY_REPEAT)
         return e->args[1]->nullable || (e->fn == SC_F_ARRAY_INSERT && e->args[0]->nullable);
     return e->fn == SC_F_AND || e->fn == SC_F_OR ? n_nullable > 0 : n_nullable == e->n_args;

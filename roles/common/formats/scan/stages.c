@@ -81,6 +81,7 @@ struct sc_error *sc_stages_init(struct sc_arena *a, const struct sc_scan *scan, 
     if (!ret->v || !ret->sel[0]) return sc_error_no_memory();
     ret->sel[1] = ret->sel[0] + batch_rows;
     ret->batch_rows = batch_rows;
+    ret->columns = scan->table.fields;
     ret->entries = SC_NEW_N(a, struct sc_vec, (size_t)scan->table.n + 1);
     SC_TRY_ALLOC(ret->entries);
     void *zero = sc_arena_zalloc(a, 1, 32);
@@ -142,10 +143,10 @@ struct sc_error *sc_stages_run(struct sc_scan_stages *s, uint32_t i, struct sc_b
 
 /* Fills st->passes for the entries of dictionary d. `sel`: room for a batch's rows. */
 static struct sc_error *judge_entries(struct sc_scan_stages *s, struct sc_scan_stage *st, const struct sc_dict *d, uint32_t *sel) {
-    uint32_t n;
+    uint32_t n = 0;
     struct sc_vec *v = &s->entries[st->cols[0]], null = *v;
     struct sc_batch b = {.rows = 1, .n_cols = st->cols[0] + 1, .cols = s->entries};
-    SC_TRY(judge(st, &b, sel, &n));
+    if (s->columns[st->cols[0]].nullable) SC_TRY(judge(st, &b, sel, &n));
     st->null_passes = st->any_passes = n;
     if (st->cap < d->n) {
         free(st->passes);

@@ -31,6 +31,7 @@ struct sc_scan_stages {
     uint32_t *sel[2]; /* room for a batch's rows; a stage reads one and writes the other */
     uint32_t batch_rows;
     struct sc_vec *entries; /* one a column: what the stages see when they judge a dictionary */
+    const struct sc_field *columns; /* the scan's */
 };
 
 /* Lives in `a` but for what sc_stages_free frees (also after an error). `batch_rows`: most rows of a batch. */

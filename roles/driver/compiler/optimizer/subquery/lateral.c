@@ -32,6 +32,13 @@ static bool can_graft(const struct sc_logical *n, bool outer) {
     return !outer || generated;
 }
 
+/* A column or one of its fields, for a row in which the generator had no element. NULL: out of memory. */
+static const struct sc_expr *nullable_path(struct sc_arena *a, const struct sc_expr *e) {
+    if (e->kind == SC_X_COLUMN) return sc_expr_column(a, e->col, e->type, true, e->name);
+    const struct sc_expr *whole = nullable_path(a, e->args[0]);
+    return whole ? sc_expr_field(a, whole, e->col) : NULL;
+}
+
 static struct sc_error *graft(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *left, bool outer, const struct sc_logical **ret) {
     const struct sc_logical *child;
     if (is_one_row(n)) {
@@ -44,6 +51,7 @@ static struct sc_error *graft(struct sc_opt *o, const struct sc_logical *n, cons
         for (uint32_t i = 0; i < n->n_out; i++) {
             const struct sc_expr *e;
             SC_TRY(bind(o, left, n->exprs.exprs[i], &e));
+            if (outer) SC_TRY_ALLOC(e = nullable_path(o->a, e));
             SC_TRY_ALLOC(sc_vec_push(o->a, &exprs, e));
         }
         /* What it passes on is there already. */
@@ -53,6 +61,7 @@ static struct sc_error *graft(struct sc_opt *o, const struct sc_logical *n, cons
             if (exprs.v[i]->kind == SC_X_COLUMN && exprs.v[i]->col == n->out[i].id) continue;
             SC_TRY_ALLOC(sc_vec_push(o->a, &more, exprs.v[i]));
             SC_TRY_ALLOC(sc_vec_push(o->a, &out, n->out[i]));
+            out.v[out.n - 1].nullable |= outer;
         }
         return sc_opt_extend(o, child, more.v, out.v, more.n, ret);
     }
@@ -65,6 +74,11 @@ static struct sc_error *graft(struct sc_opt *o, const struct sc_logical *n, cons
     } else {
         SC_TRY(bind(o, left, n->generate.list, &x->generate.list));
         x->generate.outer |= outer;
+        SC_TRY_ALLOC(x->out = SC_NEW_N(o->a, struct sc_attr, n->n_out));
+        for (uint32_t i = 0; i < n->n_out; i++) {
+            x->out[i] = n->out[i];
+            x->out[i].nullable |= outer;
+        }
     }
     SC_TRY_ALLOC(*ret = sc_opt_with_children(o, x, &child));
     return NULL;
