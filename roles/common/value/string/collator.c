@@ -37,7 +37,7 @@ struct sc_collator {
 };
 
 static bool load(struct icu *x, bool collating) {
-    x->uc = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL);
+    x->uc = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE); /* unloading would leak its caches */
     if (!x->uc) return false;
     *(void **)&x->tolower = dlsym(x->uc, "u_tolower_" MAJOR);
     *(void **)&x->from_utf8 = dlsym(x->uc, "u_strFromUTF8WithSub_" MAJOR);
@@ -48,7 +48,7 @@ static bool load(struct icu *x, bool collating) {
     } all[] = {{(void **)&x->open, "ucol_open_" MAJOR}, {(void **)&x->close, "ucol_close_" MAJOR}, {(void **)&x->set, "ucol_setAttribute_" MAJOR},
                {(void **)&x->key, "ucol_getSortKey_" MAJOR}, {(void **)&x->search, "usearch_openFromCollator_" MAJOR},
                {(void **)&x->following, "usearch_following_" MAJOR}, {(void **)&x->length, "usearch_getMatchedLength_" MAJOR}, {(void **)&x->end, "usearch_close_" MAJOR}};
-    x->i18n = dlopen(SC_SONAME_ICUI18N, RTLD_NOW | RTLD_LOCAL);
+    x->i18n = dlopen(SC_SONAME_ICUI18N, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
     for (size_t i = 0; i < SC_COUNTOF(all); i++)
         if (!x->i18n || !(*all[i].to = dlsym(x->i18n, all[i].name))) return false;
     return x->from_utf8 != NULL;

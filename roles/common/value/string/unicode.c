@@ -36,7 +36,7 @@ struct sc_error *sc_case_map_open(enum sc_case kind, struct sc_case_map **ret) {
     SC_TRY_ALLOC(m);
     UErrorCode status = U_ZERO_ERROR;
     m->kind = kind;
-    m->lib = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL);
+    m->lib = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE); /* unloading would leak its caches */
     UCaseMap *(*open)(const char *locale, uint32_t options, UErrorCode *status) =
         (UCaseMap * (*)(const char *, uint32_t, UErrorCode *))(uintptr_t)symbol(m, "ucasemap_open_" MAJOR);
     m->close = (void (*)(UCaseMap *))(uintptr_t)symbol(m, "ucasemap_close_" MAJOR);
