@@ -73,8 +73,9 @@ static struct sc_error *percentiles(const struct sc_agg_fn *f, const union sc_sk
         return NULL;
     }
     for (uint32_t i = 0; i < (list ? p->n_items : 1); i++) {
-        union sc_kll_item v;
-        SC_TRY(sc_kll_quantile(s->kll, ceil((list ? p->items[i].f : p->f) * n) / n, &v));
+        const double rank = ceil((list ? p->items[i].f : p->f) * n);
+        union sc_kll_item v = rank <= 1 ? s->kll->min : s->kll->max; /* exact, as in Spark; compaction may have dropped them */
+        if (rank > 1 && rank < n) SC_TRY(sc_kll_quantile(s->kll, rank / n, &v));
         if (each->phys == SC_P_I64) SC_BUILD_PUT(each, int64_t, v.i);
         else sc_agg_put_real(each, is_real(each->phys) ? sc_agg_key_real(v.i) : (double)v.i / sc_agg_unit(each->type));
     }
