@@ -2,6 +2,7 @@
 
 import uuid
 
+import pyarrow as pa
 import pytest
 from engines import executors, kill, plan
 from pyspark.errors import AnalysisException
@@ -62,6 +63,13 @@ def test_values_are_the_same_on_any_executors(local, remote, cluster, table, is_
 def test_caching_the_input_changes_no_value(local, table, shape):
     df = SHAPES[shape](local.read.parquet(table))
     assert digest(df) == digest(df.cache())
+
+
+def test_the_batches_of_local_data_change_no_value(local):
+    rows = pa.table({"id": range(70_000)})
+    assert (
+        len({str(digest(local.createDataFrame(pa.Table.from_batches(rows.to_batches(n))))) for n in (999, 2048)}) == 1
+    )
 
 
 def test_cached_values_survive_an_executor(remote, cluster, table):

@@ -72,7 +72,8 @@ struct sc_error *sc_local_rows_add(struct sc_local_rows *l, const struct sc_batc
     for (uint32_t done = 0; done < n;) {
         struct sc_batch part = *b;
         part.sel = (b->sel ? b->sel : l->all_rows) + done;
-        part.n_sel = n - done;
+        /* Random values follow the splits, which must not follow the client's batches. */
+        part.n_sel = (uint32_t)SC_MIN(n - done, SPLIT_ROWS - l->rows);
         part.n_sel = sc_batch_fit(&part, CHUNK_BYTES);
         SC_TRY(sc_chunk_write(&l->chunks, part.n_sel == n ? b : &part, SC_CODEC_NONE));
         done += part.n_sel;
