@@ -41,6 +41,8 @@ static bool begin(struct sc_codes *c, uint32_t n) {
 }
 
 bool sc_codes_given(struct sc_codes *c, const uint32_t *numbers, uint32_t size, const uint32_t *sel, uint32_t n, uint32_t *at) {
+    if (!c->is_given) c->n = 0;
+    c->is_given = true;
     if (size > SC_CODES_GIVEN_MAX || (!c->n && !begin(c, size))) return false;
     for (uint32_t i = 0; i < n; i++) at[i] = numbers[sel[i]];
     return true;
@@ -48,6 +50,8 @@ bool sc_codes_given(struct sc_codes *c, const uint32_t *numbers, uint32_t size, 
 
 bool sc_codes_of(struct sc_codes *c, const struct sc_vec *keys, uint32_t n_keys, const uint32_t *sel, uint32_t n, uint32_t *at) {
     uint64_t all = 1, id;
+    if (c->is_given) c->n = 0;
+    c->is_given = false;
     if (n_keys > SC_CODES_KEYS) return false;
     for (uint32_t k = 0; k < n_keys; k++) {
         uint32_t size = domain(&keys[k], &id);

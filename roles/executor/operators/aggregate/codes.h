@@ -16,6 +16,7 @@ struct sc_codes {
     unsigned char **groups;        /* by combination; NULL: none looked up yet */
     uint32_t n;                    /* combinations; 0: groups are not valid */
     uint32_t cap;                  /* of groups */
+    bool is_given; /* `groups` goes by the numbers of sc_codes_given */
 };
 
 /* at[i] = the combination of row sel[i] (NULL: i). False when the keys are not of that kind. */
