@@ -83,11 +83,10 @@ static void *use(void *arg) {
     return (void *)wrong;
 }
 
-static void threads_share_it(void **s) {
-    (void)s;
+static void share(struct sc_error *(*cache_new)(uint32_t, struct sc_file_cache **)) {
     struct sc_memory_file m;
     struct sc_reader_env env = {.storage = sc_memory_file(&m, "bytes", 5)};
-    assert_null(sc_file_cache_new(3, &env.files));
+    assert_null(cache_new(3, &env.files));
     loads = frees = 0;
     pthread_t t[4];
     for (size_t i = 0; i < SC_COUNTOF(t); i++) assert_int_equal(pthread_create(&t[i], NULL, use, &env), 0);
@@ -98,6 +97,12 @@ static void threads_share_it(void **s) {
     }
     sc_file_cache_free(env.files);
     assert_int_equal(loads, frees);
+}
+
+static void threads_share_it(void **s) {
+    (void)s;
+    share(sc_file_cache_new);
+    share(sc_footer_cache_new);
 }
 
 int main(void) {
