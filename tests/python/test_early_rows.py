@@ -14,6 +14,12 @@ from support.harness import until
 PARTITIONS = 8
 
 
+@pytest.fixture(params=["local", "remote"])
+def anywhere(request):
+    """With both executors: a job that starts on one is a single task, whose rows a cluster does not send early."""
+    return request.getfixturevalue(request.param)
+
+
 def gated(spark, gate, rows, at_gate=lambda: None, first=lambda batch: batch):
     """Ids with 128 characters each. The batch with the last one waits for `gate`, and then calls `at_gate`."""
 
