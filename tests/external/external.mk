@@ -15,6 +15,7 @@ interop: export SC_TEST_DEADLINE ?= 1200
 interop: export SC_TEST_RUN_DEADLINE ?= $(if $(ONLY),2400,7200)
 interop: export SC_TEST_MEMORY_MIB ?= 8192
 interop: export SC_TEST_FILES_MIB ?= 16384
+interop: export SC_TEST_DESCRIPTORS ?= 65536
 
 .PHONY: interop
 interop: DEPS += $(if $(shell command -v javac),,default-jdk-headless)

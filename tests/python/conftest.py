@@ -3,14 +3,16 @@
 import os
 
 import pytest
+from clients import no_session_stays_open, pytest_fixture_setup  # noqa: F401
 from engines import anywhere, cluster, cluster_server, local, remote  # noqa: F401
 from programs import sandbox  # noqa: F401
 from server import connect_server
+from support.harness import SLOTS
 
 
 @pytest.fixture(scope="module")
 def server():
-    with connect_server("--master", "local[2]") as process:
+    with connect_server("--master", f"local[{SLOTS}]") as process:
         yield process
         assert process.poll() is None, "the server has ended"
 
@@ -35,4 +37,5 @@ def people(spark):
 def pytest_runtest_logreport(report):
     if "SC_TEST" in os.environ and (report.when == "call" or not report.passed):
         word = "ok" if report.passed else "skip" if report.skipped else "not ok"
-        print(f"\n{word} {report.nodeid}")
+        crash = getattr(report.longrepr, "reprcrash", None)  # pytest's own report is lost if the module is stopped
+        print(f"\n{word} {report.nodeid}" + (f": {' '.join(crash.message.split()):.1000}" if crash else ""))

@@ -14,6 +14,7 @@ from support.harness import WAIT_S, environment
 
 BUILD = Path(os.environ.get("SC_BUILD", ROOT / "build"))
 SPARKC = str(BUILD / "sparkc")
+start_listeners = []  # each is called with every server that has started
 
 
 @contextlib.contextmanager
@@ -30,6 +31,8 @@ def connect_server(*options, env=None, stderr=None):
                 assert address.startswith("sc://"), f"the server did not start: {address!r}"
                 server.url = "sc://localhost:" + address.rsplit(":", 1)[1]
                 server.directory = Path(directory)
+                for listener in start_listeners:
+                    listener(server)
                 yield server
             finally:
                 server.terminate()

@@ -10,7 +10,7 @@ from pyspark import StorageLevel
 from pyspark.errors import AnalysisException, PySparkException
 from pyspark.sql import functions as F
 from server import connect_server
-from support.harness import until
+from support.harness import IS_SANITIZED, until
 
 
 def is_read_from_cache(df):
@@ -188,7 +188,7 @@ def test_a_cache_larger_than_memory():
             df.cache()
             assert sorted(summary.collect()) == sorted(summary.collect()) == expected and is_read_from_cache(summary)
             peak_kib = int(Path(f"/proc/{server.pid}/status").read_text().split("VmHWM:")[1].split()[0])
-            assert peak_kib < 200 << 10  # the rows take over 400 MB
+            assert peak_kib < 200 << 10 or IS_SANITIZED  # the rows take over 400 MB
 
 
 def test_lost_partitions_are_computed_again(cluster, remote, tmp_path):

@@ -131,6 +131,7 @@ def test_view_scopes(spark, server):
     for name in ("a b", "default.v"):
         with pytest.raises(AnalysisException):
             spark.range(1).createTempView(name)
+    other.stop()
 
 
 def test_commands_on_the_view_of_a_dataframe(spark, db):
@@ -191,3 +192,4 @@ def test_a_named_catalog(spark, tmp_path):
     with pytest.raises(AnalysisException, match="TABLE_OR_VIEW_NOT_FOUND"):
         session.read.format("iceberg").load("ice.a.B.t").count()
     assert spark.catalog.currentCatalog() == "spark_catalog"
+    session.stop()

@@ -21,7 +21,7 @@ from pyspark.sql import types as T
 from pyspark.sql.connect import proto as pb
 from pyspark.sql.connect.proto.base_pb2_grpc import SparkConnectServiceStub
 from server import connect_server
-from support.harness import WAIT_S, until
+from support.harness import IS_SANITIZED, WAIT_S, until
 
 ENDLESS = "SELECT max(hash(id)) FROM range(1000000000000000)"
 LARGE = "SELECT id, id * 2 AS twice FROM range(4000000)"  # 64 MB: more than all buffers on its way
@@ -333,6 +333,7 @@ def test_idle_sessions_expire_with_their_files(tmp_path):
         assert condition(lambda: client.has("files/a")) == "INVALID_HANDLE.SESSION_CLOSED"
 
 
+@pytest.mark.skipif(IS_SANITIZED, reason="a sanitizer holds freed memory back")
 def test_memory_is_flat_over_many_sessions(server, client):
     def sessions(n):
         for _ in range(n):

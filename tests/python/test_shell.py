@@ -8,6 +8,7 @@ import subprocess
 
 from programs import ENDLESS, output
 from server import SPARKC, WAIT_S
+from support.harness import SLOTS
 
 
 def test_names_options_and_the_users_startup_file(sandbox):
@@ -34,7 +35,7 @@ def test_another_front_end_gets_its_options(sandbox):
 
 def test_remote(sandbox, server):
     result = sandbox.run(SPARKC, "shell", "--remote", server.url, input="print(spark.conf.get('spark.master'))\n")
-    assert output(result) == ["local[2]"]
+    assert output(result) == [f"local[{SLOTS}]"]
 
 
 def test_progress_bar_and_ctrl_c_on_a_terminal(sandbox):

@@ -8,12 +8,19 @@ import os
 import signal
 import sys
 
-from support.harness import cache_directory
+from support.harness import IS_CHECKED, IS_SANITIZED, cache_directory
 
 from . import programs
 from .run import RUN_DEADLINE_S, Run, on_stop_signals
 from .schedule import Admission, Times
 from .supervisor import ROOT, Limits, Supervisor
+
+
+def shard(text):
+    number, count = map(int, text.split("/"))
+    if not 1 <= number <= count:
+        raise ValueError(text)
+    return slice(number - 1, None, count)
 
 
 def parse_arguments():
@@ -23,6 +30,7 @@ def parse_arguments():
     add("--build", default="build", type=lambda path: (ROOT / path).resolve(), metavar="DIRECTORY")
     add("--fail-fast", action="store_true", help="stop at the first program that fails")
     add("--jobs", type=int, default=os.environ.get("SC_TEST_JOBS") or 0, help="programs at once (SC_TEST_JOBS)")
+    add("--shard", type=shard, default=slice(None), metavar="K/N", help="run every Nth program, from the Kth on")
     add("--no-network", action="store_true", help="give each program a network namespace with only loopback")
     add("--times", action="store_true", help="run nothing, and print what each program took when it last passed")
     add("--command", nargs=argparse.REMAINDER, help="run this instead, with the run's deadline, and show its output")
@@ -47,12 +55,12 @@ def main():
     wrap = programs.without_network if args.no_network else list
     if args.command:
         return not run_command(wrap(args.command), variables)
-    names = programs.select(args.words) if args.words else programs.everything()
-    times = Times(cache / "test-times.json")
+    names = (programs.select(args.words) if args.words else programs.everything())[args.shard]
+    times = Times(cache / ("test-times-checked.json" if IS_CHECKED or IS_SANITIZED else "test-times.json"))
     if args.times:
         return print(times.table(names))
 
     def start(name):
-        return Supervisor(wrap(programs.command(name, args.build)), variables, Limits())
+        return Supervisor(wrap(programs.command(name, args.build)), variables | programs.unstressed(name), Limits())
 
     return not Run(start, times, Admission(max(args.jobs, 0)), args.fail_fast).execute(names)

@@ -51,6 +51,13 @@ def command(name, build):
     return [sys.executable, ROOT / name]
 
 
+def unstressed(name):
+    """Its variable for the checked build."""
+    rows = (line.split() for line in Path(__file__).with_name("unstressed.txt").read_text().splitlines())
+    own = [row[1] for row in rows if row and name == f"tests/{row[0]}"]
+    return {"SC_CHECKED_OFF": ",".join([*own, os.environ.get("SC_CHECKED_OFF", "")])}
+
+
 def count(name, output):
     """Its tests that have passed, failed and were skipped."""
     if not name.endswith(".c"):

@@ -6,6 +6,7 @@ The supervisor is a process with a session of its own, so it still does that aft
 import contextlib
 import multiprocessing
 import os
+import re
 import resource
 import signal
 import subprocess
@@ -21,7 +22,11 @@ from . import descendants
 ROOT = Path(__file__).resolve().parents[2]
 STOP_SIGNALS = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT}
 POLL_S = 0.1
+REPORT_LINES = 40
 MIB = 1 << 20
+# A user's usual limits, whatever those of the machine that runs the tests.
+SOFT_DESCRIPTORS = 1024
+STACK_BYTES = 8 * MIB
 
 
 @dataclass
@@ -34,6 +39,7 @@ class Limits:
     files_mib: int = int(os.environ.get("SC_TEST_FILES_MIB", 4096))
     processes: int = int(os.environ.get("SC_TEST_PROCESSES", 1000))
     output_mib: int = 64
+    descriptors: int = int(os.environ.get("SC_TEST_DESCRIPTORS", SOFT_DESCRIPTORS))  # the hard limit of each process
 
 
 @dataclass
@@ -114,20 +120,48 @@ class Watch:
             result.problems.append(f"exit status {status}" if status > 0 else f"signal: {signal.strsignal(-status)}")
 
 
+def set_limit(kind, soft, hard):
+    """Within the present hard limit, which only root could raise."""
+    present = resource.getrlimit(kind)[1]
+    hard = hard if present == resource.RLIM_INFINITY else min(hard, present)
+    resource.setrlimit(kind, (min(soft, hard), hard))
+
+
 def prepare_program(limits):
     """Between fork and exec. A background job inherits some signals ignored, but tests rely on them."""
     for number in STOP_SIGNALS:
         signal.signal(number, signal.SIG_DFL)
     signal.pthread_sigmask(signal.SIG_SETMASK, [])
     descendants.prctl(descendants.PR_SET_PDEATHSIG, signal.SIGKILL)
+    set_limit(resource.RLIMIT_NOFILE, SOFT_DESCRIPTORS, limits.descriptors)  # sparkc raises the soft limit
+    set_limit(resource.RLIMIT_STACK, STACK_BYTES, STACK_BYTES)
     if resource.getrlimit(resource.RLIMIT_FSIZE)[0] == resource.RLIM_INFINITY:  # holds between two measurements too
         resource.setrlimit(resource.RLIMIT_FSIZE, (2 * limits.files_mib * MIB, resource.RLIM_INFINITY))
+
+
+def sanitizer_options(directory):
+    """Reports go to files, since a job survives an executor's crash and nobody reads that log.
+
+    LeakSanitizer crashes on the thread-local storage of libraries from dlopen, unless it leaves that alone.
+    """
+    log = f"log_path={directory}/sanitizer"
+    ours = {"ASAN_OPTIONS": f"{log}:intercept_tls_get_addr=0:allocator_may_return_null=1:handle_abort=1"}
+    ours |= {"UBSAN_OPTIONS": f"{log}:print_stacktrace=1:abort_on_error=1", "TSAN_OPTIONS": log}
+    return {name: f"{options}:{os.environ.get(name, '')}" for name, options in ours.items()}
+
+
+def sanitizer_reports(directory):
+    """The start of each different one."""
+    texts = (path.read_text(errors="replace") for path in Path(directory).glob("sanitizer.*"))
+    reports = {summary[0]: text for text in texts if (summary := re.search("^SUMMARY: .*", text, re.M))}
+    return [line for text in reports.values() for line in text.splitlines()[:REPORT_LINES]]
 
 
 def supervise(command, variables, limits, captures):
     with tempfile.TemporaryDirectory(prefix="sc-") as directory, tempfile.TemporaryFile() as log:
         os.chmod(directory, 0o1777)  # as /tmp is: some tests start processes as another user
         env = environment(tempfile.mkdtemp(prefix="state-", dir=directory)) | {"TMPDIR": directory} | variables
+        env |= sanitizer_options(directory)
         streams = {"stdin": subprocess.DEVNULL} | ({"stdout": log, "stderr": log} if captures else {})
         watch = Watch(limits, directory, log)
         result = watch.result
@@ -146,6 +180,7 @@ def supervise(command, variables, limits, captures):
         finally:
             if not descendants.kill_all(WAIT_S):
                 result.problems.append(f"these processes survived SIGKILL: {sorted(watch.tree.memory())}")
+        result.problems += sanitizer_reports(directory)
         log.seek(0)
         result.output = log.read(limits.output_mib * MIB).decode(errors="replace")
     result.elapsed_s = time.monotonic() - watch.start

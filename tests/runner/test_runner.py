@@ -111,6 +111,23 @@ def silence_a_crash_and_a_leak_are_failures(scratch):
     Runner(scratch, "no_such_word").ends(1, "no test program has this in its path: no_such_word")
 
 
+def programs_have_the_usual_limits(scratch):
+    check = "assert subprocess.getoutput('ulimit -Sn; ulimit -Hn; ulimit -s').split() == ['1024', '1024', '8192']\n"
+    Runner(scratch, limits=check + PASSES).ends(0, "1 passed, 0 failed")
+
+
+def a_report_of_a_sanitizer_is_a_failure(scratch):
+    log = "os.environ['ASAN_OPTIONS'].split(':')[0].removeprefix('log_path=')"
+    Runner(scratch, a=f"print('SUMMARY: overflow', file=open({log} + '.7', 'w'))\n" + PASSES).ends(
+        1, "SUMMARY: overflow"
+    )
+
+
+def shards_divide_the_programs(scratch):
+    Runner(scratch, "--shard=1/2", a=PASSES, b="", c=PASSES).ends(0, "2 passed, 0 failed")
+    Runner(scratch, "--shard=2/2", a=PASSES, b="", c=PASSES).ends(1, "0 passed, 1 failed")
+
+
 def the_times_of_passes_are_recorded(scratch):
     runner = Runner(scratch, passes=PASSES, silent="").ends(1)
     times = json.loads((runner.directory / "test-times.json").read_text())
@@ -138,6 +155,9 @@ sys.exit(
         a_signal_ends_the_programs,
         fail_fast_stops_the_others,
         silence_a_crash_and_a_leak_are_failures,
+        programs_have_the_usual_limits,
+        a_report_of_a_sanitizer_is_a_failure,
+        shards_divide_the_programs,
         the_times_of_passes_are_recorded,
         a_program_can_be_cut_off_from_the_network,
     )

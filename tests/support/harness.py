@@ -1,5 +1,6 @@
 """Keeps tests independent of the machine's load and of any other sparkc installation on it."""
 
+import itertools
 import os
 import time
 from pathlib import Path
@@ -10,6 +11,10 @@ WAIT_S = int(os.environ.get("SC_TEST_WAIT", 60))
 # The deadline of a whole test program, and how often a runner names those that still run.
 DEADLINE_S = float(os.environ.get("SC_TEST_DEADLINE", 600))
 PROGRESS_S = float(os.environ.get("SC_TEST_PROGRESS", 60))
+# What make's CHECKED, SAN and SLOTS select. The slots are those of the engines that tests share.
+IS_CHECKED = bool(os.environ.get("SC_TEST_CHECKED"))
+IS_SANITIZED = bool(os.environ.get("SC_TEST_SANITIZERS"))
+SLOTS = int(os.environ.get("SC_TEST_SLOTS") or 2)
 
 # Variables through which the user's installation, or the systemd service that runs the tests, would reach sparkc.
 INHERITED = ("SPARK", "NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_", "JOURNAL_STREAM")
@@ -42,3 +47,12 @@ def until(what, check, interval_s=0.02):
             raise AssertionError(f"gave up after {WAIT_S} s waiting for {what() if callable(what) else what}")
         time.sleep(interval_s)
     return result
+
+
+def seeds(count):
+    """Of a random test: from SC_SEED on, `count` of them, or as many as begin within SC_SECONDS."""
+    first = int(os.environ.get("SC_SEED", "0"))
+    if "SC_SECONDS" not in os.environ:
+        return range(first, first + count)
+    end = time.monotonic() + float(os.environ["SC_SECONDS"])
+    return itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(first))
