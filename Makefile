@@ -9,7 +9,10 @@ Q := $(if $(V),,@)
 say = $(if $(V),,@printf '  %-5s %s\n' '$(1)' '$(2)')
 .DELETE_ON_ERROR:
 
-BUILD  ?= build
+# CHECKED=1 selects the checked build (CONTRIBUTING.md), which has a directory for each set of sanitizers.
+comma  := ,
+override CHECKED := $(filter-out 0 no,$(CHECKED))
+BUILD  ?= build$(if $(CHECKED),/checked$(if $(SAN),-$(subst $(comma),-,$(SAN))))
 PREFIX ?= /usr/local
 DESTDIR ?=
 VERSION := $(shell cat VERSION)
@@ -23,7 +26,7 @@ CC := gcc
 endif
 include packaging/cache.mk
 CLANG  ?= clang
-OPT    ?= -O2
+OPT    ?= $(if $(CHECKED),-O1 -g1,-O2)
 SAN    ?=
 WARN   := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wvla -Wundef \
           -Wno-missing-field-initializers -Wno-unknown-warning-option -Wno-format-truncation
@@ -37,7 +40,7 @@ CFLAGS_roles_common_linalg_vector = $(if $(filter 10 10.%,$(shell $(CC) -dumpver
 ALIGN_JUMPS = $(shell for f in -mbranches-within-32B-boundaries -Wa,-mbranches-within-32B-boundaries; do \
                 $(CC) -Werror $$f -c -x c -o /dev/null /dev/null 2>/dev/null && echo $$f && break; done)
 $(addprefix $(BUILD)/obj/roles/,$(addsuffix /%.o,common/formats/parquet common/formats/orc executor/operators)): private CFLAGS += $(ALIGN_JUMPS)
-CPPFLAGS += -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Iinclude -I. -I$(BUILD)/gen
+CPPFLAGS += -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Iinclude -I. -I$(BUILD)/gen $(if $(CHECKED),-DSC_CHECKED=1)
 LDFLAGS += -pthread -Wl,--gc-sections -Wl,--as-needed -Wl,-z,relro
 ifneq ($(SAN),)
 CFLAGS  += -fsanitize=$(SAN) -fno-sanitize-recover=all
@@ -179,16 +182,26 @@ unit: tests-built ## the unit tests and simulations only
 	$(RUN_TESTS) unit
 
 test: DEPS += $(DEPS_TEST)
-test: deps ## every test; closes with 'N passed, N failed'
+test: deps ## the tests that CI runs; CHECKED=1 [SAN=address,undefined] [SLOTS=64]: those of the engine, on the checked build
 	@$(MAKE) --no-print-directory all tests-built $(TEST_NEEDS)
-	$(RUN_TESTS)
+	$(RUN_TESTS) $(if $(SHARD),--shard $(SHARD)) $(or $(ONLY),$(if $(CHECKED),$(ENGINE_TESTS)))
 
-# LeakSanitizer crashes on the thread-local storage of libraries that are loaded with dlopen, unless it leaves that alone.
+# What runs queries. The other programs test daemons, packages and the manual, or the very sizes that CHECKED changes.
+ENGINE_TESTS := tests/sql/ tests/python/ tests/peers/ unit/roles/common/functions/ unit/roles/common/expr/ \
+                unit/roles/common/column/ unit/roles/executor/operators/
+export SC_TEST_CHECKED := $(CHECKED)
+export SC_TEST_SANITIZERS := $(SAN)
+export SC_TEST_SLOTS := $(SLOTS)
+ifneq ($(CHECKED)$(SAN),)
+export SC_TEST_WAIT ?= 180
+export SC_TEST_DEADLINE ?= 1200
+export SC_TEST_RUN_DEADLINE ?= 7200
+export SC_TEST_MEMORY_MIB ?= 8192
+endif
+
 .PHONY: asan tsan
-asan tsan: export SC_TEST_DEADLINE ?= 1200
-asan tsan: export SC_TEST_MEMORY_MIB ?= 8192
 asan: ## the unit tests under AddressSanitizer and UBSan
-	ASAN_OPTIONS=intercept_tls_get_addr=0 $(MAKE) BUILD=$(BUILD)/asan SAN=address,undefined OPT='-O1 -g' unit
+	$(MAKE) BUILD=$(BUILD)/asan SAN=address,undefined OPT='-O1 -g' unit
 tsan: ## the unit tests under ThreadSanitizer
 	$(MAKE) BUILD=$(BUILD)/tsan SAN=thread OPT='-O1 -g' unit
 

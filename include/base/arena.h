@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/checked.h"
 #include "base/str.h"
 
 struct sc_arena_block {
@@ -43,6 +44,7 @@ struct sc_arena_child { /* lies in its parent */
 #define SC_ARENA_BLOCK_MIN ((size_t)4096)
 #define SC_ARENA_BLOCK_MAX ((size_t)1 << 20)
 #define SC_ARENA_KEEP_MAX ((size_t)8 << 20) /* a block that held one huge value does not stay */
+#define SC_ARENA_RED_ZONE (SC_ASAN ? 16 : 0) /* bytes behind each allocation */
 
 static inline void sc_arena_init(struct sc_arena *a) { *a = (struct sc_arena){0}; }
 
@@ -50,6 +52,7 @@ static inline void sc_arena_free_blocks_(struct sc_arena *a, struct sc_arena_blo
     for (struct sc_arena_block *next; b; b = next) {
         next = b->next;
         if (a->bank && b->cap >= SC_ARENA_BLOCK_MAX) a->bank->give(a->bank, b->cap);
+        sc_mark(SC_MARK_FREED, b->data, b->used);
         free(b);
     }
 }
@@ -66,12 +69,13 @@ static inline void sc_arena_reset(struct sc_arena *a) {
     for (struct sc_arena_child *c = a->children; c; c = c->next) sc_arena_free(&c->arena);
     a->children = NULL;
     if (!keep) return;
-    if (keep->cap > SC_ARENA_KEEP_MAX) {
+    if (keep->cap > SC_ARENA_KEEP_MAX || SC_CHECKED) { /* a stale pointer into a kept block would soon look valid again */
         sc_arena_free(a);
         return;
     }
     sc_arena_free_blocks_(a, keep->next);
     keep->next = NULL;
+    sc_mark(SC_MARK_FREED, keep->data, keep->used);
     keep->used = 0;
     a->total = keep->cap;
 }
@@ -79,7 +83,7 @@ static inline void sc_arena_reset(struct sc_arena *a) {
 /* `n` bytes aligned to 16, not zeroed. NULL when memory is exhausted or n is absurd. */
 static inline void *sc_arena_alloc(struct sc_arena *a, size_t n) {
     size_t need, size;
-    if (!sc_size_add(n, 15, &need)) return NULL;
+    if (!sc_size_add(n, 15 + SC_ARENA_RED_ZONE, &need)) return NULL;
     need &= ~(size_t)15;
     struct sc_arena_block *b = a->head;
     if (!b || b->cap - b->used < need) {
@@ -95,12 +99,14 @@ static inline void *sc_arena_alloc(struct sc_arena *a, size_t n) {
         }
         b->cap = cap;
         b->used = 0;
+        sc_mark(SC_MARK_NO_ACCESS, b->data, cap);
         b->next = a->head;
         a->head = b;
         a->total += cap;
     }
     void *p = b->data + b->used;
     b->used += need;
+    sc_mark(SC_MARK_ALLOCATED, p, n);
     return p;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/condition.h"
 #include "base/remote.h"
+#include "base/sizes.h"
 #include "private.h"
 #include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/pool.h"
@@ -11,7 +12,6 @@
 #include "roles/common/proto/messages.h"
 #include "roles/common/proto/release.h"
 
-#define JOB_FILES_OPEN 32u
 #define REPORT_BYTES ((size_t)16 << 20) /* of results in one StatusUpdate */
 
 static struct sc_error *protocol(const char *reason) { return SC_ERR(PROTOCOL, {"peer", "the driver"}, {"reason", reason}); }
@@ -48,7 +48,7 @@ static struct sc_error *share_files(struct sc_executor *x, struct plan *p) {
     pthread_mutex_lock(&x->lock);
     p->files->plans++;
     pthread_mutex_unlock(&x->lock);
-    return sibling ? NULL : sc_file_cache_new(JOB_FILES_OPEN, &p->files->cache);
+    return sibling ? NULL : sc_file_cache_new((uint32_t)SC_SIZE(JOB_OPEN_FILES, 0), &p->files->cache);
 }
 
 static struct sc_error *bind_storage(const struct sc_storage *s, const Sc__StagePlan *m, struct plan *p) {

@@ -101,7 +101,8 @@ static void configure(struct sc_client *c, struct sc_arena *a, const char *name)
 }
 
 static void start(struct sc_client *c, struct sc_arena *a, const char *name) {
-    set(c, "spark.master", "local[1]"); /* LIMIT without ORDER BY takes the same rows each time */
+    const char *slots = getenv("SC_TEST_SLOTS");
+    set(c, "spark.master", sc_arena_printf(a, "local[%s]", slots && *slots ? slots : "1")); /* with one, LIMIT without ORDER BY takes the same rows each time */
     set(c, "spark.sql.session.timeZone", "America/Los_Angeles");
     set(c, "spark.sql.shuffle.partitions", "4");
     set(c, "spark.sql.warehouse.dir", g.warehouse);
@@ -195,7 +196,7 @@ static bool agrees(struct sc_client *c, struct sc_arena *a, const char *sql, con
     }
     if (!same && g.verbose) {
         char message[512] = "";
-        if (e) sc_error_message(e, message, sizeof message);
+        if (e) sc_error_message(e->cls == SC_E_TASK_FAILED && e->cause ? e->cause : e, message, sizeof message);
         printf("--- %s\n  want %s %.600s\n  got  %s %.600s\n", sql, fails ? want_class : schema, fails ? "" : output, e ? sc_error_name(e) : type, e ? message : rows);
     }
     sc_error_free(e);

@@ -4,6 +4,8 @@ TEST_NEEDS += $(GOLDEN_BIN)
 SHARED ?= ../shared
 SPARK_GOLDEN := $(or $(wildcard $(SHARED)/conformance),$(BUILD)/spark-files)
 DIR    ?= $(SPARK_GOLDEN)
+TEST_NEEDS += $(filter $(BUILD)/spark-files/ready,$(SPARK_GOLDEN)/ready)
+export SC_SHARED := $(abspath $(SHARED))
 GOLDEN_FAILURES := tests/sql/expected-failures.txt
 
 $(GOLDEN_BIN): $(BUILD)/obj/tests/sql/golden.o | test-library

@@ -33,6 +33,12 @@ CASES = [
     (None, "SELECT concat(s, '.') FROM t", "é   .;longer."),
     (None, "SELECT n, a, m FROM t", '{"c":"x ","i":1}|[{"l":["y  ",null]},null]|{"k ":"v  "};NULL|NULL|NULL'),
     (None, "SELECT n.i FROM t WHERE s = 'é' AND s = 'é     ' AND s IN ('é ', 'z') AND n.c = 'x '", "1"),
+    (
+        None,
+        "CREATE TABLE u (a ARRAY<ARRAY<CHAR(13)>>);"
+        "INSERT INTO u SELECT array(array(s), array('z')) FROM raw WHERE n.i = 1; TABLE u",
+        '[["é            "],["z            "]]',
+    ),
     (None, "CREATE VIEW v AS SELECT s FROM t; SELECT length(s) FROM v", "4;6"),
     (None, "SELECT length(s), _metadata.file_size > 0 FROM t", "4|true;6|true"),
     (None, "CREATE TABLE u AS SELECT s FROM t WHERE n.i = 1; DESCRIBE u", "s|char(4)|"),

@@ -208,20 +208,22 @@ static inline uint64_t fold(uint64_t a, uint64_t b) {
 }
 static inline uint64_t mix(uint64_t h, uint64_t word) { return fold((h << 5 | h >> 59) ^ word ^ K1, K2); }
 
-/* A value as the one word that is mixed in. */
-static inline uint64_t word_i64(int64_t v) { return (uint64_t)v; }
+/* A value as the one word that is mixed in. To make hashes collide, the checked build ignores an integer's lowest bit, a double's sign and
+ * a string's last byte: few values share a hash, so that large tests stay linear. */
+static inline uint64_t word_i64(int64_t v) { return (uint64_t)v | sc_stresses(SC_STRESS_HASHES); }
 static inline uint64_t word_i128(sc_i128 v) {
-    return v == (int64_t)v ? (uint64_t)v : fold((uint64_t)v ^ K1, (uint64_t)((unsigned __int128)v >> 64) ^ K2);
+    return v == (int64_t)v ? word_i64((int64_t)v) : fold((uint64_t)v ^ K1, (uint64_t)((unsigned __int128)v >> 64) ^ K2);
 }
 static inline uint64_t word_f64(double v) {
     uint64_t u;
     if (v == 0) return 0;
     if (v != v) return UINT64_C(0x7ff8000000000000);
     memcpy(&u, &v, 8);
-    return u;
+    return u << sc_stresses(SC_STRESS_HASHES);
 }
 static inline uint64_t word_str(struct sc_strv v) {
     uint64_t u[2];
+    if (sc_stresses(SC_STRESS_HASHES)) return XXH3_64bits(sc_strv_ptr(&v), v.n - (v.n > 0));
     if (v.n > SC_STRV_INLINE) return XXH3_64bits(v.ptr, v.n);
     memcpy(u, &v, 16);
     return fold(u[0] ^ K1, u[1] ^ K2);
@@ -253,7 +255,7 @@ static uint64_t word_at(const struct sc_vec *v, uint32_t row) {
     const void *p = sc_vec_values(v);
     uint32_t i = sc_vec_index(v, row);
     switch (v->phys) {
-    case SC_P_BOOL: return ((const uint8_t *)p)[i];
+    case SC_P_BOOL: return word_i64(((const uint8_t *)p)[i]);
     case SC_P_I8: return word_i64(((const int8_t *)p)[i]);
     case SC_P_I16: return word_i64(((const int16_t *)p)[i]);
     case SC_P_I32: return word_i64(((const int32_t *)p)[i]);

@@ -58,6 +58,7 @@ struct sc_pool {
     struct sc_spill spill;
     struct sc_page *pages;
     struct sc_arena_bank bank;
+    uint64_t row_bound;
 };
 
 struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret) {
@@ -109,6 +110,7 @@ void sc_memory_free(struct sc_memory *m) {
     pages_free(m->cold);
     for (struct region *r = m->regions, *next; r; r = next) {
         next = r->next;
+        sc_mark(SC_MARK_ACCESSIBLE, r->p, r->n);
         munmap(r->p, r->n);
         free(r);
     }
@@ -136,6 +138,7 @@ struct sc_error *sc_pool_new(struct sc_memory *m, const char *const *dirs, const
     SC_TRY_ALLOC(p);
     p->m = m;
     p->cancel = cancel;
+    p->row_bound = UINT64_MAX;
     sc_spill_init(&p->spill, dirs);
     p->bank = (struct sc_arena_bank){bank_take, bank_give, m->limit, m->limit};
     *ret = p;
@@ -148,6 +151,9 @@ void sc_pool_free(struct sc_pool *p) {
     sc_spill_free(&p->spill);
     free(p);
 }
+
+void sc_pool_set_row_bound(struct sc_pool *p, uint64_t rows) { p->row_bound = rows; }
+uint64_t sc_pool_row_bound(const struct sc_pool *p) { return p->row_bound; }
 
 bool sc_mem_can_spill(const struct sc_pool *p) { return p->spill.n > 0; }
 
@@ -244,7 +250,9 @@ static struct sc_error *evict(struct sc_memory *m, struct sc_page *p) {
     p->state = WRITING;
     m->writing++;
     stop_huge_pages(m);
+    sc_mark(SC_MARK_ACCESSIBLE, p->mem, p->bytes);
     struct sc_error *e = p->clean ? NULL : page_write(m, p);
+    sc_mark(SC_MARK_NO_ACCESS, p->mem, p->bytes);
     if (e) {
         p->state = IDLE;
         lru_push(m, p);
@@ -412,8 +420,10 @@ struct sc_error *sc_page_new(struct sc_account *a, size_t bytes, struct sc_page 
         e = sc_error_no_memory();
     }
     pthread_mutex_unlock(&m->lock);
-    if (!e) *ret = p;
-    return e;
+    if (e) return e;
+    sc_mark(SC_MARK_ALLOCATED, p->mem, p->bytes);
+    *ret = p;
+    return NULL;
 }
 
 void sc_page_free(struct sc_page *p) {
@@ -430,9 +440,11 @@ void sc_page_free(struct sc_page *p) {
     *(p->prev ? &p->prev->next : &pool->pages) = p->next;
     if (p->next) p->next->prev = p->prev;
     if (p->bytes > SC_PAGE_BYTES) {
+        sc_mark(SC_MARK_ACCESSIBLE, p->mem, p->bytes);
         munmap(p->mem, p->bytes);
         free(p);
     } else {
+        if (resident) sc_mark(SC_MARK_FREED, p->mem, p->bytes);
         struct sc_page **list = resident ? &m->hot : &m->cold;
         if (resident) m->hot_bytes += SC_PAGE_BYTES;
         p->next = *list;
@@ -448,6 +460,7 @@ struct sc_error *sc_page_pin(struct sc_page *p) {
     struct sc_error *e = NULL;
     pthread_mutex_lock(&m->lock);
     while (p->state == WRITING || p->state == READING) pthread_cond_wait(&m->changed, &m->lock);
+    if (!p->pins) sc_mark(SC_MARK_ACCESSIBLE, p->mem, p->bytes);
     if (p->state == IDLE) {
         if (pool->spill.n) lru_remove(m, p);
         p->state = PINNED;
@@ -476,6 +489,7 @@ void sc_page_unpin(struct sc_page *p, bool written) {
     if (written) p->clean = false;
     if (--p->pins == 0) {
         p->state = IDLE;
+        sc_mark(SC_MARK_NO_ACCESS, p->mem, p->bytes); /* it could be evicted at any time */
         if (pool->spill.n) lru_push(m, p);
     }
     pthread_mutex_unlock(&m->lock);

@@ -43,6 +43,11 @@ size_t sc_memory_limit(const struct sc_memory *m);
 struct sc_error *sc_pool_new(struct sc_memory *m, const char *const *dirs, const struct sc_cancel *cancel, struct sc_pool **ret);
 void sc_pool_free(struct sc_pool *p); /* frees every page that is left; tables are their owners'; NULL is fine */
 
+/* The most rows that a collection in the pool can get, by which the checked build shrinks pages and runs. UINT64_MAX unless it is set,
+ * before the pool is used. */
+void sc_pool_set_row_bound(struct sc_pool *p, uint64_t rows);
+uint64_t sc_pool_row_bound(const struct sc_pool *p);
+
 /* Counts the large blocks of arenas as memory of the pool, evicting pages for them; refuses what does not fit. Thread-safe. */
 struct sc_arena_bank *sc_pool_bank(struct sc_pool *p);
 

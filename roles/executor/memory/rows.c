@@ -1,5 +1,6 @@
 #include "rows.h"
 
+#include "base/sizes.h"
 #include "each.h"
 
 #define PAGE_HEAP ((size_t)1 << 20) /* of strings that a page's rows refer to: they are in memory with it */
@@ -42,7 +43,8 @@ struct sc_error *sc_layout_new(struct sc_arena *a, const struct sc_type *const *
 }
 
 struct sc_error *sc_rows_init(struct sc_rows *r, const struct sc_layout *l, struct sc_account *mem, bool keep) {
-    *r = (struct sc_rows){.layout = l, .mem = mem, .keep = keep, .per_page = (uint32_t)(SC_PAGE_BYTES / l->row_bytes)};
+    const uint64_t most = SC_SIZE(PAGE_ROWS, sc_pool_row_bound(mem->pool));
+    *r = (struct sc_rows){.layout = l, .mem = mem, .keep = keep, .per_page = (uint32_t)SC_MIN(SC_PAGE_BYTES / l->row_bytes, most)};
     r->has_null = calloc(l->n + 1, sizeof *r->has_null);
     SC_TRY_ALLOC(r->has_null);
     return NULL;

@@ -43,6 +43,7 @@ struct sc_exec {
     uint32_t width;
     uint32_t batch_rows;     /* rows of the batches that operators make */
     uint32_t cap_rows;       /* most rows that any batch has: what sources of foreign blocks give may exceed batch_rows */
+    bool forces_runs;        /* the checked build: sorts write runs although memory suffices */
     struct sc_cancel cancel; /* set by the first error; child of the caller's */
 };
 
@@ -121,6 +122,7 @@ struct sc_node {
     void (*release)(
         struct sc_node *node); /* no pipeline needs it any more: frees bulk data early; once, also after errors; may be NULL */
     const struct sc_plan *plan;        /* NULL for the task's output */
+    const bool *used;                  /* as sc_node_new got it; NULL: every column may be read */
     struct sc_exec *exec;
     struct sc_account mem;             /* what its pages and tables count on */
     struct sc_key_filter *filters;     /* a scan's */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/map.h"
+#include "base/sizes.h"
 #include "base/vec.h"
 #include "roles/common/column/block.h"
 #include "roles/common/shuffle/files.h"
@@ -168,7 +169,7 @@ static struct sc_error *make_batch(struct sc_map_writer *w, struct sc_arena *a, 
 static struct sc_error *write_partition(struct sc_map_writer *w, struct sc_arena *heap, struct sc_batch *b, unsigned char *const *rows, uint64_t n, int fd,
                                         struct sc_buf *buf, uint64_t *ret_size, uint64_t *ret_data_bytes) {
     for (uint64_t at = 0; at < n; at += b->rows) {
-        b->rows = (uint32_t)SC_MIN(n - at, (uint64_t)SC_BATCH_ROWS_MAX);
+        b->rows = (uint32_t)SC_MIN(n - at, SC_MIN(SC_SIZE(SHUFFLE_BLOCK_ROWS, n), SC_BATCH_ROWS_MAX));
         sc_arena_reset(heap);
         uint64_t saved = 0; /* by dictionaries; the reader's operators copy each row's strings all the same */
         for (uint32_t c = 0; c < b->n_cols; c++) {
@@ -238,6 +239,7 @@ static struct sc_error *open_data_file(struct sc_map_writer *w) {
 static bool is_run_full(const struct sc_map_writer *w) {
     const size_t bytes = sc_rows_bytes(&w->rows);
     const size_t share = sc_memory_limit(w->spec.memory) / RUN_SHARE / SC_MAX(w->spec.slots, 1u) * SC_MAX(w->spec.width, 1u);
+    if (SC_CHECKED && w->rows.n >= SC_SIZE(SHUFFLE_RUN_ROWS, w->n_rows * SC_SIZE_PIECES)) return true; /* runs double */
     return bytes > RUN_BYTES_MIN && (bytes > SC_MIN(share, RUN_BYTES_MAX) || sc_mem_is_overdrawn(w->pool));
 }
 

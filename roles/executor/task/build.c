@@ -266,6 +266,7 @@ static struct sc_error *build(struct builder *b, const struct sc_plan *p, const 
     struct sc_error *e = wirings[p->op].make(b->x, p, used, child_used, &node);
     if (node) {
         node->plan = p;
+        node->used = p->shared ? NULL : used;
         node->exec = b->x;
         node->mem.pool = b->x->pool;
         node->next = b->pipes->nodes;

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/condition.h"
+#include "checks.h"
 #include "metrics/account/thread.h"
 #include "pipeline.h"
 #include "roles/common/formats/format.h"
@@ -55,6 +56,7 @@ struct chain {
     struct part {                  /* of batches whose values take much memory; per transform, and the sink */
         uint32_t rows;             /* at a time */
         uint32_t calm;             /* parts of so many rows that went well one after another */
+        uint64_t batches;          /* that it got; only the checked build counts them */
     } *parts;
     struct sc_arena *mem;
     uint32_t *ident;               /* 0, 1, …: made when a batch without a selection is parted */
@@ -90,6 +92,14 @@ static void set_partition(struct chain *c, uint32_t i) {
 }
 
 static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, enum sc_flow *flow);
+
+static struct sc_error *consume(const struct sc_consumer *to, struct sc_batch *b, enum sc_flow *flow) { return push(to->chain, to->position, b, flow); }
+
+/* A batch that the source or the transform before i has just put out. */
+static inline struct sc_error *pass_on(struct chain *c, uint32_t i, struct sc_batch *b, enum sc_flow *flow) {
+    if (!SC_CHECKED) return push(c, i, b, flow);
+    return sc_push_checked(i ? c->pipe->ops[i - 1] : c->pipe->source, b, c->parts[i].batches++, &(struct sc_consumer){consume, c, i}, flow);
+}
 
 #define CALM 16u /* after which twice as many rows are tried */
 
@@ -158,7 +168,7 @@ static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, en
         charge(c, i + 1, out);
         if (out) {
             enum sc_flow next = SC_NEED_INPUT;
-            SC_TRY(push(c, i + 1, out, &next));
+            SC_TRY(pass_on(c, i + 1, out, &next));
             if (next >= SC_MORSEL_DONE) {
                 *flow = next;
                 return NULL;
@@ -201,7 +211,7 @@ static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_f
         charge(c, i + 1, b);
         if (!b) break;
         *flow = SC_NEED_INPUT;
-        SC_TRY(push(c, i + 1, b, flow));
+        SC_TRY(pass_on(c, i + 1, b, flow));
     }
     return NULL;
 }
@@ -228,7 +238,7 @@ static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *fl
         charge(c, 0, b);
         if (!b) break;
         *flow = SC_NEED_INPUT;
-        if (sc_batch_count(b)) SC_TRY(push(c, 0, b, flow));
+        if (sc_batch_count(b)) SC_TRY(pass_on(c, 0, b, flow));
     }
     for (uint32_t i = 0; i < p->n_ops; i++)
         if (p->ops[i]->transform->drain) SC_TRY(drain(c, i, m, flow));
@@ -527,13 +537,14 @@ struct sc_error *sc_task_run(const struct sc_task_spec *t) {
     struct run r = {.threads = SC_MAX(t->width, 1)};
     uint32_t rows = t->batch_rows ? SC_MIN(t->batch_rows, SC_BATCH_ROWS_MAX) : SC_BATCH_ROWS;
     r.x = (struct sc_exec){.spec = t, .files = t->files, .width = r.threads, .batch_rows = rows, .cancel = {.parent = t->cancel}};
-    r.x.cap_rows = reads_blocks(t->stage->root) ? SC_BATCH_ROWS_MAX : rows;
-    r.x.env = (struct sc_eval_env){.time_zone = t->time_zone, .batch_rows = r.x.cap_rows};
-    r.x.env.repeats_calls = !sc_optimizes(t->stage->excluded, SC_OPTIMIZE_SUBEXPRESSIONS);
     pthread_mutex_init(&r.lock, NULL);
     sc_cond_init(&r.changed);
     struct sc_error *e = sc_pool_new(t->memory, t->local_dirs, &r.x.cancel, &r.x.pool);
     if (!e) {
+        if (SC_CHECKED) sc_exec_shrink(&r.x);
+        r.x.cap_rows = reads_blocks(t->stage->root) ? SC_BATCH_ROWS_MAX : r.x.batch_rows;
+        r.x.env = (struct sc_eval_env){.time_zone = t->time_zone, .batch_rows = r.x.cap_rows};
+        r.x.env.repeats_calls = !sc_optimizes(t->stage->excluded, SC_OPTIMIZE_SUBEXPRESSIONS);
         r.x.env.bank = sc_pool_bank(r.x.pool);
         r.x.env.value_bytes = sc_memory_limit(t->memory) / VALUE_SHARE;
         e = sc_pipes_build(&r.x, &r.pipes);

@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "nested.h"
+#include "roles/common/column/validate.h"
 #include "roles/common/expr/nullability.h"
 #include "pick.h"
 #include "run.h"
@@ -45,6 +46,10 @@ static void bank_open(struct sc_run *r, uint32_t n) {
     b->base.left = b->base.most; /* beside what is kept from batch to batch */
 }
 
+static const char *name_of(const struct sc_expr *e) {
+    return e->kind == SC_X_CALL ? sc_fn_info((enum sc_fn)e->fn)->name : e->kind == SC_X_CAST ? "cast" : "an expression";
+}
+
 /* A step found no memory: too much for so many rows, or for one. Runs of lambdas leave the first to the call's. */
 static struct sc_error *explain(struct sc_run *r, const struct step *s, struct sc_error *e) {
     const struct sc_arena_bank *b = r->heap.bank;
@@ -57,8 +62,7 @@ static struct sc_error *explain(struct sc_run *r, const struct step *s, struct s
     }
     if (e->cls == SC_E_VALUE_MEMORY || !s->e) return e;
     sc_error_free(e);
-    const char *name = s->e->kind == SC_X_CALL ? sc_fn_info((enum sc_fn)s->e->fn)->name : s->e->kind == SC_X_CAST ? "cast" : "an expression";
-    return sc_error_at(SC_ERR(VALUE_MEMORY, {"functionName", SC_F("`%s`", name)}, {"limitBytes", SC_F("%zu", b->most)}), s->e->at);
+    return sc_error_at(SC_ERR(VALUE_MEMORY, {"functionName", SC_F("`%s`", name_of(s->e))}, {"limitBytes", SC_F("%zu", b->most)}), s->e->at);
 }
 
 /* ---- memory of registers ---- */
@@ -600,8 +604,17 @@ static struct sc_error *run_any(struct sc_run *r, const struct step *s) {
     }
 }
 
+static struct sc_error *validate_result(const struct sc_run *r, const struct step *s) {
+    const struct selection *sel = &r->sels[s->sel];
+    const struct sc_batch rows = {.rows = sel->rows ? r->rows : sel->n, .sel = sel->rows, .n_sel = sel->n};
+    size_t bytes = 0;
+    const char *problem = sc_vec_validate(&r->regs[s->out], &(struct sc_field){.type = s->e->type, .nullable = s->e->nullable}, &rows, &bytes);
+    return problem ? SC_ERR(INTERNAL_ERROR, {"message", SC_F("The result of %s is not valid: %s.", name_of(s->e), problem)}) : NULL;
+}
+
 static struct sc_error *run_step(struct sc_run *r, const struct step *s) {
     struct sc_error *e = run_any(r, s);
+    if (SC_CHECKED && !e && s->kind == STEP_KERNEL) return validate_result(r, s);
     return e ? explain(r, s, e) : NULL;
 }
 

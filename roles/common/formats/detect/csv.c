@@ -1,5 +1,6 @@
 /* The dialect of CSV files. Each step corrects a copy of the options, so that the next one sees the sample as it was
  * meant, and all causes are reported at once. */
+#include "base/sizes.h"
 #include "private.h"
 
 #define RECORDS_MAX 1000u /* of a sample; a larger one is read only with autoDetect */
@@ -249,7 +250,8 @@ static struct sc_error *detect_line_breaks(struct csv *c) {
                           SC_STR_ARG(broken->name));
     /* A file of one split loses no parallelism by it, and may have such a line break after the sample. */
     for (uint32_t i = 0; i < table->n_files && harmless; i++)
-        harmless = table->files[i].size <= SC_WINDOW_SPLIT_BYTES || sc_pack_of(table->files[i].path) != SC_PACK_NONE;
+        harmless = table->files[i].size <= SC_SIZE(TEXT_SPLIT_BYTES, table->files[i].size) ||
+                   sc_pack_of(table->files[i].path) != SC_PACK_NONE;
     c->o.multi_line = broken || harmless;
     c->o.stray_quotes = c->o.multi_line;
     if (!c->o.multi_line)

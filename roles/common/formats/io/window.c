@@ -1,9 +1,9 @@
 #include "window.h"
 
+#include "base/sizes.h"
 #include "recode.h"
 
 #define FIRST_BYTES ((size_t)512 << 10)
-#define SPLIT_BYTES SC_WINDOW_SPLIT_BYTES
 
 bool sc_window_splittable(struct sc_str path, struct sc_str encoding) {
     return sc_pack_of(path) == SC_PACK_NONE && (sc_recode_is_utf8(encoding) || sc_sniffing_of(encoding));
@@ -189,13 +189,14 @@ void sc_window_close(struct sc_window *w) {
 }
 
 struct sc_error *sc_window_splits(struct sc_arena *a, const struct sc_file_info *file, bool splittable, struct sc_file_facts *ret) {
-    uint64_t n = splittable ? file->size / SPLIT_BYTES + (file->size % SPLIT_BYTES != 0) : file->size != 0;
+    const uint64_t split_bytes = SC_SIZE(TEXT_SPLIT_BYTES, file->size);
+    uint64_t n = splittable ? file->size / split_bytes + (file->size % split_bytes != 0) : file->size != 0;
     struct sc_str path = sc_arena_str(a, file->path);
     ret->splits = n <= UINT32_MAX ? SC_NEW_N(a, struct sc_split, (size_t)n) : NULL;
     if (!ret->splits || !path.p) return sc_error_no_memory();
     for (; ret->n_splits < n; ret->n_splits++) {
-        uint64_t off = ret->n_splits * SPLIT_BYTES;
-        ret->splits[ret->n_splits] = (struct sc_split){.path = path, .off = off, .len = splittable ? SC_MIN(SPLIT_BYTES, file->size - off) : file->size,
+        uint64_t off = ret->n_splits * split_bytes;
+        ret->splits[ret->n_splits] = (struct sc_split){.path = path, .off = off, .len = splittable ? SC_MIN(split_bytes, file->size - off) : file->size,
                                                        .file_size = file->size, .mtime_us = file->mtime_us};
     }
     return NULL;

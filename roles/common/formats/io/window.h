@@ -7,7 +7,6 @@
 #include "stream.h"
 
 #define SC_WINDOW_SLACK 64u /* zeros behind the last byte */
-#define SC_WINDOW_SPLIT_BYTES ((uint64_t)16 << 20)
 #define SC_WINDOW_RECORD_MAX ((size_t)512 << 20)
 
 struct sc_window {

@@ -1,11 +1,14 @@
 /* Functions of functions. Elements of all rows are gathered and given to the lambda together. */
 #include "base/buf.h"
+#include "base/sizes.h"
 #include "roles/common/expr/eval/lambda.h"
 #include "roles/common/serde/print.h"
 
 /* ---- the lambda's value for many elements ---- */
 
 #define RUN_BLOCK 8u
+
+static inline uint32_t chunk_rows(uint64_t total) { return (uint32_t)SC_MIN(SC_SIZE(LAMBDA_ROWS, total), SC_LAMBDA_ROWS); }
 
 /* Up to three parameters: rows of vectors, or (vector NULL) the numbers themselves. */
 struct places {
@@ -99,14 +102,14 @@ static inline struct sc_error *add(struct places *p, uint32_t row, uint32_t x, u
     p->at[1][p->n] = y;
     p->at[2][p->n] = z;
     p->row[p->n] = row;
-    return ++p->n == SC_LAMBDA_ROWS ? flush(p) : NULL;
+    return ++p->n == chunk_rows(p->values.n) ? flush(p) : NULL;
 }
 
 /* n places whose first two parameters count up from x and y. */
 static inline struct sc_error *add_run(struct places *p, uint32_t row, uint32_t x, uint32_t y, uint32_t n) {
     for (uint32_t m; n; n -= m, x += m, y += m) {
         uint32_t *xs = p->at[0] + p->n, *ys = p->at[1] + p->n, *rows = p->row + p->n, k = 0;
-        m = SC_MIN(n, SC_LAMBDA_ROWS - p->n);
+        m = SC_MIN(n, chunk_rows(p->values.n) - p->n);
         do { /* in whole blocks: a loop as long as the array would be mispredicted */
             for (uint32_t j = 0; j < RUN_BLOCK; j++) {
                 xs[k + j] = x + k + j;
@@ -114,7 +117,7 @@ static inline struct sc_error *add_run(struct places *p, uint32_t row, uint32_t 
                 rows[k + j] = row;
             }
         } while ((k += RUN_BLOCK) < m);
-        if ((p->n += m) == SC_LAMBDA_ROWS) SC_TRY(flush(p));
+        if ((p->n += m) == chunk_rows(p->values.n)) SC_TRY(flush(p));
     }
     return NULL;
 }
@@ -377,7 +380,7 @@ static struct sc_error *reduce_rows(struct reduce *r) {
 }
 
 static struct sc_error *reduce_all(struct reduce *r) {
-    const uint32_t together = sc_expr_is_deterministic(r->c->e) ? SC_LAMBDA_ROWS : 1; /* draws must not depend on batches */
+    const uint32_t together = sc_expr_is_deterministic(r->c->e) ? chunk_rows(3 * (uint64_t)r->c->n) : 1; /* draws must not depend on batches */
     struct sc_call *c = r->c;
     SC_EACH(c, i) {
         if (null_row(c, 1, i)) continue;
@@ -394,7 +397,7 @@ static struct sc_error *finish_values(struct reduce *r, struct sc_vec *v) {
     SC_TRY(sc_build_init(&b, r->c->heap, r->c->e->type));
     for (uint32_t from = 0, m; from < r->n_done; from += m) {
         struct sc_vec x, y;
-        m = SC_MIN(r->n_done - from, SC_LAMBDA_ROWS);
+        m = SC_MIN(r->n_done - from, chunk_rows(r->n_done));
         for (uint32_t i = 0; i < m; i++) at[i] = from + i;
         SC_TRY(sc_vec_take(r->c->heap, v, at, m, &x));
         SC_TRY(sc_lambda_run(r->c, 1, &x, r->row_of + from, m, SC_LAMBDA_RESULT, &y));
@@ -492,7 +495,8 @@ static struct sc_error *step(struct sorter *s, struct merge *w, uint32_t m) {
 
 static struct sc_error *merge_all(struct sorter *s) {
     while (s->n) {
-        for (uint32_t at = 0; at < s->n; at += SC_LAMBDA_ROWS) SC_TRY(step(s, s->work + at, SC_MIN(s->n - at, SC_LAMBDA_ROWS)));
+        const uint32_t chunk = chunk_rows(s->n);
+        for (uint32_t at = 0; at < s->n; at += chunk) SC_TRY(step(s, s->work + at, SC_MIN(s->n - at, chunk)));
         uint32_t left = 0;
         for (uint32_t j = 0; j < s->n; j++) {
             struct merge w = s->work[j];

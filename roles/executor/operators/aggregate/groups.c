@@ -1,6 +1,7 @@
 #include "groups.h"
 
-#define CAP_MIN 1024u
+#include "base/sizes.h"
+
 #define PTR_BITS 48
 #define PTR_MASK (((uint64_t)1 << PTR_BITS) - 1)
 #define PREFETCH_BYTES ((size_t)512 << 10) /* larger tables are not in the core's cache */
@@ -52,7 +53,7 @@ static void reinsert(const struct sc_rows *r, bool loose, uint32_t page, uint64_
 }
 
 struct sc_error *sc_groups_reserve(struct sc_groups *g, uint64_t n, bool *ret) {
-    uint64_t cap = g->cap ? g->cap : CAP_MIN;
+    uint64_t cap = g->cap ? g->cap : SC_SIZE(GROUP_SLOTS, 0);
     *ret = true;
     while (cap < n * 2) cap *= 2;
     if (cap == g->cap) return NULL;

@@ -2,19 +2,19 @@
 
 #include <math.h>
 
-#define GROUPS_MIN 32768u /* fewer have slots in the core's cache */
+#include "base/sizes.h"
 
 void sc_loose_new(struct sc_loose *l, const struct sc_groups *g) { *l = (struct sc_loose){.old = g->n}; }
 
 bool sc_loose_next(struct sc_loose *l, struct sc_groups *g, uint32_t n) {
     if (l->state == SC_LOOSE_NOW) {
-        if (l->seen < GROUPS_MIN || l->different > (double)l->seen * 0.75) return true;
+        if (l->seen < SC_SIZE(LOOSE_GROUPS, 0) || l->different > (double)l->seen * 0.75) return true;
         l->state = SC_LOOSE_OVER;
     }
     if (l->state == SC_LOOSE_OVER) return false;
     if (g->listed) l->old = g->n; /* found without a look */
     uint64_t fresh = g->n - l->old;
-    if (fresh < GROUPS_MIN || fresh < l->seen / 16 * 15) {
+    if (fresh < SC_SIZE(LOOSE_GROUPS, 0) || fresh < l->seen / 16 * 15) {
         l->seen += n;
         return false;
     }

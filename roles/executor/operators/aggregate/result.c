@@ -1,8 +1,8 @@
 /* The second half: from the threads' tables to the result. See aggregate.h for the three ways. */
 #include "aggregate.h"
+#include "base/sizes.h"
 #include "pairs.h"
 
-#define PART_GROUPS 16384u /* groups a partition should have: its slots stay in the core's cache */
 #define THREAD_MORSELS 4u  /* with many_morsels: some to spare, since groups differ in size */
 
 /* ---- When all input has come ---- */
@@ -58,7 +58,7 @@ struct sc_error *sc_aggregate_finish(struct sc_node *node, uint32_t round, uint6
         if (lists) op->how = SC_FROM_LISTS;
     }
     for (op->n_parts = 1; op->how == SC_FROM_TABLES && op->n_parts < SC_GROUP_PARTS; op->n_parts *= 2)
-        if (groups / op->n_parts <= PART_GROUPS && op->n_parts >= least_morsels(node)) break;
+        if (groups / op->n_parts <= SC_SIZE(PARTITION_GROUPS, groups) && op->n_parts >= least_morsels(node)) break;
     if (op->how == SC_FROM_TABLES || op->how == SC_FROM_SPILLS) *ret_jobs = width;
     if (op->how == SC_FROM_TABLES && node->plan->shared) SC_TRY_ALLOC(op->merged = calloc(op->n_parts, sizeof *op->merged));
     return NULL;

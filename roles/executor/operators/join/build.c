@@ -1,4 +1,5 @@
 /* Building a join's operator and its right side. The protocol is in join.h. */
+#include "base/sizes.h"
 #include "disjuncts.h"
 #include "merge.h"
 #include "range.h"
@@ -193,7 +194,7 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         for (uint32_t c = 0; c < op->layout->n; c++) op->has_null[c] |= s->rows.has_null[c];
     }
     SC_TRY(sc_join_filters_init(op));
-    if (sc_join_searches(op) && op->rows >= SC_RANGE_ROWS_MIN) op->loop = false;
+    if (sc_join_searches(op) && op->rows >= SC_SIZE(RANGE_JOIN_ROWS, 0)) op->loop = false;
     if (op->loop || !op->rows) return NULL;
     if (op->filter_only) return fill_filters(op);
     uint32_t ways = choose_ways(op, bytes);

@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "base/rand.h"
+#include "base/sizes.h"
 #include "base/vec.h"
 #include "disjuncts.h"
 #include "merge.h"
@@ -41,12 +42,12 @@ static struct sc_error *has_long_chains(const struct sc_join *j, const struct sc
     qsort(hashes, n, sizeof *hashes, by_value);
     for (uint64_t i = 1, run = 0; i < n; i++) pairs += run = hashes[i] == hashes[i - 1] ? run + 1 : 0;
     free(hashes);
-    *ret = 2 * (double)pairs * (double)pages->rows >= SC_RANGE_ROWS_MIN * (double)n * (double)n;
+    *ret = 2 * (double)pairs * (double)pages->rows >= (double)SC_SIZE(RANGE_JOIN_ROWS, 0) * (double)n * (double)n;
     return NULL;
 }
 
 struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d) {
-    bool worth = sc_join_searches(j) && (!j->n_keys || pages->rows >= SC_RANGE_ROWS_MIN);
+    bool worth = sc_join_searches(j) && (!j->n_keys || pages->rows >= SC_SIZE(RANGE_JOIN_ROWS, 0));
     if (worth && j->n_keys) SC_TRY(has_long_chains(j, pages, &worth));
     if (worth && j->disjuncts) SC_TRY(sc_disjunct_chains_build(j, pages, d));
     return worth && !d->chains ? sc_range_build(j, pages, d) : NULL;

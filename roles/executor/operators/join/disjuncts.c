@@ -1,6 +1,7 @@
 #include "disjuncts.h"
 
 #include "base/map.h"
+#include "base/sizes.h"
 #include "base/vec.h"
 #include "range.h"
 
@@ -312,7 +313,7 @@ static bool has_long_chains(const struct sc_disjunct_chains *c) {
             length++;
         pairs += length * length;
     }
-    return pairs >= (double)SC_RANGE_ROWS_MIN * (double)c->n_rows * c->n_disjuncts;
+    return pairs >= (double)SC_SIZE(RANGE_JOIN_ROWS, 0) * (double)c->n_rows * c->n_disjuncts;
 }
 
 static struct sc_error *chains_new(struct sc_join *j, const struct sc_join_pages *pages,

@@ -12,7 +12,6 @@
 
 #include "join.h"
 
-#define SC_RANGE_ROWS_MIN 32u  /* with one key: fewer are compared sooner than searched */
 #define SC_RANGE_ROW_BYTES 34u /* that the directory takes */
 
 /* Sets j->bounds, or leaves it NULL when the condition has no such comparison. */

@@ -3,6 +3,7 @@
  * Now and then a thread sorts what it has and drops the rest. The last row that a partition keeps bounds those still to come: a row
  * behind it is refused before it is stored. Bounds lie in a table by the partition's hash, where one may push out another: what has
  * no bound is let in. */
+#include "base/sizes.h"
 #include "sort.h"
 
 /* ---- bounds ---- */
@@ -97,7 +98,7 @@ static struct sc_error *thin(struct sc_sort *op, struct sc_sort_part *p, const s
     if (!e && pays && !op->trim.cut) e = bounds_set(op, p, n_bounds);
     sc_sort_part_free(op, p);
     p->rows = kept;
-    p->thin_at = SC_MAX(pays ? kept.n * 4 : had * 8, SC_SORT_THIN_ROWS); /* partitions may be many, but have many rows in the end */
+    p->thin_at = SC_MAX(pays ? kept.n * 4 : had * 8, SC_SIZE(WINDOW_THIN_ROWS, 0)); /* partitions may be many, but have many rows in the end */
     return e;
 }
 

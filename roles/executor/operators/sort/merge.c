@@ -1,7 +1,7 @@
 /* The second half: sorted lists to rows in order. See sort.h. */
+#include "base/sizes.h"
 #include "sort.h"
 
-#define MORSEL_ROWS 65536u
 #define WINDOW_MORSEL_ROWS_MIN 8192u
 #define GATHER_ROWS 256u
 #define GATHER_BYTES_MAX 256u /* of a string: reading a longer one takes longer than finding it */
@@ -27,7 +27,7 @@ struct sc_error *sc_sort_start(struct sc_node *node, uint64_t *ret_morsels) {
     if (op->from_runs || op->best != UINT64_MAX || node->plan->is_pinned) return NULL;
     for (uint32_t t = 1; t < node->exec->width; t++)
         if (op->parts[t].n > op->parts[op->longest].n) op->longest = t;
-    if (op->rows > 2 * MORSEL_ROWS) *ret_morsels = op->morsels = SC_MIN(op->rows / MORSEL_ROWS, op->parts[op->longest].n);
+    if (op->rows > 2 * SC_SIZE(SORT_MORSEL_ROWS, op->rows)) *ret_morsels = op->morsels = SC_MIN(op->rows / SC_SIZE(SORT_MORSEL_ROWS, op->rows), op->parts[op->longest].n);
     if (node->plan->op == SC_OP_WINDOW && node->exec->width > 1) { /* its rows cost more, and so do the operators above it */
         uint64_t wanted = SC_MIN(op->rows / WINDOW_MORSEL_ROWS_MIN, 2 * (uint64_t)node->exec->width);
         *ret_morsels = op->morsels = SC_MAX(op->morsels, SC_MIN(wanted, op->parts[op->longest].n));
@@ -279,7 +279,7 @@ struct sc_error *sc_sort_columns(const struct sc_sort *op, unsigned char *const 
         if (row == SC_SORT_NOWHERE) continue;
         const struct sc_rowcol *col = &op->layout->cols[row];
         SC_TRY(sc_frame_get(out, c, col, op->has_null[row], rows, n, NULL));
-        if (col->phys == SC_P_STR && !sc_rowcol_packed(col) && !op->from_runs && op->rows > MORSEL_ROWS) SC_TRY(gather_strings(out, c, n));
+        if (col->phys == SC_P_STR && !sc_rowcol_packed(col) && !op->from_runs && op->rows > SC_SIZE(SORT_MORSEL_ROWS, op->rows)) SC_TRY(gather_strings(out, c, n));
     }
     return NULL;
 }

@@ -1,4 +1,5 @@
 /* Runs into fewer runs. A merge holds a page of each run, with the strings that its rows refer to: memory says how many that may be. */
+#include "base/sizes.h"
 #include "sort.h"
 
 #define BATCH 512u          /* rows of each run that are looked at together */
@@ -29,7 +30,8 @@ struct sc_error *sc_sort_runs_plan(struct sc_sort *op, uint64_t *ret_jobs) {
     *ret_jobs = 0;
     if (!pages) return NULL;
     size_t each = bytes / pages + (size_t)BATCH * sc_sort_stride(&op->form) * sizeof(uint64_t);
-    size_t ways = sc_mem_available(op->node.exec->pool) / ROOM_PART / each, share = SC_MAX(ways / width, WAYS_MIN);
+    size_t fit = sc_mem_available(op->node.exec->pool) / ROOM_PART / each;
+    size_t ways = SC_MIN(fit, SC_SIZE(SORT_MERGE_WAYS, n)), share = SC_MAX(ways / width, WAYS_MIN);
     op->runs_fit_all = n <= ways / width;
     if (n <= SC_MAX(ways, WAYS_MIN)) return NULL;
     uint32_t lists = (uint32_t)((n + share - 1) / share), i = 0;

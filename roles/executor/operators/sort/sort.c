@@ -1,9 +1,9 @@
 /* Building the operator, and its first half: rows in. See sort.h. */
 #include "sort.h"
+#include "base/sizes.h"
 #include "leaders.h"
 #include "roles/executor/memory/each.h"
 
-#define TRIM_ROWS 8192u       /* TOPN: rows beyond the best that are kept before they are sorted out */
 #define RUN_PAGES 8u          /* a run has at least so many */
 
 struct sort_state {
@@ -239,8 +239,9 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
     for (uint32_t k = 0; k < op->n_keys; k++) SC_TRY(sc_rows_put(r, k, &s->keys[k], sel, n, s->ptrs));
     for (uint32_t c = op->n_keys; c < op->layout->n; c++) SC_TRY(sc_rows_put(r, c, &in->cols[op->stored[c]], sel, n, s->ptrs));
     note_lengths(s, s->ptrs, n);
-    if (op->first.most && r->n > SC_MAX(p->thin_at, SC_SORT_THIN_ROWS)) return sc_sort_thin(op, p);
-    if (op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 + TRIM_ROWS) return trim(op, p);
+    if (op->first.most && r->n > SC_MAX(p->thin_at, SC_SIZE(WINDOW_THIN_ROWS, 0))) return sc_sort_thin(op, p);
+    if (op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 + SC_SIZE(TOP_N_SLACK_ROWS, s->row)) return trim(op, p);
+    if (SC_CHECKED && op->node.exec->forces_runs && r->n >= SC_SIZE(SORT_RUN_ROWS, sc_pool_row_bound(op->node.exec->pool) / 2)) return sc_sort_part_write(op, p);
     if (r->n_pages + r->n_heap < RUN_PAGES || !sc_mem_can_spill(op->node.exec->pool)) return NULL;
     size_t bytes = sc_rows_bytes(r) + r->n * 24, share = sc_mem_available(op->node.exec->pool) / s->w->exec->width / 4;
     if (bytes <= share) return NULL;

@@ -19,7 +19,6 @@
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 
-#define SC_SORT_THIN_ROWS ((uint64_t)65536) /* window of first rows: so many are worth a look */
 #define SC_SORT_SEQ 0u /* offset of the place in the input, 8 bytes */
 
 struct sc_sort_col {

@@ -1,8 +1,8 @@
 /* Aggregates over frames. See window.h. */
+#include "base/sizes.h"
 #include "window.h"
 
 #define HEAP_BYTES ((size_t)1 << 20) /* strings of states: cleared up beyond this */
-#define TREE_ROWS 64u                /* a tree pays for frames of more rows */
 
 /* ---- argument vectors ---- */
 
@@ -123,7 +123,7 @@ static struct sc_error *fresh(struct sc_winfn_state *s, uint64_t from, uint64_t 
     const struct sc_frame_spec *spec = &s->fn->plan->frame;
     bool slides = spec->start != SC_BOUND_UNBOUNDED_PRECEDING && !f->subtract;
     f->init(a->state);
-    if (!slides || to - from <= TREE_ROWS) return sc_win_add(s, &a->add, a->states, from, to);
+    if (!slides || to - from <= SC_SIZE(WINDOW_TREE_ROWS, 0)) return sc_win_add(s, &a->add, a->states, from, to);
     if (!a->tree) SC_TRY(sc_win_tree_build(s, part, part_end));
     return sc_win_tree_add(s, from, to);
 }

@@ -1,7 +1,7 @@
 /* Ranges: rows in order by number, with the bits that part them. See window.h. */
+#include "base/sizes.h"
 #include "window.h"
 
-#define RANGE_ROWS 65536u /* from runs: a range ends with the partition in which it reaches so many */
 
 struct sc_error *sc_win_range_open(struct sc_win_range *r, struct sc_window_op *op, struct sc_arena *mem) {
     uint32_t batch = op->sort.node.exec->batch_rows;
@@ -126,7 +126,7 @@ static struct sc_error *load_runs(struct sc_win_range *r, struct sc_sort_reader 
             uint64_t at = r->n + (k - r->taken_at);
             const unsigned char *before = k > r->taken_at ? r->taken[k - 1] : last;
             uint32_t common = before ? sc_sort_rows_common(&r->op->sort.form, before, r->taken[k], r->op->sort.n_keys) : 0;
-            if (note(r, at, !before, common) && at >= RANGE_ROWS) {
+            if (note(r, at, !before, common) && at >= SC_SIZE(WINDOW_RANGE_ROWS, sc_pool_row_bound(r->op->sort.node.exec->pool))) {
                 ends = true;
                 break;
             }

@@ -1,5 +1,6 @@
 /* What planning learns of a file: its schema, splits and statistics. */
 #include "base/remote.h"
+#include "base/sizes.h"
 #include "reader.h"
 
 #include "base/vec.h"
@@ -11,7 +12,6 @@
 /* Each split decompresses the chunks at its ends and the stripe's dictionaries, so stripes are cut only where they are
  * large, or too few to keep all cores busy. */
 #define SPLITS_WANTED 8u
-#define SPLIT_ROWS_MIN ((uint64_t)1 << 17)
 #define SPLIT_ROWS_MAX ((uint64_t)1 << 20)
 #define SPLITS_OF_STRIPE_MAX 64u
 
@@ -45,8 +45,8 @@ static uint64_t split_rows(const struct sc_orc_tail *t, const struct sc_orc_stri
         return s->rows;
     const uint64_t wanted =
         SC_MAX((uint64_t)(SPLITS_WANTED + t->n_stripes - 1) / t->n_stripes, s->rows / SPLIT_ROWS_MAX + 1);
-    const uint64_t pieces =
-        SC_MAX(SC_MIN(SC_MIN(wanted, s->rows / SPLIT_ROWS_MIN), (uint64_t)SPLITS_OF_STRIPE_MAX), (uint64_t)1);
+    const uint64_t pieces = SC_MAX(
+        SC_MIN(SC_MIN(wanted, s->rows / SC_SIZE(SPLIT_ROWS, s->rows)), (uint64_t)SPLITS_OF_STRIPE_MAX), (uint64_t)1);
     return ((s->rows - 1) / t->stride / pieces + 1) * t->stride;
 }
 

@@ -1,5 +1,6 @@
 /* What planning learns of a file: schema, one split a row group, statistics over all of them. */
 #include "base/remote.h"
+#include "base/sizes.h"
 #include "roles/common/formats/scan/prune.h"
 #include "pages.h"
 #include "reader.h"
@@ -9,7 +10,6 @@
 #define HEADER_AHEAD 128u /* a dictionary's page header has few fields */
 #define DICTIONARY_HEAD 1024u /* what reading such a header may take */
 #define DICTIONARY_GAP ((uint64_t)256 << 10)
-#define PIECE_ROWS ((uint64_t)1 << 17) /* least rows of a split that is less than a row group */
 #define SPLITS_WANTED 8u                /* of a file, when it has the rows for it */
 
 struct sc_error *sc_pq_load_file(struct sc_table_file *f, const struct sc_cancel *cancel) {
@@ -47,7 +47,7 @@ static struct sc_error *copy_ids(struct sc_arena *a, const struct sc_pq_meta *m,
  * there are too few of them to keep all cores busy. */
 static uint64_t pieces_of(const struct sc_pq_meta *m, uint64_t rows) {
     uint64_t wanted = (SPLITS_WANTED + m->n_groups - 1) / m->n_groups;
-    return SC_MAX(SC_MIN(wanted, rows / PIECE_ROWS), (uint64_t)1);
+    return SC_MAX(SC_MIN(wanted, rows / SC_SIZE(SPLIT_ROWS, rows)), (uint64_t)1);
 }
 
 static struct sc_error *make_splits(struct sc_arena *a, const struct sc_pq_meta *m, const struct sc_file_info *file, struct sc_file_facts *ret) {
