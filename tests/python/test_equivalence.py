@@ -5,9 +5,7 @@ SC_SEED=first SC_SECONDS=500 runs other programs for longer; a failure prints it
 
 import contextlib
 import itertools
-import os
 import random
-import time
 from collections import Counter
 
 import pytest
@@ -15,6 +13,7 @@ import random_programs as programs
 from pyspark.errors import PySparkException
 from pyspark.sql import SparkSession
 from server import connect_server
+from support.harness import seeds
 
 PROGRAMS = 130  # about half a minute
 
@@ -92,17 +91,9 @@ def shrink(engines, program, recreated, found):
     return f"{found}\n{programs.source_code(program)}"
 
 
-def seeds():
-    first = int(os.environ.get("SC_SEED", "0"))
-    if "SC_SECONDS" not in os.environ:
-        return range(first, first + PROGRAMS)
-    end = time.monotonic() + float(os.environ["SC_SECONDS"])
-    return itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(first))
-
-
 def test_random_programs(engines):
     failures = []
-    for seed in seeds():
+    for seed in seeds(PROGRAMS):
         program, settings = programs.generate(seed)
         for engine, (key, value) in itertools.product(engines.values(), settings.items()):
             engine.spark.conf.set(key, value)
