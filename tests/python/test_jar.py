@@ -1,0 +1,32 @@
+"""One short Java application. `make interop ONLY=jvm` has the rest, and compares it with Spark."""
+
+import sys
+
+from server import BUILD, ROOT, SPARKC, WAIT_S
+from support.harness import cache_directory
+
+sys.path.insert(0, str(ROOT / "tests/external"))
+import jvm_programs
+
+SOURCE = """
+import org.apache.spark.api.java.function.MapFunction;
+import org.apache.spark.sql.*;
+
+public class Labels {
+    public static void main(String[] args) {
+        SparkSession spark = SparkSession.builder().getOrCreate();
+        String prefix = args[0];
+        var labels = spark.range(5000).map((MapFunction<Long, String>) n -> prefix + n % 3, Encoders.STRING());
+        System.out.println(labels.groupBy("value").count().orderBy("value").collectAsList());
+        spark.stop();
+    }
+}
+"""
+
+
+def test_a_jar_runs_its_main_class_and_a_function(sandbox):
+    jar = jvm_programs.build(sandbox.directory / "labels.jar", [sandbox.write("Labels.java", SOURCE)])
+    variables = {"XDG_CACHE_HOME": str(cache_directory(BUILD)), "JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1"}
+    done = sandbox.run(SPARKC, "submit", "--class", "Labels", jar, "a long label ", timeout=3 * WAIT_S, **variables)
+    assert done.returncode == 0, done.stderr
+    assert done.stdout == "[[a long label 0,1667], [a long label 1,1667], [a long label 2,1666]]\n"
