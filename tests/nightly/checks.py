@@ -1,0 +1,52 @@
+"""The checks that are too slow for `make test`. Long ones are divided, so that each fits a short night."""
+
+from dataclasses import dataclass
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+FUZZ_TARGETS_TOGETHER = 8
+RANDOM_SECONDS = 120
+
+
+@dataclass
+class Check:
+    name: str
+    command: list
+    needs_root: bool = False
+
+
+def make(name, *arguments, needs_root=False):
+    return Check(name, ["make", *(arguments or [name])], needs_root)
+
+
+def sharded(name, count, *variables):
+    return [make(f"{name}-{k}", "test", "CHECKED=1", *variables, f"SHARD={k}/{count}") for k in range(1, count + 1)]
+
+
+def names_of(pattern):
+    return sorted(path.stem.partition("_")[2] for path in ROOT.glob(pattern))
+
+
+def all_checks(seed):
+    """The random ones use the seed, so that each night tries other inputs."""
+    yield from sharded("checked", 4)
+    yield from sharded("checked-64-slots", 4, "SLOTS=64")
+    yield from sharded("checked-asan", 8, "SAN=address,undefined")
+    for name in "expressions", "merging", "equivalence":
+        variables = [f"ONLY=test_{name}.", f"SC_SEED={seed}", f"SC_SECONDS={RANDOM_SECONDS}"]
+        yield make(f"random-{name}", "test", *variables)
+        yield make(f"random-{name}-checked", "test", "CHECKED=1", *variables)
+    yield make("random-queries", "random", f"SEED={seed}", f"SECONDS={RANDOM_SECONDS}")
+    for name in names_of("tests/external/check_*.py"):
+        yield make(f"interop-{name}", "interop", f"ONLY={name}", needs_root=name == "wheel")
+    for suite in "doctests", "parity", "pandas", "core", "ml", "examples":
+        yield make(f"pyspark-{suite}", "pyspark", f"ONLY={suite}")
+    targets = names_of("tests/fuzz/fuzz_*.c")
+    for at in range(0, len(targets), FUZZ_TARGETS_TOGETHER):
+        group = targets[at : at + FUZZ_TARGETS_TOGETHER]
+        yield make(f"fuzz-{group[0]}-to-{group[-1]}", "fuzz", f"FUZZ={' '.join(group)}")
+    yield from map(make, ["asan", "tsan", "sweep", "mutations", "scale", "check-tpcds"])
+    yield make("sim", "sim", "SEEDS=1000")
+    yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")
+    yield from (make(f"package-{name}", name) for name in ("deb", "wheel"))
+    yield from (make(f"package-{name}", name, needs_root=True) for name in ("deb-test", "systemd-test"))
