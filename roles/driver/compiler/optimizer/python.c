@@ -1,6 +1,7 @@
 /* ExtractPythonFunctions: expressions cannot call Python, so each call becomes a column that an operator below
  * computes. As in Spark, it is then computed for every row, also inside a CASE branch that the row does not take;
  * a Java or Scala function is not (guards.h). */
+#include "roles/common/expr/parameters.h"
 #include "roles/driver/compiler/python.h"
 
 #include "guards.h"
@@ -37,22 +38,12 @@ bool sc_opt_calls_python(const struct sc_expr *e) {
     return find_python(e) != NULL;
 }
 
-/* Does it use a parameter that no lambda inside it binds? Those are numbered below `bound`. */
-static bool has_free_parameter(const struct sc_expr *e, uint32_t bound) {
-    if (e->kind == SC_X_LAMBDA && e->n_args > 1)
-        bound = SC_MIN(bound, e->args[1]->col);
-    bool has = e->kind == SC_X_VAR && e->col < bound;
-    for (uint32_t i = 0; i < e->n_args && !has; i++)
-        has = has_free_parameter(e->args[i], bound);
-    return has;
-}
-
 static struct sc_error *can_take(struct extraction *x, const struct sc_expr *call, bool *ret) {
     struct sc_ids columns = {0};
     *ret = false;
     if (x->is_closed || find_python(call) != call)
         return NULL;
-    if (has_free_parameter(call, UINT32_MAX))
+    if (sc_expr_has_free_parameter(call, UINT32_MAX))
         return SC_ERR(PYTHON_IN_LAMBDA, {"funcName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(call->name))});
     SC_TRY(sc_opt_refs(x->o, call, &columns, NULL));
     bool may_share = !x->calls.n || (call->col > SC_PYTHON_OF_LISTS && call->col == x->calls.v[0]->col);

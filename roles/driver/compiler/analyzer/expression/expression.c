@@ -2,6 +2,7 @@
 #include "expression.h"
 #include "roles/common/expr/nullability.h"
 #include "roles/common/column/json.h"
+#include "roles/common/expr/parameters.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
@@ -15,7 +16,7 @@ static bool visit_constant(const struct sc_expr *e, void *ctx) {
     return e->kind != SC_X_COLUMN && e->kind != SC_X_OUTER && e->kind != SC_X_SUBQUERY && e->kind != SC_X_AGG && e->kind != SC_X_WINDOW;
 }
 
-bool sc_an_is_constant(const struct sc_expr *e) { return sc_expr_walk(e, visit_constant, NULL) && sc_expr_is_deterministic(e); }
+bool sc_an_is_constant(const struct sc_expr *e) { return sc_expr_walk(e, visit_constant, NULL) && !sc_expr_has_free_parameter(e, UINT32_MAX) && sc_expr_is_deterministic(e); }
 
 struct sc_error *sc_an_fold(struct sc_an *an, const struct sc_expr *e, const struct sc_expr **ret) {
     if (e->kind == SC_X_LITERAL) {
