@@ -66,10 +66,14 @@ def the_soft_limit_of_descriptors_is_raised(scratch):
     assert resource.prlimit(process.pid, resource.RLIMIT_NOFILE) == (900, 900)
 
 
-def map_tasks_share_the_memory_of_their_executor(scratch):
+def tasks_share_the_memory_of_their_executor(scratch):
     rows = "SELECT id % 50000 k, repeat(chr(65 + id % 26), 200) s FROM range(0, 2000000, 1, 8)"
     sql = f"SELECT sum(n * length(s)) FROM (SELECT s, count(*) OVER (PARTITION BY k) n FROM ({rows}))"
-    options = ["--master=local-cluster[2,4,80]", "--conf=spark.sql.shuffle.partitions=128"]
+    options = [
+        "--master=local-cluster[2,8,80]",
+        "--conf=spark.sql.shuffle.partitions=64",
+        "--conf=spark.sql.adaptive.enabled=false",
+    ]
     assert answer(scratch, sql, *options) == [str(2000000 * 40 * 200)]
 
 
@@ -80,6 +84,6 @@ sys.exit(
         a_sketch_of_any_size_can_be_read_back,
         tables_have_more_files_than_there_are_descriptors,
         the_soft_limit_of_descriptors_is_raised,
-        map_tasks_share_the_memory_of_their_executor,
+        tasks_share_the_memory_of_their_executor,
     )
 )

@@ -43,6 +43,7 @@ struct sc_memory {
     int statm;        /* /proc/self/statm; -1: the rest is not measured */
     bool huge;        /* some regions ask for huge pages */
     uint32_t writing;
+    uint32_t threads; /* of all pools */
     struct sc_page *hot, *cold;         /* free pages, linked by next */
     struct sc_page *lru_head, *lru_tail; /* IDLE pages whose pool can spill, oldest first */
     struct region *regions;
@@ -59,6 +60,7 @@ struct sc_pool {
     struct sc_page *pages;
     struct sc_arena_bank bank;
     uint64_t row_bound;
+    uint32_t threads;
 };
 
 struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret) {
@@ -148,6 +150,7 @@ struct sc_error *sc_pool_new(struct sc_memory *m, const char *const *dirs, const
 void sc_pool_free(struct sc_pool *p) {
     if (!p) return;
     while (p->pages) sc_page_free(p->pages);
+    if (p->threads) sc_pool_set_threads(p, 0);
     sc_spill_free(&p->spill);
     free(p);
 }
@@ -572,4 +575,19 @@ size_t sc_mem_available(const struct sc_pool *p) {
     size_t held = m->used - m->idle, n = held < m->budget ? m->budget - held : 0;
     pthread_mutex_unlock(&m->lock);
     return n;
+}
+
+void sc_pool_set_threads(struct sc_pool *p, uint32_t threads) {
+    pthread_mutex_lock(&p->m->lock);
+    p->m->threads += threads - p->threads;
+    p->threads = threads;
+    pthread_mutex_unlock(&p->m->lock);
+}
+
+size_t sc_mem_share(const struct sc_pool *p) {
+    const size_t available = sc_mem_available(p);
+    pthread_mutex_lock(&p->m->lock);
+    const size_t share = p->threads ? p->m->budget / p->m->threads * p->threads : available;
+    pthread_mutex_unlock(&p->m->lock);
+    return SC_MIN(available, share);
 }

@@ -89,6 +89,10 @@ void sc_mem_free(struct sc_account *a, void *p, size_t bytes); /* NULL is fine *
 
 /* Bytes that could be pinned or allocated now, evicting all that is unpinned. */
 size_t sc_mem_available(const struct sc_pool *p);
+/* The part of that for this pool, by its threads among those of all pools. Tasks that decide at the same time how much to pin later would
+ * each count on all that is available. */
+size_t sc_mem_share(const struct sc_pool *p);
+void sc_pool_set_threads(struct sc_pool *p, uint32_t threads); /* a pool without any has no bound but sc_mem_available */
 /* Do pinned pages and tables take more than half of SC_MEM_SLACK beyond the limit? */
 bool sc_mem_is_overdrawn(const struct sc_pool *p);
 bool sc_mem_can_spill(const struct sc_pool *p);

@@ -541,6 +541,7 @@ struct sc_error *sc_task_run(const struct sc_task_spec *t) {
     sc_cond_init(&r.changed);
     struct sc_error *e = sc_pool_new(t->memory, t->local_dirs, &r.x.cancel, &r.x.pool);
     if (!e) {
+        sc_pool_set_threads(r.x.pool, r.threads);
         if (SC_CHECKED) sc_exec_shrink(&r.x);
         r.x.cap_rows = reads_blocks(t->stage->root) ? SC_BATCH_ROWS_MAX : r.x.batch_rows;
         r.x.env = (struct sc_eval_env){.time_zone = t->time_zone, .batch_rows = r.x.cap_rows};

@@ -140,7 +140,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
 /* Partitions that each fit a share of the memory there is; 0: all of it fits at once. */
 static uint32_t choose_ways(const struct sc_join *op, size_t bytes) {
     const struct sc_pool *pool = op->node.exec->pool;
-    size_t room = sc_mem_available(pool) / 2, need = bytes + sc_join_dir_bytes(op, op->rows);
+    size_t room = (op->must_fit ? sc_mem_available(pool) : sc_mem_share(pool)) / 2, need = bytes + sc_join_dir_bytes(op, op->rows);
     if (need <= room || !sc_mem_can_spill(pool)) return 0;
     if (!op->n_keys) return 1; /* which is built in pieces */
     size_t share = SC_MAX(room / op->node.exec->width / 2, 4 * SC_PAGE_BYTES);

@@ -111,7 +111,7 @@ static void piece_free(struct rest_state *s) {
 static struct sc_error *piece_next(struct rest_state *s) {
     struct sc_join *op = s->op;
     uint32_t width = op->node.exec->width;
-    size_t room = sc_mem_available(op->node.exec->pool) / width / 2, bytes = 0;
+    size_t room = sc_mem_share(op->node.exec->pool) / width / 2, bytes = 0;
     struct sc_join_pages *pages = &s->pages;
     pages->n = pages->rows = 0;
     piece_free(s);

@@ -115,7 +115,7 @@ static bool has_nested_columns(const struct sc_layout *layout) {
 static bool still_pays(struct sc_leaders *l) {
     const struct sc_exec *x = l->op->node.exec;
     size_t bytes = sc_rows_bytes(&l->table.rows);
-    if (bytes > sc_mem_available(x->pool) / x->width / 8)
+    if (bytes > sc_mem_share(x->pool) / x->width / 8)
         return false;
     if (l->seen < TRIAL_ROWS)
         return true;

@@ -30,7 +30,7 @@ struct sc_error *sc_sort_runs_plan(struct sc_sort *op, uint64_t *ret_jobs) {
     *ret_jobs = 0;
     if (!pages) return NULL;
     size_t each = bytes / pages + (size_t)BATCH * sc_sort_stride(&op->form) * sizeof(uint64_t);
-    size_t fit = sc_mem_available(op->node.exec->pool) / ROOM_PART / each;
+    size_t fit = sc_mem_share(op->node.exec->pool) / ROOM_PART / each;
     size_t ways = SC_MIN(fit, SC_SIZE(SORT_MERGE_WAYS, n)), share = SC_MAX(ways / width, WAYS_MIN);
     op->runs_fit_all = n <= ways / width;
     if (n <= SC_MAX(ways, WAYS_MIN)) return NULL;

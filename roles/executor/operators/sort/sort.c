@@ -243,7 +243,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
     if (op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 + SC_SIZE(TOP_N_SLACK_ROWS, s->row)) return trim(op, p);
     if (SC_CHECKED && op->node.exec->forces_runs && r->n >= SC_SIZE(SORT_RUN_ROWS, sc_pool_row_bound(op->node.exec->pool) / 2)) return sc_sort_part_write(op, p);
     if (r->n_pages + r->n_heap < RUN_PAGES || !sc_mem_can_spill(op->node.exec->pool)) return NULL;
-    size_t bytes = sc_rows_bytes(r) + r->n * 24, share = sc_mem_available(op->node.exec->pool) / s->w->exec->width / 4;
+    size_t bytes = sc_rows_bytes(r) + r->n * 24, share = sc_mem_share(op->node.exec->pool) / s->w->exec->width / 4;
     if (bytes <= share) return NULL;
     return op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 ? trim(op, p) : sc_sort_part_write(op, p);
 }

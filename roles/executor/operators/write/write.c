@@ -65,7 +65,7 @@ static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, voi
     const struct sc_exec *x = w->exec;
     SC_TRY(open(node, w, ret));
     struct write_state *s = *ret;
-    size_t bytes = SC_MAX(SC_MIN(sc_mem_available(x->pool) / 4 / x->width, BUFFER_MAX), BUFFER_MIN);
+    size_t bytes = SC_MAX(SC_MIN(sc_mem_share(x->pool) / 4 / x->width, BUFFER_MAX), BUFFER_MIN);
     while (!x->env.bank->take(x->env.bank, bytes)) {
         if (bytes == BUFFER_MIN) return sc_error_no_memory();
         bytes = SC_MAX(bytes / 2, BUFFER_MIN);
