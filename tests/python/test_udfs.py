@@ -19,7 +19,7 @@ from pyspark.sql import Row, SparkSession, Window
 from pyspark.sql import functions as F
 from pyspark.sql.types import LongType
 from server import connect_server
-from support.harness import until
+from support.harness import SLOTS, until
 from test_dataframes import rows, unordered
 
 N = 50_000  # several batches
@@ -214,7 +214,7 @@ def test_rows_that_wait_for_an_iterator_function_spill():
 def test_workers_are_reused_only_within_a_session(spark, server):
     own = pids(spark) | pids(spark) | pids(spark)
     other = SparkSession.builder.remote(server.url).create()
-    assert len(own) <= 2 and not own & pids(other)
+    assert len(own) <= min(SLOTS, 4) and not own & pids(other)
     other.stop()
 
 

@@ -61,6 +61,7 @@ def main():
         return print(times.table(names))
 
     def start(name):
-        return Supervisor(wrap(programs.command(name, args.build)), variables | programs.unstressed(name), Limits())
+        own = programs.unstressed(name) | programs.preloads(name)
+        return Supervisor(wrap(programs.command(name, args.build)), variables | own, Limits())
 
     return not Run(start, times, Admission(max(args.jobs, 0)), args.fail_fast).execute(names)

@@ -5,11 +5,15 @@ A program is named by its source file, relative to the root of the tree.
 
 import os
 import re
+import subprocess
 import sys
 from collections import Counter
 from pathlib import Path
 
 from .supervisor import ROOT
+
+LOAD_THE_LIBRARY = {"tests/peers/test_arrow_export.py", "tests/peers/test_capi.py"}
+LOAD_THE_LIBRARY |= {"tests/sql/test_ignored_settings.py", "tests/sql/test_partitions.py"}
 
 
 def matching(*patterns):
@@ -56,6 +60,14 @@ def unstressed(name):
     rows = (line.split() for line in Path(__file__).with_name("unstressed.txt").read_text().splitlines())
     own = [row[1] for row in rows if row and name == f"tests/{row[0]}"]
     return {"SC_CHECKED_OFF": ",".join([*own, os.environ.get("SC_CHECKED_OFF", "")])}
+
+
+def preloads(name):
+    """AddressSanitizer must be the first library of a Python that loads ours. Python itself leaks."""
+    if name not in LOAD_THE_LIBRARY or "address" not in os.environ.get("SC_TEST_SANITIZERS", ""):
+        return {}
+    runtime = subprocess.check_output(["gcc", "-print-file-name=libasan.so"], text=True).strip()
+    return {"LD_PRELOAD": runtime, "LSAN_OPTIONS": "detect_leaks=0"}
 
 
 def count(name, output):
