@@ -43,6 +43,13 @@ def nested_casts_and_padding_keep_their_rows(scratch):
     assert answer(scratch, sql) == ["3000", "3000"]
 
 
+def a_dictionary_has_more_entries_than_a_batch_has_rows(scratch):
+    texts = "SELECT IF(id % 6000 = 0, 'never', string(timestamp_seconds(id % 6000))) t FROM range(0, 120000, 1, 1)"
+    sql = f"""INSERT OVERWRITE DIRECTORY '{scratch.directory}/t' USING parquet {texts};
+        SELECT sum(second(try_to_timestamp(t))) FROM parquet.`{scratch.directory}/t`"""
+    assert answer(scratch, sql) == [str(sum(n % 60 for n in range(120000)))]
+
+
 def a_sketch_of_any_size_can_be_read_back(scratch):
     sketches = "SELECT n.id n, kll_sketch_agg_bigint(v.id, 8) k FROM range(1, 300) n JOIN range(300) v ON v.id < n.id"
     assert answer(scratch, f"SELECT count_if(kll_sketch_get_n_bigint(k) = n) FROM ({sketches} GROUP BY 1)") == ["299"]
@@ -81,6 +88,7 @@ sys.exit(
     run_tests(
         strings_of_nested_lambdas_belong_to_their_rows,
         nested_casts_and_padding_keep_their_rows,
+        a_dictionary_has_more_entries_than_a_batch_has_rows,
         a_sketch_of_any_size_can_be_read_back,
         tables_have_more_files_than_there_are_descriptors,
         the_soft_limit_of_descriptors_is_raised,

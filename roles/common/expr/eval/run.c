@@ -215,17 +215,18 @@ static struct sc_error *run_literal(struct sc_run *r, const struct step *s) {
 /* ---- kernels ---- */
 
 /* Rows of the selection where every argument has a value. */
-static void drop_nulls(struct sc_run *r, const struct selection *sel, const uint64_t *valid, struct sc_call *c) {
+static void drop_nulls(const struct selection *sel, uint32_t *not_null, struct sc_call *c) {
+    const uint64_t *valid = c->valid;
     c->rows = sel->rows;
     c->n = sel->n;
-    if (!valid) return;
+    if (!not_null) return;
     uint32_t n = 0;
     for (uint32_t k = 0; k < sel->n; k++) {
         uint32_t i = sel->rows ? sel->rows[k] : k;
-        r->not_null[n] = i;
+        not_null[n] = i;
         n += sc_bit(valid, i);
     }
-    c->rows = r->not_null;
+    c->rows = not_null;
     c->n = n;
 }
 
@@ -237,8 +238,8 @@ static void bind_args(struct sc_call *c) {
 }
 
 /* Runs the kernel over `rows` rows of which `sel` count. valid: bits for the result, holding where no argument is null;
- * has_nulls: not all of them are set. */
-static struct sc_error *call_kernel(struct sc_run *r, const struct step *s, struct sc_call *c, const struct selection *sel, uint32_t rows, bool has_nulls) {
+ * not_null: NULL if all of them are set, else scratch for sel->n rows. */
+static struct sc_error *call_kernel(const struct step *s, struct sc_call *c, const struct selection *sel, uint32_t rows, uint32_t *not_null) {
     bool dense = s->kernel.flags & SC_K_DENSE;
     bind_args(c);
     c->total = rows;
@@ -255,7 +256,7 @@ static struct sc_error *call_kernel(struct sc_run *r, const struct step *s, stru
         if (!c->bad || (s->e->mode == SC_LEGACY && s->kernel.flags & SC_K_WRAPS)) return NULL;
     }
     c->exact = true;
-    drop_nulls(r, sel, has_nulls && !(s->kernel.flags & SC_K_NULLS) ? c->valid : NULL, c);
+    drop_nulls(sel, s->kernel.flags & SC_K_NULLS ? NULL : not_null, c);
     return s->kernel.run(c);
 }
 
@@ -290,7 +291,7 @@ static struct sc_error *call_once(struct sc_run *r, const struct step *s, const 
     SC_TRY(buffer_of(r, s->out, &c.out));
     SC_TRY(valid_of(r, s->out, &c.valid));
     c.valid[0] = 1;
-    SC_TRY(call_kernel(r, s, &c, &one, 1, false));
+    SC_TRY(call_kernel(s, &c, &one, 1, NULL));
     *out = empty_vec(r, s->out);
     out->form = SC_CONST;
     out->data = c.out;
@@ -312,7 +313,9 @@ static struct sc_error *compute_entries(struct sc_run *r, const struct step *s, 
     c.heap = &d->mem;
     c.out = d->v.data;
     c.valid = d->v.valid;
-    struct sc_error *e = call_kernel(r, s, &c, &(struct selection){.n = from->n}, from->n, nulls);
+    uint32_t *not_null = NULL; /* not the run's: there may be more entries than a batch has rows */
+    if (nulls) SC_TRY_ALLOC(not_null = SC_NEW_N(&d->mem, uint32_t, from->n));
+    struct sc_error *e = call_kernel(s, &c, &(struct selection){.n = from->n}, from->n, not_null);
     if (!e && is_nested(d->v.phys)) e = sc_call_end(&c, &d->v);
     if (e && e->cls == SC_E_OUT_OF_MEMORY && !d->mem.bank) return e;
     d->failed = e != NULL;
@@ -456,7 +459,7 @@ static struct sc_error *run_kernel(struct sc_run *r, const struct step *s) {
     SC_TRY(buffer_of(r, s->out, &c.out));
     SC_TRY(valid_of(r, s->out, &c.valid));
     bool nulls = merge_valid(r->args, strict ? s->n_args : 0, r->rows, c.valid);
-    SC_TRY(call_kernel(r, s, &c, sel, r->rows, nulls));
+    SC_TRY(call_kernel(s, &c, sel, r->rows, nulls ? r->not_null : NULL));
     *out = empty_vec(r, s->out);
     out->data = c.out;
     out->valid = nulls || c.made_null ? c.valid : NULL;
