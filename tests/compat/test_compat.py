@@ -21,6 +21,12 @@ SETTINGS_KNOWN_BY_EFFECT |= {"spark.sparkc.ui.tls.certificateFile", "spark.spark
 # And for these, which declared_names_stay covers.
 SETTINGS_KNOWN_BY_EFFECT |= {"spark.sparkc.connect.tls.certificateFile", "spark.sparkc.connect.tls.keyFile"}
 SETTINGS_KNOWN_BY_EFFECT |= {"spark.scheduler.pool", "spark.sparkc.storage.caFile"}
+SETTINGS_KNOWN_BY_EFFECT |= {"spark.home", "spark.sparkc.driverId", "spark.sparkc.mainClass"}
+SETTINGS_KNOWN_BY_EFFECT |= {"spark.driver.extraLibraryPath"} | {
+    f"spark.{role}.{name}"
+    for role in ("driver", "executor")
+    for name in ("defaultJavaOptions", "extraClassPath", "extraJavaOptions")
+}
 
 
 class Skip(Exception):
