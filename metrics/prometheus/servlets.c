@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "base/spark_version.h"
+#include "base/compat/spark_version.h"
 #include "metrics/status/rows.h"
 
 void sc_prometheus_answer_as_spark(const struct sc_spark_gauge *gauges, size_t n, const struct sc_registry *r,

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/old_glibc.h"
+#include "base/compat/old_glibc.h"
 
 #define CANNOT_RUN 127
 

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/old_glibc.h"
+#include "base/compat/old_glibc.h"
 
 enum { BURST = 64 };
 #define START_MS 10000

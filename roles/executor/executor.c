@@ -3,7 +3,7 @@
 
 #include "base/condition.h"
 #include "base/remote.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "private.h"
 #include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/pool.h"

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/json.h"
-#include "base/spark_version.h"
+#include "base/compat/spark_version.h"
 #include "kill.h"
 #include "rest_request.h"
 

@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/old_glibc.h"
+#include "base/compat/old_glibc.h"
 #include "processes.h"
 #include "roles/common/proto/start.h"
 #include "service.h"

@@ -1,7 +1,7 @@
 #include <signal.h>
 
 #include "base/json.h"
-#include "base/old_glibc.h"
+#include "base/compat/old_glibc.h"
 #include "drivers.h"
 #include "roles/common/shuffle/shuffle_files.h"
 #include "roles/common/proto/usage.h"

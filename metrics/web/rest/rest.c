@@ -1,7 +1,7 @@
 /* The routes, and the list of applications. */
 #include <time.h>
 
-#include "base/spark_version.h"
+#include "base/compat/spark_version.h"
 #include "call.h"
 
 /* `now_unix_ms`: up to which one that has not ended has run. */

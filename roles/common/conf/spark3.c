@@ -1,6 +1,6 @@
 #include "spark3.h"
 
-#include "base/spark_version.h"
+#include "base/compat/spark_version.h"
 
 #include <stdio.h>
 

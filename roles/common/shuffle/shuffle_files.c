@@ -7,7 +7,7 @@
 #include <xxhash.h>
 
 #include "base/buf.h"
-#include "base/old_glibc.h"
+#include "base/compat/old_glibc.h"
 #include "metrics/account/wait.h"
 
 enum { ENTRY = 16, HEADER_NUMBER = -1 };

@@ -1,6 +1,6 @@
 #include "rows.h"
 
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "each.h"
 
 #define PAGE_HEAP ((size_t)1 << 20) /* of strings that a page's rows refer to: they are in memory with it */

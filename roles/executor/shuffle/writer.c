@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/map.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "base/vec.h"
 #include "roles/common/column/block.h"
 #include "roles/common/shuffle/files.h"

@@ -3,7 +3,7 @@
 #include <math.h>
 
 #include "base/map.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "roles/common/column/reshape.h"
 #include "roles/common/column/validate.h"
 

@@ -1,7 +1,7 @@
 #include <sys/random.h>
 
 #include "avro.h"
-#include "base/spark_version.h"
+#include "base/compat/spark_version.h"
 #include "container.h"
 #include "roles/common/serde/avro/text.h"
 #include "roles/common/serde/avro/write.h"

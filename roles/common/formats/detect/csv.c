@@ -1,6 +1,6 @@
 /* The dialect of CSV files. Each step corrects a copy of the options, so that the next one sees the sample as it was
  * meant, and all causes are reported at once. */
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "private.h"
 
 #define RECORDS_MAX 1000u /* of a sample; a larger one is read only with autoDetect */

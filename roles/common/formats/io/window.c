@@ -1,6 +1,6 @@
 #include "window.h"
 
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "recode.h"
 
 #define FIRST_BYTES ((size_t)512 << 10)

@@ -1,6 +1,6 @@
 /* Functions of functions. Elements of all rows are gathered and given to the lambda together. */
 #include "base/buf.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "roles/common/expr/eval/lambda.h"
 #include "roles/common/serde/print.h"
 

@@ -2,7 +2,7 @@
 #include <math.h>
 #include <time.h>
 
-#include "base/spark_version.h"
+#include "base/compat/spark_version.h"
 #include "persist.h"
 #include "registry.h"
 

@@ -1,6 +1,6 @@
 #include "groups.h"
 
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 
 #define PTR_BITS 48
 #define PTR_MASK (((uint64_t)1 << PTR_BITS) - 1)

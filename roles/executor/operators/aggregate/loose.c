@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 
 void sc_loose_new(struct sc_loose *l, const struct sc_groups *g) { *l = (struct sc_loose){.old = g->n}; }
 

@@ -1,6 +1,6 @@
 /* The second half: from the threads' tables to the result. See aggregate.h for the three ways. */
 #include "aggregate.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "pairs.h"
 
 #define THREAD_MORSELS 4u  /* with many_morsels: some to spare, since groups differ in size */

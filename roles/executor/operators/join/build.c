@@ -1,5 +1,5 @@
 /* Building a join's operator and its right side. The protocol is in join.h. */
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "disjuncts.h"
 #include "merge.h"
 #include "range.h"

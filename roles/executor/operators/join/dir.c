@@ -2,7 +2,7 @@
 #include <math.h>
 
 #include "base/rand.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "base/vec.h"
 #include "disjuncts.h"
 #include "merge.h"

@@ -1,7 +1,7 @@
 #include "disjuncts.h"
 
 #include "base/map.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "base/vec.h"
 #include "range.h"
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/arena.h"
-#include "base/old_glibc.h"
+#include "base/compat/old_glibc.h"
 
 static void shut(int *fd) {
     if (*fd >= 0) close(*fd);

@@ -3,7 +3,7 @@
  * Now and then a thread sorts what it has and drops the rest. The last row that a partition keeps bounds those still to come: a row
  * behind it is refused before it is stored. Bounds lie in a table by the partition's hash, where one may push out another: what has
  * no bound is let in. */
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "sort.h"
 
 /* ---- bounds ---- */

@@ -1,5 +1,5 @@
 /* The second half: sorted lists to rows in order. See sort.h. */
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "sort.h"
 
 #define WINDOW_MORSEL_ROWS_MIN 8192u

@@ -1,5 +1,5 @@
 /* Runs into fewer runs. A merge holds a page of each run, with the strings that its rows refer to: memory says how many that may be. */
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "sort.h"
 
 #define BATCH 512u          /* rows of each run that are looked at together */

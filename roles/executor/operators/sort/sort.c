@@ -1,6 +1,6 @@
 /* Building the operator, and its first half: rows in. See sort.h. */
 #include "sort.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "leaders.h"
 #include "roles/executor/memory/each.h"
 

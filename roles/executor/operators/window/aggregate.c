@@ -1,5 +1,5 @@
 /* Aggregates over frames. See window.h. */
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "window.h"
 
 #define HEAP_BYTES ((size_t)1 << 20) /* strings of states: cleared up beyond this */

@@ -1,5 +1,5 @@
 /* Ranges: rows in order by number, with the bits that part them. See window.h. */
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "window.h"
 
 

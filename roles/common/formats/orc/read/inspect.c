@@ -1,6 +1,6 @@
 /* What planning learns of a file: its schema, splits and statistics. */
 #include "base/remote.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "reader.h"
 
 #include "base/vec.h"

@@ -1,7 +1,7 @@
 /* The layout of a file: stripes with their indexes and footers, then the tail (../meta/tail.h). */
 #include "writer.h"
 
-#include "base/spark_version.h"
+#include "base/compat/spark_version.h"
 #include "out_column.h"
 #include "roles/common/formats/orc/orc.h"
 

@@ -1,6 +1,6 @@
 /* What planning learns of a file: schema, one split a row group, statistics over all of them. */
 #include "base/remote.h"
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "roles/common/formats/scan/prune.h"
 #include "pages.h"
 #include "reader.h"

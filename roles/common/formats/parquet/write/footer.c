@@ -1,7 +1,7 @@
 /* Field numbers are those of parquet.thrift. */
 #include "footer.h"
 
-#include "base/spark_version.h"
+#include "base/compat/spark_version.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "roles/common/formats/parquet/codec/encodings.h"
 #include "roles/common/formats/parquet/read/pages.h"

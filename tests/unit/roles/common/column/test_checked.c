@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "base/sizes.h"
+#include "roles/common/column/sizes.h"
 #include "roles/common/column/reshape.h"
 #include "roles/common/column/validate.h"
 #include "tests/support/vectors.h"

@@ -1,7 +1,7 @@
 /* The sizes of sizes.def: constants in the ordinary build, and tiny in the checked one (base/checked.h).
  * Include it only in .c files, so that a new row compiles few objects. */
-#ifndef SC_BASE_SIZES_H
-#define SC_BASE_SIZES_H
+#ifndef SC_COLUMN_SIZES_H
+#define SC_COLUMN_SIZES_H
 
 #include "base/checked.h"
 
@@ -12,7 +12,7 @@ struct sc_size {
 
 #define SC_SIZE_ROW(id, usual, least, stress) \
     SC_UNUSED static const struct sc_size sc_size_##id = {usual, least, SC_STRESS_##stress};
-#include "base/sizes.def"
+#include "roles/common/column/sizes.def"
 #undef SC_SIZE_ROW
 
 #define SC_SIZE_PIECES 4u
