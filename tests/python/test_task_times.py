@@ -117,7 +117,7 @@ def test_a_slow_function_is_named_with_what_it_does(app):
 @pytest.mark.parametrize("app", ["cluster"], indirect=True)
 def test_a_large_group_is_skew(app):
     def slow(group):
-        time.sleep(len(group) / 400_000)
+        time.sleep(4 if len(group) > 500_000 else 0)  # it must outweigh the other tasks on a busy machine too
         return group.head(1)
 
     until("two executors", lambda: "Exchange" in app.spark.range(3_000_000).agg(F.sum("id"))._explain_string())
