@@ -35,6 +35,15 @@ def test_cases_on_a_cluster(sandbox, cluster):
     run_cases(sandbox, cluster.url, PYTHONHASHSEED="0", STATE_DIRECTORY=str(cluster.folder))
 
 
+def test_workers_start_without_pandas(sandbox):
+    program = """
+        import sys
+        sums = spark.sparkContext.range(8).keyBy(lambda x: x % 2).reduceByKey(max)
+        print(sums.flatMap(lambda _: {"pandas", "pyarrow", "pyarrow.compute"} & set(sys.modules)).collect())
+    """
+    assert output(sandbox.submit(SESSION, program)) == ["['pyarrow', 'pyarrow']"]
+
+
 def test_lineage_repairs_what_killed_executors_held(sandbox, cluster):
     """The first time between jobs, and then during one. The lineage of `doubled` is long enough to be cut."""
     program = """

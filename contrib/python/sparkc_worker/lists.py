@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import operator
 import struct
+from collections.abc import Iterable
 from typing import Any
 
 import numpy as np
@@ -32,6 +33,24 @@ def to_list(array: Any) -> list[Any]:
     return array.to_numpy(zero_copy_only=False).tolist()  # type: ignore[no-any-return]
 
 
+def to_numpy(array: Any) -> Any:
+    """A view of numbers without nulls."""
+    code, _ = NUMBERS[array.type]
+    return np.frombuffer(array.buffers()[1], code, len(array), array.offset * struct.calcsize(code))
+
+
+def _bitmap(flags: Iterable[bool]) -> Any:
+    return np.packbits(np.frombuffer(bytes(flags), np.uint8), bitorder="little")
+
+
+def from_binaries(values: list[bytes | None]) -> Any:
+    """Together they have less than 2 GiB."""
+    data = [value or b"" for value in values]
+    offsets = np.cumsum([0, *map(len, data)], dtype=np.int32)
+    buffers = _bitmap(value is not None for value in values), offsets, b"".join(data)
+    return pa.Array.from_buffers(pa.binary(), len(values), list(map(pa.py_buffer, buffers)))
+
+
 def _string_buffers(values: list[str]) -> list[Any] | None:
     """Separators show where the strings end, in less time than it takes to ask each for its length."""
     separated = "\0".join(values).encode()
@@ -46,7 +65,7 @@ def _buffers(values: list[Any], arrow_type: Any) -> list[Any] | None:
     if arrow_type in NUMBERS:
         return [struct.Struct(f"<{len(values)}{NUMBERS[arrow_type][0]}").pack(*values)]
     if arrow_type == pa.bool_():
-        return [np.packbits(np.frombuffer(bytes(values), np.uint8), bitorder="little")]
+        return [_bitmap(values)]
     return _string_buffers(values)
 
 

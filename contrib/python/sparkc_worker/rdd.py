@@ -23,7 +23,7 @@ from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer
 from sparkc_shared.python39 import zip
 from sparkc_shared.rdd_layout import MARKER, SCHEMA, Row, cut, marker, to_columns
 
-from . import rdd_files, rdd_loops, rdd_rows, tasks
+from . import lists, rdd_files, rdd_loops, rdd_rows, tasks
 from .frames import Chunks, frame, open_chunks, read_elements, read_frames
 
 BUFFER_BYTES = 4 << 20
@@ -41,7 +41,7 @@ def _runs(batches: Iterable[Any]) -> Iterator[tuple[int, Any]]:
     """Slices of the batches, each with its partition and without the marker. None if that leaves no rows."""
     previous = None
     for batch in filter(len, batches):
-        parts, sources = batch.column(0).to_numpy(), batch.column(1).to_numpy()
+        parts, sources = lists.to_numpy(batch.column(0)), lists.to_numpy(batch.column(1))
         starts = [0, *((parts[1:] != parts[:-1]).nonzero()[0] + 1).tolist()]
         ends = [*starts[1:], len(parts)]
         for part, source, start, end in zip(
@@ -268,7 +268,10 @@ def _rows(routed: Routed, source: int) -> Iterator[Row]:
 
 
 def _batch(rows: list[Row]) -> Any:
-    return pa.record_batch(to_columns(rows), schema=SCHEMA)
+    *numbers, data = to_columns(rows)
+    # A program's partitioner may return any kind of integer, such as NumPy's.
+    arrays = [lists.from_list(list(map(int, column)), SCHEMA.types[i]) for i, column in enumerate(numbers)]
+    return pa.RecordBatch.from_arrays([*arrays, lists.from_binaries(data)], schema=SCHEMA)
 
 
 def _batches(rows: Iterator[Row]) -> Iterator[Any]:

@@ -12,7 +12,6 @@ from typing import Any
 
 import numpy as np
 import pyarrow as pa
-import pyarrow.compute as pc
 from sparkc_shared.python39 import zip
 
 from .job import Job
@@ -24,6 +23,8 @@ def _flags(booleans: Any) -> Any:
 
 def _differ(xs: Sequence[Any], ys: Sequence[Any], rows: int) -> Any:
     """Row by row, as grouping compares: null equals null, and NaN equals NaN."""
+    import pyarrow.compute as pc  # not at the start of every worker
+
     differ = np.zeros(rows, bool)
     for x, y in zip(xs, ys, strict=True):
         differ |= _flags(pc.xor(x.is_null(), y.is_null()))
