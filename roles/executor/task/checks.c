@@ -138,13 +138,22 @@ static struct sc_error *push_in_two(const struct sc_node *producer, const struct
     return e;
 }
 
+/* A copy's dictionary is new and no larger than the batch, unlike a file's, for which consumers keep results. */
+static bool has_large_dictionary(const struct sc_node *producer, const struct sc_batch *b) {
+    for (uint32_t c = 0; c < b->n_cols; c++)
+        if ((!producer->used || producer->used[c]) && b->cols[c].form == SC_DICT && b->cols[c].dict->n > b->rows)
+            return true;
+    return false;
+}
+
 struct sc_error *sc_push_checked(const struct sc_node *producer, struct sc_batch *b, uint64_t number,
                                  const struct sc_consumer *to, enum sc_flow *flow) {
     size_t bytes;
     SC_TRY(validate(producer, b, &bytes));
     const uint32_t n = sc_batch_count(b);
     const enum sc_shape shape = (seed_of(producer->exec, producer->plan) + number) % (SC_SHAPE_COUNT + 1);
-    const bool is_due = number < ALWAYS_RESHAPED || number % RESHAPED_INTERVAL == 0;
+    const bool is_due =
+        (number < ALWAYS_RESHAPED || number % RESHAPED_INTERVAL == 0) && !has_large_dictionary(producer, b);
     if (!sc_stresses(SC_STRESS_FORMS) || !n || !is_due || shape == SC_SHAPE_COUNT || bytes > SC_VALIDATE_BYTES)
         return to->push(to, b, flow);
     if (shape == SC_SHAPE_CONSTANT && n > 1)

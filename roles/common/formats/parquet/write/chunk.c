@@ -2,6 +2,7 @@
 
 #include <zlib.h>
 
+#include "roles/common/column/sizes.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "roles/common/formats/parquet/codec/encodings.h"
 #include "roles/common/formats/parquet/codec/pack.h"
@@ -222,6 +223,7 @@ static bool dictionary_pays(const struct sc_pq_chunk_out *c) {
         for (uint32_t i = 0; i < c->values; i++) plain += 4 + s[codes[i]].n;
     else
         plain = (uint64_t)c->values * c->dict.size;
+    if (sc_stresses(SC_STRESS_SPLITS) && c->leaf->leaf % 2 == 0) return true; /* for tiny pages it hardly ever would */
     return packed + c->dict.bytes < plain;
 }
 
@@ -279,11 +281,12 @@ static bool is_full(const struct sc_pq_chunk_out *c) {
 
 struct sc_error *sc_pq_chunk_put(struct sc_pq_chunk_out *c, const struct sc_vec *v, const struct sc_pq_slots *s) {
     for (uint32_t from = 0; from < s->n;) {
-        uint32_t to = SC_MIN(s->n - from, PIECE) + from;
+        const uint64_t page_values = SC_SIZE(PARQUET_PAGE_VALUES, c->all_slots + s->n - from);
+        uint32_t to = (uint32_t)SC_MIN(s->n - from, SC_MIN(PIECE, page_values)) + from;
         while (to < s->n && s->rep[to]) to++; /* pages begin with a row */
         SC_TRY(put_piece(c, v, s, from, to - from));
         if (c->is_dict && c->dict.bytes > c->o->dict_bytes) SC_TRY(leave_dictionary(c));
-        if (is_full(c)) SC_TRY(end_page(c));
+        if (is_full(c) || c->slots >= page_values) SC_TRY(end_page(c));
         from = to;
     }
     return NULL;
