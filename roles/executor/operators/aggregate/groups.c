@@ -59,8 +59,8 @@ struct sc_error *sc_groups_reserve(struct sc_groups *g, uint64_t n, bool *ret) {
     if (cap == g->cap) return NULL;
     if (g->cap && cap < g->cap * 4 && cap <= (uint64_t)1 << 16) cap = g->cap * 4; /* few steps on the way up */
     void *p;
-    SC_TRY(g->n ? sc_mem_try_alloc(g->rows.mem, cap * sizeof *g->slots, &p)
-                : sc_mem_alloc(g->rows.mem, cap * sizeof *g->slots, &p));
+    SC_TRY(g->n && !g->must_grow ? sc_mem_try_alloc(g->rows.mem, cap * sizeof *g->slots, &p)
+                                 : sc_mem_alloc(g->rows.mem, cap * sizeof *g->slots, &p));
     if (!p) {
         *ret = false;
         return NULL;
@@ -154,7 +154,7 @@ static struct sc_error *write_fresh(struct sc_groups *g, struct sc_groups_work *
 static bool is_tight(const struct sc_groups *g) {
     const struct sc_rows *r = &g->rows;
     bool full = !r->n_pages || r->pages[r->n_pages - 1].n == r->per_page;
-    return full && r->n_pages > 1 && sc_mem_available(r->mem->pool) < TIGHT_PAGES * SC_PAGE_BYTES;
+    return full && r->n_pages > 1 && !g->must_grow && sc_mem_available(r->mem->pool) < TIGHT_PAGES * SC_PAGE_BYTES;
 }
 
 struct sc_error *sc_groups_append(struct sc_groups *g, struct sc_groups_work *w, const struct sc_vec *keys, const uint64_t *hash,

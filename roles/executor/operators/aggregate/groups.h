@@ -20,6 +20,7 @@ struct sc_groups {
     uint64_t n;
     bool listed;          /* groups came by sc_groups_append: slots are made when one must be found */
     bool loose;           /* several rows may have the same key: who reads them merges those */
+    bool must_grow;       /* emptying it would not help, so memory is never just tight: it grows or fails */
     int64_t last;         /* owner's: the greatest first key appended … */
     unsigned char *last_row; /* … and its group */
     uint32_t parts[SC_GROUP_PARTS]; /* rows made here, by part: for those who sort them */

@@ -354,6 +354,7 @@ static struct sc_error *next_saved(struct result_state *s) {
         s->later = t->next;
         clear(s);
         struct sc_error *e = sc_agg_table_init(s->op, &s->table);
+        s->table.must_grow = t->level == SC_SPILL_LEVELS; /* no bits of the hash are left to divide the groups */
         for (uint32_t i = 0; i < t->n && !e; i++) e = group_saved(s, &t->in[i], &finer);
         later_free(t);
         if (!e && !finer.used) {
