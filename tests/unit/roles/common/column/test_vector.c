@@ -84,7 +84,7 @@ static void check_hash(struct sc_arena *a, struct sc_rand *r, struct sc_vec *v, 
     assert_memory_equal(h, g, n * sizeof *h); /* whatever the form */
     for (uint32_t i = 0; i < n; i += 7)
         for (uint32_t k = 0; k < n; k++) /* equal exactly where values are: 64 bits do not collide in a test */
-            assert_int_equal(h[i] == h[k], sc_test_same(&copy.cols[0], i, &copy.cols[0], k));
+            if (h[i] != h[k] || !sc_stresses(SC_STRESS_HASHES)) assert_int_equal(h[i] == h[k], sc_test_same(&copy.cols[0], i, &copy.cols[0], k));
     sc_vec_hash(v, sel, n, true, h);
     sc_vec_hash(&copy.cols[0], NULL, n, true, g);
     assert_memory_equal(h, g, n * sizeof *h);
