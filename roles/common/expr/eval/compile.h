@@ -26,6 +26,7 @@ struct compile {
     SC_VEC(struct step) steps;
     SC_VEC(struct reg) regs;
     SC_VEC(uint32_t) parents; /* of selections */
+    SC_VEC(uint32_t) guards;  /* of selections: the register whose nulls are all that it lacks of its parent, or NO_SEL */
     struct sc_map values;
     SC_VEC(struct document) documents;
     uint32_t max_args;

@@ -22,6 +22,7 @@ struct sc_error *sc_c_reg(struct compile *c, const struct sc_type *t, unsigned p
 static struct sc_error *new_sel(struct compile *c, uint32_t parent, uint32_t *ret) {
     *ret = (uint32_t)c->parents.n;
     SC_TRY_ALLOC(sc_vec_push(&c->scratch, &c->parents, parent));
+    SC_TRY_ALLOC(sc_vec_push(&c->scratch, &c->guards, NO_SEL));
     return NULL;
 }
 
@@ -74,7 +75,14 @@ static struct sc_error *value_key(struct compile *c, const struct sc_expr *e, co
     return NULL;
 }
 
+static bool has_guard(const struct compile *c, uint32_t sel, uint32_t reg) {
+    while (sel && c->guards.v[sel] != reg) sel = c->parents.v[sel];
+    return sel != 0;
+}
+
 static bool is_within(const struct compile *c, uint32_t sel, uint32_t wide) {
+    for (; wide != sel && c->guards.v[wide] != NO_SEL; wide = c->parents.v[wide])
+        if (!has_guard(c, sel, c->guards.v[wide])) return false;
     if (!wide) return true; /* all rows: the way up from a late branch of a CASE is long */
     while (sel != wide && sel) sel = c->parents.v[sel];
     return sel == wide;
@@ -151,20 +159,38 @@ static struct sc_program_env *env_for(struct compile *c, const struct sc_expr *e
     return &c->view_env;
 }
 
-/* Calls, casts and IN: strict functions and others whose arguments are all evaluated. */
+/* Spark stops at the first null argument of a strict function, so those after it cannot fail in that row. It begins a
+ * division with the divisor. */
+static struct sc_error *compile_args(struct compile *c, const struct sc_expr *e, uint32_t n, bool stops, uint32_t sel, uint32_t *args) {
+    const uint32_t swap = stops && n == 2 && (e->fn == SC_F_DIV || e->fn == SC_F_IDIV || e->fn == SC_F_MOD);
+    for (uint32_t i = 0, guarded = 0, not_null = sel; i < n; i++) {
+        const struct sc_expr *arg = e->args[i ^ swap];
+        const bool may_fail = i && stops && !sc_expr_is_safe(arg) && sc_expr_is_deterministic(arg);
+        for (; may_fail && guarded < i; guarded++) {
+            const uint32_t reg = args[guarded ^ swap];
+            if (!e->args[guarded ^ swap]->nullable) continue;
+            SC_TRY(sc_c_split(c, e, NOT_NULL, not_null, reg, &not_null, NULL));
+            c->guards.v[not_null] = reg;
+        }
+        SC_TRY(sc_c_expr(c, arg, may_fail ? not_null : sel, &args[i ^ swap]));
+    }
+    return NULL;
+}
+
+/* Calls, casts and IN. */
 static struct sc_error *compile_call(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
     SC_TRY(align_decimals(c, e, &e));
     uint32_t n = e->kind == SC_X_IN ? 1 : e->n_args, *args = SC_NEW_N(&c->scratch, uint32_t, n);
     SC_TRY_ALLOC(args);
-    for (uint32_t i = 0; i < n; i++) SC_TRY(sc_c_expr(c, e->args[i], sel, &args[i]));
+    struct step s = {.kind = STEP_KERNEL, .sel = sel, .e = e};
+    if (!sc_kernel_find(e, &s.kernel)) return sc_c_no_kernel(e);
+    SC_TRY(compile_args(c, e, n, !(s.kernel.flags & (SC_K_NULLS | SC_K_VARIADIC)), sel, args));
     struct sc_str key = {0};
     bool shared = e->kind != SC_X_IN && (sc_node_is_deterministic(e) ? !c->repeats_calls : e->call_site != 0);
     if (shared) {
         SC_TRY(value_key(c, e, args, n, &key));
         if (find_value(c, key, sel, ret)) return NULL;
     }
-    struct step s = {.kind = STEP_KERNEL, .sel = sel, .e = e};
-    if (!sc_kernel_find(e, &s.kernel)) return sc_c_no_kernel(e);
     if (s.kernel.prepare) SC_TRY(sc_error_at(s.kernel.prepare(c->a, e, env_for(c, e), &s.state), e->at));
     SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
     s.out = *ret;
@@ -430,7 +456,7 @@ static struct sc_error *compile_filter(struct compile *c, const struct sc_expr *
 
 static struct sc_error *compile_all(struct compile *c, const struct sc_expr *const *exprs, uint32_t n, struct sc_program *p) {
     p->is_filter = true;
-    SC_TRY_ALLOC(sc_vec_push(&c->scratch, &c->parents, 0u));
+    SC_TRY(new_sel(c, 0, &(uint32_t){0}));
     SC_TRY(sc_c_find_documents(c, exprs, n));
     for (uint32_t i = 0; i < n; i++) {
         p->types[i] = exprs[i]->type;

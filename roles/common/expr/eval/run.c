@@ -507,6 +507,11 @@ static struct sc_error *run_split(struct sc_run *r, const struct step *s) {
     for (int want = 0; want < 2; want++) {
         if (to[want] == NO_SEL) continue;
         struct selection *t = &r->sels[to[want]];
+        if (want && s->test == NOT_NULL && !flat.valid && flat.phys != SC_P_NONE) { /* kernels stay dense */
+            t->rows = from->rows;
+            t->n = from->n;
+            continue;
+        }
         if (!t->buf) t->buf = SC_NEW_N(&r->mem, uint32_t, r->p->batch_rows + SC_PICK_SLACK);
         SC_TRY_ALLOC(t->buf);
         t->rows = t->buf;

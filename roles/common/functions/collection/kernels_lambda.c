@@ -209,12 +209,58 @@ static struct sc_error *k_filter(struct sc_call *c) {
     return NULL;
 }
 
+/* Gives element k of n rows to the lambda. The rows that have a result then are no longer `open`. */
+static struct sc_error *try_element(struct places *p, uint32_t k, const uint32_t *rows, uint32_t n, uint32_t *open, uint32_t *n_open) {
+    struct sc_call *c = p->c;
+    struct sc_vec params[3], v;
+    const uint8_t want = c->e->fn == SC_F_EXISTS;
+    for (p->n = 0; p->n < n; p->n++) {
+        p->at[0][p->n] = sc_call_items(c, 0, rows[p->n]).off + k;
+        p->at[1][p->n] = k;
+    }
+    for (uint32_t i = 0; i < SC_MIN(p->n_params, 2u); i++) SC_TRY(param(p, i, &params[i]));
+    SC_TRY(sc_lambda_run(c, 0, params, rows, n, SC_LAMBDA_TEMPORARY, &v));
+    for (uint32_t i = 0; i < n; i++) {
+        const uint32_t row = rows[i];
+        const bool null = sc_vec_is_null(&v, i), found = !null && ((const uint8_t *)sc_vec_values(&v))[sc_vec_index(&v, i)] == want;
+        ((uint8_t *)c->out)[row] = found == want;
+        if (null && !c->e->legacy) sc_call_null(c, row);
+        if (found) sc_bit_set(c->valid, row);
+        else if (k + 1 < sc_call_items(c, 0, row).n) open[(*n_open)++] = row;
+    }
+    return NULL;
+}
+
+/* The first elements of all rows, then the second ones and so on, so that none after the deciding one can fail. */
+static struct sc_error *exists_in_order(struct sc_call *c) {
+    struct places *p;
+    uint32_t *open = SC_NEW_N(c->heap, uint32_t, c->n), n_open = 0;
+    SC_TRY_ALLOC(open);
+    SC_TRY(begin(c, sc_type_of(SC_T_BOOLEAN), 0, &p));
+    p->from[0] = &c->args[0].child[0];
+    SC_EACH(c, i) {
+        ((uint8_t *)c->out)[i] = c->e->fn != SC_F_EXISTS;
+        if (!null_row(c, 1, i) && sc_call_items(c, 0, i).n) open[n_open++] = i;
+    }
+    for (uint32_t k = 0; n_open; k++) {
+        const uint32_t n = n_open, chunk = chunk_rows(n);
+        n_open = 0;
+        for (uint32_t at = 0; at < n; at += chunk) SC_TRY(try_element(p, k, open + at, SC_MIN(chunk, n - at), open, &n_open));
+    }
+    return NULL;
+}
+
 /* exists looks for a true one, forall for a false one; a null leaves the answer open. */
 static struct sc_error *k_exists(struct sc_call *c) {
     struct sc_vec v;
     uint8_t *o = c->out, want = c->e->fn == SC_F_EXISTS;
     uint32_t at = 0;
-    SC_TRY(each_item(c, sc_type_of(SC_T_BOOLEAN), &v));
+    struct sc_error *e = each_item(c, sc_type_of(SC_T_BOOLEAN), &v);
+    if (e && (e->cls == SC_E_OUT_OF_MEMORY || e->cls == SC_E_BATCH_MEMORY)) return e;
+    if (e) {
+        sc_error_free(e);
+        return exists_in_order(c);
+    }
     SC_EACH(c, i) {
         if (null_row(c, 1, i)) continue;
         bool found = false, open = false;

@@ -31,11 +31,21 @@ static bool only_columns(const struct sc_logical *n) {
 
 struct uses {
     const struct sc_hash_index *by_id;
-    uint32_t *n;
+    uint32_t *n; /* not counting the first use of each of `fields` */
+    const struct sc_logical *lower;
+    uint64_t *fields; /* bits, where the lower projection makes a struct */
 };
+
+static bool makes_struct(const struct sc_expr *e) { return e->kind == SC_X_CALL && e->fn == SC_F_NAMED_STRUCT; }
 
 static bool count_uses(const struct sc_expr *e, void *ctx) {
     struct uses *u = ctx;
+    const bool is_field = e->kind == SC_X_CALL && e->fn == SC_F_FIELD && e->args[0]->kind == SC_X_COLUMN && e->col < 64;
+    const uint32_t of = is_field ? sc_hash_index_first(u->by_id, e->args[0]->col) : SC_HASH_INDEX_END;
+    if (of != SC_HASH_INDEX_END && makes_struct(u->lower->exprs.exprs[of])) {
+        u->n[of] -= !(u->fields[of] >> e->col & 1);
+        u->fields[of] |= UINT64_C(1) << e->col;
+    }
     if (e->kind != SC_X_COLUMN) return true;
     for (uint32_t i = sc_hash_index_first(u->by_id, e->col); i != SC_HASH_INDEX_END; i = sc_hash_index_next(u->by_id, i)) u->n[i]++;
     return true;
@@ -48,10 +58,10 @@ static bool stays(const struct sc_logical *upper, const struct sc_logical *lower
 }
 
 /* Merging must not compute anything twice, nor a volatile value at another time. */
-static struct sc_error *may_merge(struct sc_opt *o, const struct sc_logical *upper, const struct sc_logical *lower, const struct sc_hash_index *by_id,
-                                  bool *ret) {
-    struct uses u = {by_id, SC_NEW_N(o->a, uint32_t, SC_MAX(lower->n_out, 1u))};
-    SC_TRY_ALLOC(u.n);
+static struct sc_error *may_merge(struct sc_arena *scratch, const struct sc_logical *upper, const struct sc_logical *lower, const struct sc_hash_index *by_id,
+                                  bool *ret, bool *ret_takes_fields) {
+    struct uses u = {by_id, SC_NEW_N(scratch, uint32_t, SC_MAX(lower->n_out, 1u)), lower, SC_NEW_N(scratch, uint64_t, SC_MAX(lower->n_out, 1u))};
+    if (!u.n || !u.fields) return sc_error_no_memory();
     for (uint32_t i = 0; i < upper->n_out; i++) {
         if (stays(upper, lower, i)) u.n[i]++;
         else sc_expr_walk(upper->exprs.exprs[i], count_uses, &u);
@@ -60,7 +70,8 @@ static struct sc_error *may_merge(struct sc_opt *o, const struct sc_logical *upp
     for (uint32_t i = 0; i < lower->n_out && *ret; i++) {
         const struct sc_expr *x = lower->exprs.exprs[i];
         if (x->kind == SC_X_COLUMN || x->kind == SC_X_LITERAL) continue;
-        *ret = sc_expr_is_deterministic(x) && u.n[i] <= 1;
+        *ret = sc_expr_is_deterministic(x) && u.n[i] + (u.fields[i] != 0) <= 1;
+        *ret_takes_fields |= u.fields[i] != 0;
     }
     return NULL;
 }
@@ -70,11 +81,11 @@ static struct sc_error *merge_in(struct sc_opt *o, struct sc_arena *scratch, con
     *ret = n;
     while (most-- && (*ret)->children[0]->op == SC_L_PROJECT) {
         const struct sc_logical *upper = *ret, *lower = upper->children[0];
-        bool ok;
+        bool ok, takes_fields = false;
         struct sc_hash_index by_id = {0};
         sc_arena_reset(scratch);
         while (by_id.n < lower->n_out) SC_TRY_ALLOC(sc_hash_index_add(scratch, &by_id, lower->out[by_id.n].id) ? lower : NULL);
-        SC_TRY(may_merge(o, upper, lower, &by_id, &ok));
+        SC_TRY(may_merge(scratch, upper, lower, &by_id, &ok, &takes_fields));
         if (!ok) return NULL;
         const struct sc_expr **exprs = SC_NEW_N(o->a, const struct sc_expr *, SC_MAX(upper->n_out, 1u));
         SC_TRY_ALLOC(exprs);
@@ -85,6 +96,7 @@ static struct sc_error *merge_in(struct sc_opt *o, struct sc_arena *scratch, con
                 continue;
             }
             SC_TRY(sc_opt_subst(o, upper->exprs.exprs[i], &s, &exprs[i]));
+            if (takes_fields) SC_TRY(sc_opt_simplify(o, exprs[i], &exprs[i]));
             if (sc_opt_outgrows(upper->exprs.exprs[i], exprs[i])) return NULL;
         }
         *ret = upper->op == SC_L_PROJECT ? sc_opt_project(o, lower->children[0], exprs, upper->out, upper->n_out)

@@ -219,6 +219,12 @@ static const struct sc_expr *simplify_case(struct sc_arena *a, const struct sc_e
     return keep.n == 0 ? sc_opt_null(a, e->type) : keep.n == 1 ? keep.v[0] : sc_expr_case(a, e->type, keep.v, (uint32_t)keep.n);
 }
 
+/* The other fields are not computed, and so cannot fail. */
+static const struct sc_expr *field(const struct sc_expr *e) {
+    const struct sc_expr *of = e->args[0];
+    return of->kind == SC_X_CALL && of->fn == SC_F_NAMED_STRUCT && sc_type_eq(of->args[e->col]->type, e->type) ? of->args[e->col] : e;
+}
+
 static const struct sc_expr *call(struct simplify *s, const struct sc_expr *e) {
     struct sc_arena *a = s->o->a;
     if (sc_node_is_strict(e))
@@ -238,6 +244,7 @@ static const struct sc_expr *call(struct simplify *s, const struct sc_expr *e) {
     case SC_F_IS_NULL:
     case SC_F_IS_NOT_NULL: return e->args[0]->nullable || !sc_expr_is_safe(e->args[0]) ? e : sc_expr_bool(a, e->fn == SC_F_IS_NOT_NULL);
     case SC_F_COALESCE: return coalesce(a, e);
+    case SC_F_FIELD: return field(e);
     case SC_F_LIKE: return like(a, e);
     default: return e;
     }
