@@ -111,12 +111,13 @@ void sc_template_write(const struct sc_template *t, sc_i128 v, unsigned scale, s
     size_t whole = dot ? (size_t)(dot - text) : n, places = dot ? n - whole - 1 : 0;
     while (places && dot[places] == '0') places--;
     const char *digits = text;
-    if (whole == 1 && text[0] == '0' && (t->digits == 0 || !t->point)) digits++, whole = 0; /* 0 by itself is blank */
+    const bool is_signed = !t->dollar && (t->sign == 'P' ? negative : t->sign_first && (negative || t->sign == 'S'));
+    if (whole == 1 && text[0] == '0' && (t->digits == 0 || !t->point || is_signed)) digits++, whole = 0; /* 0 is blank by itself, and after a sign */
     bool fits = whole <= t->digits && places <= t->places;
     /* From the right: fraction, groups; blanks or zeros where there are no digits. */
     char *p = out + sizeof out;
     for (size_t i = t->places; i > 0; i--) *--p = !fits ? '#' : i <= places ? dot[i] : '0';
-    if (t->point) *--p = '.';
+    if (t->point) *--p = t->places || (t->sign && !t->sign_first && (negative || t->sign == 'S')) ? '.' : ' ';
     size_t left = whole;
     char *first = p; /* the leftmost digit */
     for (unsigned g = t->groups; g > 0; g--) {
@@ -124,7 +125,7 @@ void sc_template_write(const struct sc_template *t, sc_i128 v, unsigned scale, s
             *--p = !fits ? '#' : left ? digits[--left] : t->zeros ? '0' : ' ';
             if (*p != ' ') first = p;
         }
-        if (g > 1) *--p = !fits || left || t->zeros ? ',' : ' ';
+        if (g > 1) *--p = fits && (left || t->zeros) ? ',' : ' ';
     }
     size_t blanks = (size_t)(first - p);
     for (size_t i = 0; i < blanks && !t->dollar; i++) sc_put_u8(b, ' ');

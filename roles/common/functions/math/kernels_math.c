@@ -4,8 +4,8 @@
 #include "base/calendar.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/expr/eval/kernel.h"
+#include "roles/common/value/digits.h"
 #include "roles/common/value/saturate.h"
-#include "roles/common/value/text.h"
 
 /* NULL: the row becomes null, in every mode. */
 static struct sc_error *to_null(const struct sc_call *c, uint32_t i) {
@@ -47,7 +47,7 @@ REAL(log10, log10, x <= 0)
 #undef REAL
 
 static inline int32_t f_pow(double x, double y, double *r) {
-    *r = pow(x, y);
+    *r = fabs(x) == 1 && !isfinite(y) ? (double)NAN : pow(x, y); /* C has 1 there, unlike Java */
     return 0;
 }
 SC_BINARY(k_pow, double, double, double, int32_t, f_pow, to_null)
@@ -103,29 +103,19 @@ static struct sc_error *k_round_decimal(struct sc_call *c) {
     return NULL;
 }
 
-/* As Spark: the digits that the number is written with are rounded, not its binary value: round(1.005, 2) is 1.01. */
-static double round_real(double v, int places, bool is_float, enum way way) {
-    char text[SC_TEXT_MAX];
-    if (!isfinite(v) || places > SC_DECIMAL_MAX || (places >= 0 && fabs(v) < 0x1p53 && v == (double)(int64_t)v)) return v;
-    struct sc_str s = {text, is_float ? sc_text_f32(text, (float)v) : sc_text_f64(text, v)};
-    sc_i128 r;
-    bool overflow = false;
-    if (way == HALF_EVEN) { /* all the digits there are, up to 38, so that a half is seen as such */
-        unsigned scale = (unsigned)SC_MIN(SC_MAX(places, 0) + 20, SC_DECIMAL_MAX);
-        if (!sc_parse_decimal(s, SC_DECIMAL_MAX, scale, &r, &overflow)) return v;
-        if (!round_decimal(r, (int)scale, places, SC_MAX(places, 0), SC_DECIMAL_MAX, way, &r)) return v;
-        return sc_decimal_to_f64(r, (unsigned)SC_MAX(places, 0));
-    }
-    if (!sc_parse_decimal(s, SC_DECIMAL_MAX, places > 0 ? (unsigned)places : 0, &r, &overflow)) return v; /* too large to have such places */
-    if (places < 0 && !round_decimal(r, 0, places, 0, SC_DECIMAL_MAX, HALF_UP, &r)) return v;
-    return sc_decimal_to_f64(r, places > 0 ? (unsigned)places : 0);
+static double round_real(double v, int places, enum way way) {
+    if (!isfinite(v) || (places >= 0 && fabs(v) < 0x1p53 && v == (double)(int64_t)v)) return v + 0.0; /* -0.0 loses its sign */
+    struct sc_digits x = sc_digits_of_double(v);
+    if (x.point + places >= x.n) return v;
+    sc_digits_round(&x, x.point + places, way == HALF_EVEN ? SC_HALF_EVEN : SC_HALF_UP);
+    return sc_digits_to_double(&x);
 }
 static struct sc_error *k_round_double(struct sc_call *c) {
-    SC_EACH(c, i) ((double *)c->out)[i] = round_real(SC_ARG(c, double, 0, i), places_at(c, i), false, way_of(c->e));
+    SC_EACH(c, i) ((double *)c->out)[i] = round_real(SC_ARG(c, double, 0, i), places_at(c, i), way_of(c->e));
     return NULL;
 }
 static struct sc_error *k_round_float(struct sc_call *c) {
-    SC_EACH(c, i) ((float *)c->out)[i] = (float)round_real((double)SC_ARG(c, float, 0, i), places_at(c, i), true, way_of(c->e));
+    SC_EACH(c, i) ((float *)c->out)[i] = (float)round_real((double)SC_ARG(c, float, 0, i), places_at(c, i), way_of(c->e));
     return NULL;
 }
 

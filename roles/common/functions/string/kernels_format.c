@@ -3,6 +3,9 @@
 #include <math.h>
 
 #include "base/buf.h"
+#include "decimal_format.h"
+#include "roles/common/serde/print.h"
+#include "roles/common/value/digits.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/expr/eval/kernel.h"
@@ -11,6 +14,7 @@
 #include "roles/common/value/value_text.h"
 
 #define WIDTH_MAX 10000u
+#define NUMBER_BYTES 640 /* 309 digits, 300 decimal places, and the rest */
 
 static void put_n(struct sc_buf *b, char c, size_t n) {
     while (n-- > 0) sc_put_u8(b, (uint8_t)c);
@@ -60,11 +64,20 @@ static void put_not_finite(struct sc_buf *b, struct spec s, double x) {
     put_number(b, &s, isnan(x) ? "NaN" : x < 0 ? "-Infinity" : "Infinity");
 }
 
+/* Width and precision count UTF-16 units. Half a character is a question mark. */
 static void put_text(struct sc_buf *b, const struct spec *s, struct sc_str text) {
-    if (s->precision >= 0) text.n = sc_skip_chars(text, s->precision);
-    size_t n = sc_chars(text), fill = s->width > n ? s->width - n : 0;
+    const size_t most = s->precision >= 0 ? (size_t)s->precision : s->width;
+    size_t n = 0, end = 0;
+    for (size_t bytes; end < text.n && n < most; end += bytes) {
+        bytes = sc_char_bytes(text.p + end, text.p + text.n);
+        n += 1 + (bytes == 4);
+    }
+    const bool has_half = s->precision >= 0 && n > most;
+    if (s->precision >= 0) text.n = has_half ? end - 4 : end;
+    const size_t fill = s->width - SC_MIN(s->width, n - has_half);
     if (!s->left) put_n(b, ' ', fill);
     for (size_t i = 0; i < text.n; i++) sc_put_u8(b, (uint8_t)(s->upper ? sc_upper(text.p[i]) : text.p[i]));
+    put_n(b, '?', has_half);
     if (s->left) put_n(b, ' ', fill);
 }
 
@@ -76,19 +89,31 @@ static double real_at(const struct sc_vec *v, uint32_t row) {
     return sc_decimal_to_f64(sc_int_at(p, v->phys, at), v->type->id == SC_T_DECIMAL ? v->type->scale : 0);
 }
 
-/* Rounded half up from the digits that the number is written with. */
-static size_t fixed(char *out, size_t cap, const struct sc_vec *v, uint32_t row, int precision) {
-    char text[SC_TEXT_MAX];
-    bool overflow = false;
-    sc_i128 d;
-    double x = real_at(v, row);
-    size_t n = sc_value_text(text, v, v->type, row, NULL, false);
-    if (precision <= 30 && isfinite(x) && sc_parse_decimal((struct sc_str){text, n}, SC_DECIMAL_MAX, (unsigned)precision, &d, &overflow)) {
-        n = sc_text_decimal(out, d, (unsigned)precision);
-        out[n] = 0;
-        return n;
+/* %f, %e or %g. */
+static void real_text(char out[static NUMBER_BYTES], const struct sc_vec *v, uint32_t row, char kind, int precision) {
+    struct sc_digits x = v->type->id == SC_T_DECIMAL ? sc_digits_of_decimal(sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, row)), v->type->scale)
+                                                     : sc_digits_of_double(real_at(v, row));
+    const int kept = kind == 'f' ? x.point + precision : kind == 'e' ? precision + 1 : SC_MAX(precision, 1);
+    sc_digits_round(&x, kept, SC_HALF_UP);
+    const int exponent = x.n ? x.point - 1 : 0;
+    const bool is_scientific = kind == 'e' || (kind == 'g' && (exponent < -4 || exponent >= kept));
+    const int point = is_scientific ? 1 : exponent + 1, end = kind == 'f' ? point + precision : kept;
+    if (x.is_negative) *out++ = '-';
+    for (int i = SC_MIN(point - 1, 0); i < end; i++) {
+        if (i == point) *out++ = '.';
+        *out++ = sc_digits_at(&x, i);
     }
-    return (size_t)snprintf(out, cap, "%.*f", precision, x);
+    *out = 0;
+    if (is_scientific) snprintf(out, 16, "e%+03d", exponent);
+}
+
+/* Spark prints the address of an array, map or struct. Here it is the value, with timestamps in UTC. */
+static struct sc_error *put_nested(struct sc_buf *b, const struct spec *s, const struct sc_vec *v, uint32_t row) {
+    struct sc_buf text = {0};
+    struct sc_error *e = sc_value_print(&text, v, row, NULL, SC_PRINT_CAST);
+    if (!e) put_text(b, s, (struct sc_str){(const char *)text.p, text.n});
+    sc_buf_free(&text);
+    return e;
 }
 
 /* Dates, timestamps and intervals are the numbers here that they are in Spark's memory: days, microseconds, months. */
@@ -98,7 +123,7 @@ static bool is_moment(const struct sc_type *t) {
 
 static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf *b, struct spec *s, struct sc_str shown) {
     const struct sc_vec *v = &c->args[s->arg];
-    char text[512];
+    char text[NUMBER_BYTES];
     bool null = sc_vec_is_null(v, row), real = v->phys == SC_P_F32 || v->phys == SC_P_F64 || v->type->id == SC_T_DECIMAL, whole = sc_type_is_integral(v->type) || is_moment(v->type);
     s->upper = s->conversion >= 'A' && s->conversion <= 'Z';
     char kind = sc_lower(s->conversion);
@@ -112,7 +137,7 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
         if (v->phys == SC_P_STR)
             put_text(b, s, sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]));
         else if (v->phys == SC_P_LIST || v->phys == SC_P_STRUCT)
-            return bad_format(c, shown, "arrays, maps and structs must be cast to string first");
+            return put_nested(b, s, v, row);
         else
             put_text(b, s, (struct sc_str){text, sc_value_text_scientific(text, v, is_moment(v->type) ? sc_type_of(SC_T_LONG) : v->type, row, NULL, false)});
         return NULL;
@@ -141,13 +166,7 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
     case 'g':
         if (!real) break;
         if (!isfinite(real_at(v, row))) return put_not_finite(b, *s, real_at(v, row)), NULL;
-        if (kind == 'f')
-            (void)fixed(text, sizeof text, v, row, precision);
-        else if (kind == 'e')
-            snprintf(text, sizeof text, "%.*e", precision, real_at(v, row));
-        else /* Java: fixed from 10^-4 on and below 10^precision, with all digits */
-            snprintf(text, sizeof text, fabs(real_at(v, row)) >= 1e-4 && fabs(real_at(v, row)) < pow(10, SC_MAX(precision, 1)) ? "%#.*g" : "%.*e",
-                     fabs(real_at(v, row)) >= 1e-4 && fabs(real_at(v, row)) < pow(10, SC_MAX(precision, 1)) ? SC_MAX(precision, 1) : SC_MAX(precision, 1) - 1, real_at(v, row));
+        real_text(text, v, row, kind, precision);
         put_number(b, s, text);
         return NULL;
     default: return bad_format(c, shown, "the conversion is unknown");
@@ -211,76 +230,17 @@ SC_TEXTS(k_format_string, format_string)
 
 /* ---- format_number ---- */
 
-/* #,##0.00 with text around it. */
-struct pattern {
-    struct sc_str before, after;
-    uint32_t min_whole, group, min_fraction, max_fraction;
-    bool percent;
-};
-
-static struct pattern read_pattern(struct sc_str s) {
-    struct pattern p = {0};
-    size_t from = 0, to, comma = SIZE_MAX;
-    bool fraction = false;
-    while (from < s.n && !strchr("#0,.", s.p[from])) from++;
-    for (to = from; to < s.n && strchr("#0,.", s.p[to]); to++) {
-        char x = s.p[to];
-        if (x == '.') fraction = true;
-        else if (x == ',') comma = to;
-        else if (fraction) p.max_fraction++, p.min_fraction += x == '0';
-        else p.min_whole += x == '0';
-        if (x != '.' && x != ',' && !fraction && comma != SIZE_MAX) p.group = (uint32_t)(to - comma);
-    }
-    p.before = sc_str_sub(s, 0, from);
-    p.after = sc_str_sub(s, to, s.n);
-    p.percent = (p.after.n && memchr(p.after.p, '%', p.after.n)) || (p.before.n && memchr(p.before.p, '%', p.before.n));
-    return p;
-}
-
 static struct sc_error *format_number(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     const struct sc_vec *v = &c->args[0];
     bool by_text = c->args[1].phys == SC_P_STR;
-    int64_t places = by_text ? 0 : SC_ARG(c, int32_t, 1, i);
+    int32_t places = by_text ? 0 : SC_ARG(c, int32_t, 1, i);
     if (places < 0) {
         sc_call_null(c, i);
         return NULL;
     }
-    struct pattern p = {.min_whole = 1, .group = 3, .min_fraction = (uint32_t)SC_MIN(places, 300), .max_fraction = (uint32_t)SC_MIN(places, 300)};
-    if (by_text) p = sc_arg_str(c, 1, i).n ? read_pattern(sc_arg_str(c, 1, i)) : (struct pattern){.min_whole = 1, .group = 3};
-    char text[700];
-    double x = real_at(v, i) * (p.percent ? 100 : 1);
-    if (v->phys == SC_P_F32 || v->phys == SC_P_F64 || p.percent) { /* halves to even, by the exact value */
-        if (!isfinite(x)) {
-            const char *s = isnan(x) ? "NaN" : x > 0 ? "\xe2\x88\x9e" : "-\xe2\x88\x9e";
-            sc_put_bytes(b, s, strlen(s));
-            return NULL;
-        }
-        snprintf(text, sizeof text, "%.*f", (int)p.max_fraction, x);
-    } else {
-        sc_i128 d = sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, i));
-        uint32_t scale = v->type->id == SC_T_DECIMAL ? v->type->scale : 0, drop = scale > p.max_fraction ? scale - p.max_fraction : 0;
-        sc_i128 by = sc_pow10[drop], q = d / by, r = d % by;
-        if (r < 0) r = -r;
-        if (r > by - r || (r == by - r && drop && (q & 1))) q += d < 0 ? -1 : 1;
-        size_t n = sc_text_decimal(text, q, scale - drop);
-        text[n] = 0;
-    }
-    bool negative = signbit(x); /* what is rounded to nothing keeps its sign */
-    const char *whole = text + (text[0] == '-'), *dot = strchr(whole, '.'), *fraction = dot ? dot + 1 : "";
-    size_t n = dot ? (size_t)(dot - whole) : strlen(whole), f = strlen(fraction);
-    while (n && *whole == '0') whole++, n--;
-    while (f > p.min_fraction && fraction[f - 1] == '0') f--;
-    if (negative) sc_put_u8(b, '-');
-    sc_put_bytes(b, p.before.p, p.before.n);
-    for (size_t k = SC_MAX(n, p.min_whole); k > 0; k--) {
-        sc_put_u8(b, k > n ? '0' : (uint8_t)whole[n - k]);
-        if (p.group && k > 1 && (k - 1) % p.group == 0) sc_put_u8(b, ',');
-    }
-    if (!n && !p.min_whole && !f) sc_put_u8(b, '0');
-    if (f || p.min_fraction) sc_put_u8(b, '.');
-    sc_put_bytes(b, fraction, f);
-    for (; f < p.min_fraction; f++) sc_put_u8(b, '0');
-    sc_put_bytes(b, p.after.p, p.after.n);
+    const struct sc_decimal_format f = by_text && sc_arg_str(c, 1, i).n ? sc_decimal_format_read(sc_arg_str(c, 1, i)) : sc_decimal_format_of_places(places);
+    if (v->phys == SC_P_F32 || v->phys == SC_P_F64) sc_decimal_format_double(&f, real_at(v, i), b);
+    else sc_decimal_format_decimal(&f, sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, i)), v->type->scale, b);
     return NULL;
 }
 SC_TEXTS(k_format_number, format_number)

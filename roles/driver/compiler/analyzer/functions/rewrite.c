@@ -32,12 +32,25 @@ static struct sc_error *zero(struct sc_call *c, struct sc_typed *ret) {
     return NULL;
 }
 
+/* The sum has the remainder's type: its own could lose decimal places. */
+static struct sc_error *pmod_of_decimals(struct sc_call *c, struct sc_typed *r, struct sc_typed none, struct sc_typed negative) {
+    struct sc_typed divisor = {.e = r->e->args[1], .label = c->label}, positive, wraps;
+    struct sc_expr *sum = sc_expr_call2(c->f->an->a, SC_F_ADD, r->e->type, r->e, divisor.e);
+    SC_TRY_ALLOC(sum);
+    sc_expr_set_mode(sum, (enum sc_expr_mode)c->mode);
+    sum->at = r->e->at;
+    SC_TRY(sc_an_apply(c, SC_F_GT, (struct sc_typed[]){divisor, none}, 2, &positive));
+    SC_TRY(sc_an_apply(c, SC_F_AND, (struct sc_typed[]){negative, positive}, 2, &wraps));
+    return choose(c, &wraps, &(struct sc_typed){.e = sum, .label = c->label}, r);
+}
+
 /* The remainder r, or (r + b) % b where it is negative; that sum wraps around in every mode. */
 static struct sc_error *pmod(struct sc_call *c) {
     struct sc_typed r, none, negative, sum, other;
     SC_TRY(zero(c, &none));
     SC_TRY(sc_an_apply(c, SC_F_MOD, c->args, 2, &r));
     SC_TRY(sc_an_apply(c, SC_F_LT, (struct sc_typed[]){r, none}, 2, &negative));
+    if (r.e->type->id == SC_T_DECIMAL && r.e->kind == SC_X_CALL) return pmod_of_decimals(c, &r, none, negative);
     uint8_t mode = c->mode;
     c->mode = SC_LEGACY;
     struct sc_error *e = sc_an_apply(c, SC_F_ADD, (struct sc_typed[]){r, c->args[1]}, 2, &sum);

@@ -35,7 +35,9 @@ struct sc_error *sc_an_type_template(struct sc_call *c) {
     struct sc_template template = {.digits = 1};
     if (!format->null) SC_TRY(sc_error_at(sc_template_read(format->s, &template), c->ast->at));
     if (c->fn == SC_F_TO_CHAR) {
-        SC_TRY(sc_an_want(c, 0, SC_WANT_NUMERIC, NULL));
+        const struct sc_type *of_string = sc_type_decimal(an->a, SC_DECIMAL_MAX, 18);
+        SC_TRY_ALLOC(of_string);
+        SC_TRY(sc_type_is_string(t) ? sc_an_cast(c->f, &c->args[0], of_string) : sc_an_want(c, 0, SC_WANT_NUMERIC, NULL));
         const struct sc_type *d = c->args[0].e->type;
         d = sc_co_is_float(d) ? sc_type_decimal(an->a, d->id == SC_T_FLOAT ? 14 : 30, d->id == SC_T_FLOAT ? 7 : 15) : sc_co_decimal_of(&an->types, d);
         SC_TRY_ALLOC(d);
