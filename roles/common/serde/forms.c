@@ -82,7 +82,7 @@ struct sc_error *sc_forms_read(const struct sc_forms_env *given, const struct sc
     ret->fallback = env->policy == SC_PATTERN_LEGACY;
     if ((x = sc_option_find(o, n, "enableDateTimeParsingFallback"))) SC_TRY(sc_option_bool(x, &ret->fallback));
     SC_TRY(pattern(env, ret, SC_T_DATE, day, "yyyy-MM-dd", &ret->date));
-    SC_TRY(pattern(env, ret, SC_T_TIMESTAMP, stamp, ISO_SECONDS "[XX" "X]", &ret->timestamp));
+    SC_TRY(pattern(env, ret, SC_T_TIMESTAMP, stamp, env->policy == SC_PATTERN_LEGACY ? ISO_SECONDS "[XX" "X]" : ISO_SECONDS "[XX" "XX" "X]", &ret->timestamp));
     SC_TRY(pattern(env, ret, SC_T_TIMESTAMP_NTZ, sc_option_find(o, n, "timestampNTZFormat"), ISO_SECONDS, &ret->ntz));
     x = sc_option_find(o, n, "timeFormat");
     return x ? pattern(env, ret, SC_T_TIME, x, NULL, &ret->time) : NULL;

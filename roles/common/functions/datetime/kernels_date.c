@@ -59,7 +59,7 @@ static struct sc_error *k_next_day(struct sc_call *c) {
     static const char *const names[7][3] = {{"MO", "MON", "MONDAY"}, {"TU", "TUE", "TUESDAY"}, {"WE", "WED", "WEDNESDAY"}, {"TH", "THU", "THURSDAY"},
                                             {"FR", "FRI", "FRIDAY"}, {"SA", "SAT", "SATURDAY"}, {"SU", "SUN", "SUNDAY"}};
     SC_EACH(c, i) {
-        struct sc_str s = sc_str_trim(sc_arg_str(c, 1, i));
+        struct sc_str s = sc_arg_str(c, 1, i);
         int want = -1;
         for (int k = 0; k < 21; k++)
             if (sc_str_ieqc(s, names[k / 3][k % 3])) want = k / 3;
@@ -110,7 +110,7 @@ static struct sc_error *zone_at(struct sc_call *c, uint32_t k, uint32_t i, const
         *c->local = &l->base;
     }
     struct sc_str name = sc_arg_str(c, k, i);
-    if (sc_zone_cache_get(&((struct zone_local *)*c->local)->zones, name, ret)) return NULL;
+    if (sc_str_trim(name).n && sc_zone_cache_get(&((struct zone_local *)*c->local)->zones, name, ret)) return NULL;
     return SC_ERR(INVALID_TIMEZONE, {"timeZone", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
 }
 
@@ -132,6 +132,7 @@ static struct sc_error *make_timestamp(struct sc_call *c, uint32_t i, int64_t *r
     int32_t day;
     int64_t us = 0;
     const struct sc_zone *zone = c->state;
+    if (c->n_args > zone_arg) SC_TRY(zone_at(c, zone_arg, i, &zone));
     if (parts) {
         SC_TRY(civil(c, SC_ARG(c, int32_t, 0, i), SC_ARG(c, int32_t, 1, i), SC_ARG(c, int32_t, 2, i), &day));
         SC_TRY(clock_at(c, 3, i, &us));
@@ -139,7 +140,6 @@ static struct sc_error *make_timestamp(struct sc_call *c, uint32_t i, int64_t *r
         day = SC_ARG(c, int32_t, 0, i);
         if (c->n_args > 1) us = SC_ARG(c, int64_t, 1, i) / 1000;
     }
-    if (c->n_args > zone_arg) SC_TRY(zone_at(c, zone_arg, i, &zone));
     int64_t local;
     if (__builtin_mul_overflow((int64_t)day, SC_DAY_US, &local) || __builtin_add_overflow(local, us, &local))
         return SC_ERR(DATETIME_OVERFLOW, {"operation", "make_timestamp"});
@@ -250,7 +250,7 @@ static struct sc_error *k_timestampadd(struct sc_call *c) {
         int64_t n = SC_ARG(c, int64_t, 1, i), us, months;
         bool ok = unit_of(sc_arg_str(c, 0, i), &u) && !__builtin_mul_overflow(n, (int64_t)u.months, &months) && months == (int32_t)months && !__builtin_mul_overflow(n, u.us, &us);
         if (ok) {
-            v = (struct sc_interval){(int32_t)months, (int32_t)(us / SC_DAY_US), us % SC_DAY_US};
+            v = u.us >= SC_DAY_US ? (struct sc_interval){.days = (int32_t)(us / SC_DAY_US)} : (struct sc_interval){(int32_t)months, 0, us}; /* hours elapse */
             ok = sc_move_timestamp(SC_ARG(c, int64_t, 2, i), v, zone, &((int64_t *)c->out)[i]);
         }
         if (!ok) return sc_error_at(SC_ERR(DATETIME_OVERFLOW, {"operation", "timestampadd"}), c->e->at);
@@ -261,10 +261,11 @@ static struct sc_error *k_timestampadd(struct sc_call *c) {
 /* Whole months from a to b, both wall clocks. */
 static int64_t months_between(int64_t a, int64_t b) {
     int64_t day_a = sc_floor_div(a, SC_DAY_US), day_b = sc_floor_div(b, SC_DAY_US);
+    const int64_t later_us = sc_floor_mod(b, SC_DAY_US) - sc_floor_mod(a, SC_DAY_US);
+    day_b += (day_b < day_a && later_us > 0) - (day_b > day_a && later_us < 0); /* as java.time: only whole days count */
     struct sc_civil x = sc_civil_of((int32_t)day_a), y = sc_civil_of((int32_t)day_b);
     int64_t n = ((int64_t)y.year - x.year) * 12 + y.month - x.month;
-    int64_t in_a = x.day * SC_DAY_US + sc_floor_mod(a, SC_DAY_US), in_b = y.day * SC_DAY_US + sc_floor_mod(b, SC_DAY_US);
-    return n > 0 && in_b < in_a ? n - 1 : n < 0 && in_b > in_a ? n + 1 : n;
+    return n > 0 && y.day < x.day ? n - 1 : n < 0 && y.day > x.day ? n + 1 : n;
 }
 
 static struct sc_error *k_timestampdiff(struct sc_call *c) {
@@ -456,14 +457,13 @@ static struct sc_error *k_interval_part(struct sc_call *c) {
         } else if (id == SC_T_INTERVAL_YM) {
             v.months = SC_ARG(c, int32_t, 0, i);
         } else {
-            v.days = (int32_t)(SC_ARG(c, int64_t, 0, i) / SC_DAY_US);
-            v.micros = SC_ARG(c, int64_t, 0, i) % SC_DAY_US;
+            v.micros = SC_ARG(c, int64_t, 0, i);
         }
         switch (c->e->fn) {
         case SC_F_INTERVAL_YEARS: ((int32_t *)c->out)[i] = v.months / 12; break;
         case SC_F_INTERVAL_MONTHS: ((int8_t *)c->out)[i] = (int8_t)(v.months % 12); break;
-        case SC_F_INTERVAL_DAYS: ((int32_t *)c->out)[i] = v.days; break;
-        case SC_F_INTERVAL_HOURS: ((int8_t *)c->out)[i] = (int8_t)(v.micros / (3600 * SECOND_US)); break;
+        case SC_F_INTERVAL_DAYS: ((int32_t *)c->out)[i] = (int32_t)(v.days + v.micros / SC_DAY_US); break;
+        case SC_F_INTERVAL_HOURS: ((int8_t *)c->out)[i] = (int8_t)(v.micros / (3600 * SECOND_US) % 24); break;
         default: ((int8_t *)c->out)[i] = (int8_t)(v.micros / (60 * SECOND_US) % 60); break;
         }
     }

@@ -58,7 +58,7 @@ static struct sc_error *k_calendar(struct sc_call *c) {
 
 static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)a;
-    bool zoned = e->type->id == SC_T_TIMESTAMP;
+    bool zoned = e->type->id == SC_T_TIMESTAMP || e->type->id == SC_T_DATE;
     for (uint32_t i = 0; i < e->n_args; i++) zoned |= e->args[i]->type->id == SC_T_TIMESTAMP;
     const struct sc_zone *zone = NULL;
     if (zoned) SC_TRY(sc_env_zone(env, &zone));
@@ -91,13 +91,14 @@ static struct sc_error *k_move(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_interval v;
         bool ok = interval_at(c, interval, i, c->e->fn == SC_F_SUB, &v);
-        if (ok && to_date) {
-            if (v.micros)
-                return sc_error_at(SC_ERR(INTERVAL_MICROS_TO_DATE, {NULL, NULL}), c->e->at);
+        if (ok && to_date && v.micros && c->e->mode != SC_LEGACY) return sc_error_at(SC_ERR(INTERVAL_MICROS_TO_DATE, {NULL, NULL}), c->e->at);
+        if (ok && to_date && !v.micros) {
             ok = sc_move_date(SC_ARG(c, int32_t, from, i), v, &((int32_t *)c->out)[i]);
         } else if (ok) {
             int64_t t = is_date ? sc_zone_to_utc(c->state, SC_ARG(c, int32_t, from, i) * SC_DAY_US) : SC_ARG(c, int64_t, from, i);
-            ok = sc_move_timestamp(t, v, c->state, &((int64_t *)c->out)[i]);
+            ok = sc_move_timestamp(t, v, c->state, &t);
+            if (to_date) ((int32_t *)c->out)[i] = (int32_t)sc_floor_div(sc_zone_to_local(c->state, t), SC_DAY_US);
+            else ((int64_t *)c->out)[i] = t;
         }
         if (!ok) SC_TRY(sc_call_fail(c, i, beyond(c)));
     }
@@ -193,7 +194,8 @@ static struct sc_error *k_scale(struct sc_call *c) {
 /* Months stay whole, a part of a day becomes hours. */
 static bool scale_parts(struct sc_interval v, double by, bool divide, struct sc_interval *ret) {
     double months = trunc(divide ? v.months / by : v.months * by), days = divide ? v.days / by : v.days * by;
-    double us = round((divide ? (double)v.micros / by : (double)v.micros * by) + (days - trunc(days)) * (double)SC_DAY_US);
+    double exact = (divide ? (double)v.micros / by : (double)v.micros * by) + (days - trunc(days)) * (double)SC_DAY_US;
+    double us = floor(exact) + (exact - floor(exact) >= 0.5); /* Java's Math.round */
     if (!(fabs(months) <= INT32_MAX && fabs(days) <= INT32_MAX && us >= -0x1p63 && us < 0x1p63)) return false;
     *ret = (struct sc_interval){(int32_t)months, (int32_t)days, (int64_t)us};
     return true;

@@ -12,6 +12,7 @@ struct pattern_local {
     const struct sc_pattern *pattern;
     struct sc_zone_cache zones;
     char *room;
+    bool has_zone; /* or quoted letters that look like one */
 };
 static void free_pattern(struct sc_local *l) {
     struct pattern_local *p = (struct pattern_local *)l;
@@ -49,6 +50,7 @@ static struct sc_error *pattern_at(struct sc_call *c, uint32_t i, enum sc_patter
     l->text = sc_arena_str(&l->mem, text);
     SC_TRY_ALLOC(l->text.p);
     SC_TRY(sc_error_at(sc_pattern_open(&l->mem, text, use, &env, &l->pattern), c->e->at));
+    l->has_zone = strpbrk(l->text.p, "XxZzOV") != NULL;
     l->room = use == SC_PATTERN_FORMAT ? sc_arena_alloc(&l->mem, sc_pattern_room(l->pattern)) : NULL;
     return use == SC_PATTERN_FORMAT && !l->room ? sc_error_no_memory() : NULL;
 }
@@ -57,7 +59,7 @@ static struct sc_error *format(struct sc_call *c, uint32_t i, struct sc_buf *b) 
     struct pattern_local *l;
     SC_TRY(pattern_at(c, i, SC_PATTERN_FORMAT, &l));
     int64_t us = SC_ARG(c, int64_t, 0, i);
-    if (c->e->fn == SC_F_FROM_UNIXTIME && __builtin_mul_overflow(us, INT64_C(1000000), &us)) us = us < 0 ? INT64_MIN : INT64_MAX;
+    if (c->e->fn == SC_F_FROM_UNIXTIME) us = (int64_t)((uint64_t)us * 1000000); /* wraps around, as in Spark */
     sc_put_bytes(b, l->room, sc_pattern_format(l->pattern, us, l->room));
     return NULL;
 }
@@ -74,7 +76,8 @@ static struct sc_error *k_parse(struct sc_call *c) {
         fail.why[0] = 0;
         struct sc_str s = sc_arg_str(c, 0, i);
         SC_TRY(pattern_at(c, i, SC_PATTERN_PARSE, &l));
-        if (!sc_pattern_parse(l->pattern, s, as, &l->zones, &v, &fail)) {
+        const bool is_day_of_instant = as == SC_PATTERN_DATE && l->has_zone; /* in the session's time zone */
+        if (!sc_pattern_parse(l->pattern, s, is_day_of_instant ? SC_PATTERN_TIMESTAMP : as, &l->zones, &v, &fail)) {
             if (!c->raises && !fail.upgrade && (as != SC_PATTERN_TIME || c->e->mode == SC_TRY)) { /* no setting makes a time null */
                 sc_call_null(c, i);
                 continue;
@@ -85,7 +88,7 @@ static struct sc_error *k_parse(struct sc_call *c) {
             return sc_error_at(e, c->e->at);
         }
         if (t->id == SC_T_DATE)
-            ((int32_t *)c->out)[i] = (int32_t)v;
+            ((int32_t *)c->out)[i] = (int32_t)(is_day_of_instant ? sc_floor_div(sc_zone_to_local(c->state, v), SC_DAY_US) : v);
         else
             ((int64_t *)c->out)[i] = t->id == SC_T_LONG ? v / 1000000 : t->id == SC_T_TIME ? v - v % 1000 : v;
     }

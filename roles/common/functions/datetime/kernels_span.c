@@ -40,13 +40,15 @@ static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e
     return NULL;
 }
 
-/* Where bucket k begins: the origin moved by k lengths as + does it, days by the wall clock. */
+/* Where bucket k begins: the origin moved by k lengths as + does it, days by the wall clock. Shorter buckets are elapsed time. */
 static bool begins(const struct buckets *b, int64_t k, int64_t *ret) {
     struct sc_interval v = {0};
     int64_t n;
     if (__builtin_mul_overflow(k, b->length, &n) || (b->months && n != (int32_t)n)) return false;
     if (b->months) {
         v.months = (int32_t)n;
+    } else if (b->length < SC_DAY_US) {
+        v.micros = n;
     } else {
         v.days = (int32_t)(n / SC_DAY_US);
         v.micros = n % SC_DAY_US;

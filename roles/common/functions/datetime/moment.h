@@ -14,11 +14,13 @@ static inline bool sc_move_date(int32_t d, struct sc_interval v, int32_t *ret) {
 static inline bool sc_move_timestamp(int64_t t, struct sc_interval v, const struct sc_zone *zone, int64_t *ret) {
     if (v.months || v.days) {
         int64_t local = sc_zone_to_local(zone, t), us = sc_floor_mod(local, SC_DAY_US);
+        const uint64_t offset = (uint64_t)local - (uint64_t)t;
         int32_t day;
         if (!sc_move_date((int32_t)sc_floor_div(local, SC_DAY_US), v, &day) || __builtin_mul_overflow((int64_t)day, SC_DAY_US, &local) ||
             __builtin_add_overflow(local, us, &local))
             return false;
-        t = sc_zone_to_utc(zone, local);
+        t = (int64_t)((uint64_t)local - offset); /* in an hour that comes twice, the offset stays */
+        if (sc_zone_to_local(zone, t) != local) t = sc_zone_to_utc(zone, local);
     }
     return !__builtin_add_overflow(t, v.micros, ret);
 }

@@ -89,6 +89,7 @@ struct pattern_zone {
     const char *std, *dst;
     int16_t offset_min;
     const char *full_std, *full_dst, *id;
+    const char *others; /* IDs, separated by spaces; NULL: tzdata has the abbreviations */
 };
 const struct pattern_zone *pattern_zone_named(const char *std, int32_t offset_s);
 const struct pattern_zone *pattern_zone_match(struct sc_str s, size_t *ret_n);

@@ -48,8 +48,10 @@ int pattern_match(enum pattern_field f, struct sc_str s, unsigned style, bool bo
 }
 
 static const struct pattern_zone zones[] = {
-#define ZONE_NAME(std, dst, offset_min, full_std, full_dst, id) {std, dst, offset_min, full_std, full_dst, id},
+#define ZONE_NAME(...) {__VA_ARGS__, NULL},
+#define ZONE_GROUP(...) {__VA_ARGS__},
 #include "zone_names.def"
+#undef ZONE_GROUP
 #undef ZONE_NAME
 };
 
@@ -59,15 +61,25 @@ const struct pattern_zone *pattern_zone_named(const char *std, int32_t offset_s)
     return NULL;
 }
 
+static const struct pattern_zone *group_of(const char *id) {
+    for (const struct pattern_zone *z = zones; z < zones + SC_COUNTOF(zones); z++) {
+        const char *at = z->others ? strstr(z->others, id) : NULL;
+        if (z->others && (strcmp(z->id, id) == 0 || (at && (at == z->others || at[-1] == ' ') && at[strlen(id)] <= ' '))) return z;
+    }
+    return NULL;
+}
+
 const struct pattern_zone *pattern_zone_match(struct sc_str s, size_t *ret_n) {
+    static const struct pattern_zone gmt = {"GMT", "", 0, "Greenwich Mean Time", "", "UTC", NULL}; /* unlike London, it has no summer */
     const struct pattern_zone *found = NULL;
     *ret_n = 0;
     for (size_t i = 0; i < SC_COUNTOF(zones); i++) {
         const char *const names[] = {zones[i].std, zones[i].dst, zones[i].full_std, zones[i].full_dst};
-        for (unsigned k = 0; k < 4; k++) {
+        for (unsigned k = 0; k < 4 && s.n; k++) {
+            if (names[k][0] != sc_upper(s.p[0])) continue;
             struct sc_str name = sc_str_c(names[k]);
             if (name.n <= *ret_n || !sc_str_ieq(sc_str_sub(s, 0, name.n), name)) continue;
-            found = &zones[i];
+            found = k % 2 == 0 && strcmp(zones[i].std, gmt.std) == 0 ? &gmt : &zones[i];
             *ret_n = name.n;
         }
     }
@@ -213,11 +225,13 @@ static size_t put_zone(char *out, const struct pattern_item *i, const struct mom
     const char *id = sc_zone_id(m->zone);
     if (i->kind == PK_ZONE_ID || !m->zone) return put_str(out, sc_str_sub(sc_str_c(!m->zone && i->kind == PK_ZONE_NAME && i->style == 4 ? "Coordinated Universal Time" : id), 0, 100));
     struct sc_zone_name name = sc_zone_name_at(m->zone, m->utc_s);
-    if (!name.std[0]) { /* an offset, or a zone whose abbreviations are numbers */
+    const struct pattern_zone *group = name.std[0] ? NULL : group_of(id);
+    if (group) name.std = group->std, name.summer = group->dst;
+    if (!name.std[0]) { /* an offset, or a zone without names */
         if (sc_lower(id[0]) < 'a') return put_str(out, sc_str_sub(sc_str_c(id), 0, 40));
         return put_gmt_offset(out, 4, m->offset_s);
     }
-    const struct pattern_zone *z = i->style >= 4 ? pattern_zone_named(name.std, name.std_s) : NULL;
+    const struct pattern_zone *z = i->style < 4 ? NULL : group ? group : pattern_zone_named(name.std, name.std_s);
     if (z && i->style > 4) return put_generic(out, &name, z, i->style == 6);
     if (z && (!name.is_summer || z->full_dst[0])) return put_str(out, sc_str_c(name.is_summer ? z->full_dst : z->full_std));
     return put_str(out, sc_str_c(name.is_summer && name.summer[0] ? name.summer : name.std));

@@ -40,7 +40,19 @@ static struct sc_error *pad_binary(struct sc_call *c) {
     return NULL;
 }
 
+/* unix_seconds and its kin count a TIMESTAMP_NTZ from its own 1970-01-01, whatever the session's time zone is. */
+static struct sc_error *read_as_utc(struct sc_call *c) {
+    struct sc_expr *cast = sc_expr_cast(c->f->an->a, c->args[0].e, of(SC_T_TIMESTAMP), SC_ANSI);
+    SC_TRY_ALLOC(c->args[0].e = cast);
+    cast->zone = "UTC";
+    return NULL;
+}
+
 struct sc_error *sc_an_session_args(struct sc_call *c, struct sc_str name) {
+    const struct sc_type *first = c->n ? c->args[0].e->type : of(SC_T_VOID);
+    if ((c->fn == SC_F_UNIX_SECONDS || c->fn == SC_F_UNIX_MILLIS || c->fn == SC_F_UNIX_MICROS) && first->id == SC_T_TIMESTAMP_NTZ) return read_as_utc(c);
+    if (c->fn == SC_F_UNIX_TIMESTAMP && c->n == 2 && (first->id == SC_T_DATE || sc_co_is_timestamp(first)) && c->args[1].e->nullable) /* it needs no pattern */
+        SC_TRY_ALLOC(c->args[1].e = sc_expr_literal(c->f->an->a, of(SC_T_STRING), (struct sc_value){.s = SC_STR("")}));
     if ((c->fn == SC_F_LPAD || c->fn == SC_F_RPAD) && c->n == 2 && sc_an_pads_bytes(c)) return pad_binary(c);
     bool plain = !sc_str_ends(name, SC_STR("ltz")) && !sc_str_ends(name, SC_STR("LTZ")); /* to_timestamp: the session's type */
     if (c->fn == SC_F_TO_TIMESTAMP_LTZ && plain && wants_ntz(c->f->an)) c->fn = SC_F_TO_TIMESTAMP_NTZ;
