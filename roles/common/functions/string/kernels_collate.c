@@ -262,12 +262,14 @@ static struct sc_error *k_locate(struct sc_call *c) { /* a null position counts 
     struct local *x;
     SC_TRY(begin(c, &x));
     SC_EACH(c, i) {
+        ((int32_t *)c->out)[i] = 0;
+        if (sc_vec_is_null(&c->args[2], i)) continue;
         if (sc_vec_is_null(&c->args[0], i) || sc_vec_is_null(&c->args[1], i)) {
             sc_call_null(c, i);
             continue;
         }
-        int64_t from = sc_vec_is_null(&c->args[2], i) ? 0 : SC_ARG(c, int32_t, 2, i);
-        SC_TRY(position(x, sc_arg_str(c, 1, i), sc_arg_str(c, 0, i), from, &((int32_t *)c->out)[i]));
+        int64_t from = SC_ARG(c, int32_t, 2, i);
+        SC_TRY(position(x, sc_arg_str(c, 1, i), sc_arg_str(c, 0, i), sc_arg_str(c, 0, i).n ? from : SC_MIN(from, 1), &((int32_t *)c->out)[i]));
     }
     return NULL;
 }

@@ -4,6 +4,7 @@
 #include "roles/common/value/base64.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/expr/eval/kernel.h"
+#include "roles/common/value/string/utf8.h"
 
 static const char hex_digits[] = "0123456789ABCDEF";
 
@@ -69,10 +70,9 @@ static struct sc_error *base32(struct sc_call *c, uint32_t i, struct sc_buf *b) 
 }
 SC_TEXTS(k_base32, base32)
 
-/* strict: nothing but digits, blanks and the right number of =. Otherwise what is no digit is passed over, as in MIME. */
+/* strict: nothing but digits, blanks and either no = or the right number. Otherwise what is no digit is passed over, as in MIME. */
 static bool read_base64(struct sc_str s, bool strict, struct sc_buf *b) {
     uint32_t have = 0, n = 0, pads = 0;
-    if (strict) s = sc_str_trim(s);
     for (size_t k = 0; k < s.n; k++) {
         int v = sc_base64_digit(s.p[k]);
         if (s.p[k] == '=') {
@@ -90,7 +90,7 @@ static bool read_base64(struct sc_str s, bool strict, struct sc_buf *b) {
         }
     }
     n %= 4;
-    if (n == 1 || (pads && pads != 4 - n) || (n && !pads && strict)) return false;
+    if (n == 1 || (pads && pads != 4 - n) || (strict && pads > 2)) return false;
     if (n >= 2) sc_put_u8(b, (uint8_t)(n == 2 ? have >> 4 : have >> 10));
     if (n == 3) sc_put_u8(b, (uint8_t)(have >> 2));
     return true;
@@ -102,23 +102,22 @@ static struct sc_error *unbase64(struct sc_call *c, uint32_t i, struct sc_buf *b
 }
 SC_TEXTS(k_unbase64, unbase64)
 
+/* As Apache Commons Codec: it ends at the first =, and passes over what is no digit. */
 static struct sc_error *unbase32(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
     uint32_t have = 0, n = 0;
-    size_t end = s.n;
-    while (end && s.p[end - 1] == '=') end--;
-    for (size_t k = 0; k < end; k++) {
+    for (size_t k = 0; k < s.n && s.p[k] != '='; k++) {
         char x = sc_upper(s.p[k]);
         bool letter = x >= 'A' && x <= 'Z';
-        if (!letter && (x < '2' || x > '7')) return sc_call_fail(c, i, bad_input(s, "\"BINARY\"", "BASE32"));
+        if (!letter && (x < '2' || x > '7')) continue;
         have = have << 5 | (uint32_t)(letter ? x - 'A' : x - '2' + 26);
         n += 5;
         if (n < 8) continue;
         n -= 8;
         sc_put_u8(b, (uint8_t)(have >> n));
-        have &= (1u << n) - 1;
     }
-    return end % 8 == 1 || end % 8 == 3 || end % 8 == 6 ? sc_call_fail(c, i, bad_input(s, "\"BINARY\"", "BASE32")) : NULL;
+    if (n == 5) sc_put_u8(b, (uint8_t)(have >> 2)); /* a group of one digit */
+    return NULL;
 }
 SC_TEXTS(k_unbase32, unbase32)
 
@@ -185,6 +184,11 @@ static struct sc_error *url_decode(struct sc_call *c, uint32_t i, struct sc_buf 
         sc_put_u8(b, (uint8_t)(digit_of(s.p[k + 1]) << 4 | digit_of(s.p[k + 2])));
         k += 2;
     }
+    s = (struct sc_str){(const char *)b->p, b->n};
+    if (sc_utf8_is_valid(s)) return NULL;
+    SC_TRY_ALLOC((s = sc_arena_str(c->heap, s)).p);
+    b->n = 0;
+    sc_utf8_repair(b, s);
     return NULL;
 }
 SC_TEXTS(k_url_decode, url_decode)
@@ -315,7 +319,8 @@ SC_TEXTS(k_bin, bin)
 
 /* conv(number, from, to): unsigned 64 bits, signed when `to` is negative. */
 static struct sc_error *conv(struct sc_call *c, uint32_t i, struct sc_buf *b) {
-    struct sc_str s = sc_str_trim(sc_arg_str(c, 0, i));
+    struct sc_str s = sc_arg_str(c, 0, i);
+    while (s.n && s.p[0] == ' ') s.p++, s.n--;
     int64_t from = SC_ARG(c, int32_t, 1, i), to = SC_ARG(c, int32_t, 2, i), base = to < 0 ? -to : to;
     if (from < 2 || from > 36 || base < 2 || base > 36 || !s.n) {
         sc_call_null(c, i);

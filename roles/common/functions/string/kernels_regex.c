@@ -142,7 +142,7 @@ static struct sc_error *replace(struct sc_call *c, uint32_t i, struct sc_buf *b)
     struct sc_regex *r;
     SC_TRY(regex_at(c, i, &r));
     sc_put_bytes(b, s.p, skip);
-    bool search = !skip || skip < s.n;
+    bool search = SC_ARG(c, int32_t, 3, i) == 1 || skip < s.n;
     s = sc_str_sub(s, skip, s.n);
     SC_TRY(sc_regex_start(r, c->heap, &s));
     while (search) {

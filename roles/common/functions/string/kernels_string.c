@@ -1,5 +1,6 @@
 /* Functions of strings. Positions count characters; in a string of ASCII only they are bytes, which is looked at first.
  * Parts of an argument are not copied: they refer to its bytes, which live as long as the batch. */
+#include "roles/common/column/collation.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/find.h"
 #include "roles/common/expr/eval/kernel.h"
@@ -99,7 +100,7 @@ static struct sc_error *map_case(struct sc_call *c, struct sc_str s, bool upper,
         SC_TRY_ALLOC(l);
         l->base.free = free_case;
         *c->local = &l->base;
-        SC_TRY(sc_case_map_open(upper, &l->map));
+        SC_TRY(sc_case_map_open(upper, sc_collation_locale(c->e->type->collation), &l->map));
     }
     return sc_case_map(((struct case_local *)*c->local)->map, c->heap, s, ret, ret_n);
 }

@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "base/buf.h"
+#include "roles/common/column/collation.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/find.h"
 #include "roles/common/expr/eval/kernel.h"
@@ -274,6 +275,7 @@ static void free_unicode(struct sc_local *l) {
     sc_case_map_close(((struct unicode_local *)l)->map);
     free(l);
 }
+static bool has_icu_words(const struct sc_call *c) { return (c->e->type->collation & SC_COLL_BASE) >= SC_COLL_LCASE; }
 /* ICU, once a string has needed it. */
 static struct sc_error *unicode(struct sc_call *c, struct sc_case_map **ret) {
     if (!*c->local) {
@@ -281,7 +283,7 @@ static struct sc_error *unicode(struct sc_call *c, struct sc_case_map **ret) {
         SC_TRY_ALLOC(l);
         l->base.free = free_unicode;
         *c->local = &l->base;
-        SC_TRY(sc_case_map_open(SC_CASE_TITLE, &l->map));
+        SC_TRY(sc_case_map_open(has_icu_words(c) ? SC_CASE_WORDS : SC_CASE_TITLE, sc_collation_locale(c->e->type->collation), &l->map));
     }
     *ret = ((struct unicode_local *)*c->local)->map;
     return NULL;
@@ -293,12 +295,12 @@ static bool is_ascii(struct sc_str s) {
     return true;
 }
 
-/* Words are what stands between blanks. */
+/* Words are what stands between blanks. Under a collation ICU divides them further, as at hyphens. */
 static struct sc_error *initcap(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
     for (const char *p = s.p; p;) {
         struct sc_str word = next_part(&p, s.p + s.n, SC_STR(" "));
-        if (is_ascii(word)) {
+        if (is_ascii(word) && !has_icu_words(c)) {
             for (size_t k = 0; k < word.n; k++) sc_put_u8(b, (uint8_t)(k ? sc_lower(word.p[k]) : sc_upper(word.p[k])));
         } else {
             struct sc_case_map *map;

@@ -8,18 +8,28 @@
 /* Bytes of the character at p < end. */
 static inline size_t sc_char_bytes(const char *p, const char *end) {
     unsigned char b = (unsigned char)*p;
-    size_t n = b < 0xc0 ? 1 : b < 0xe0 ? 2 : b < 0xf0 ? 3 : 4;
+    size_t n = b < 0xc2 ? 1 : b < 0xe0 ? 2 : b < 0xf0 ? 3 : b < 0xf5 ? 4 : 1;
     return SC_MIN(n, (size_t)(end - p));
 }
 
 static inline size_t sc_chars(struct sc_str s) {
     const uint64_t ones = UINT64_C(0x0101010101010101);
+    uint64_t announced = 0; /* continuation bytes of the next word */
     size_t n = 0, i = 0;
-    for (uint64_t word; i + 8 <= s.n; i += 8) {
+    for (uint64_t word; i + 8 <= s.n; i += 8) { /* as long as first bytes and continuation bytes agree */
         memcpy(&word, s.p + i, 8);
-        n += ((~word >> 7 | word >> 6) & ones) * ones >> 56;
+        const uint64_t high = word >> 7 & ones, two = high & word >> 6, three = two & word >> 5, four = three & word >> 4;
+        if (!(high | announced)) {
+            n += 8;
+            continue;
+        }
+        if ((high ^ two) != (announced | two << 8 | three << 16 | four << 24)) break;
+        announced = two >> 56 | three >> 48 | four >> 40;
+        n += (high ^ two ^ ones) * ones >> 56;
     }
-    for (; i < s.n; i++) n += ((unsigned char)s.p[i] & 0xc0) != 0x80;
+    n -= announced != 0; /* the last character again, from its first byte */
+    while (announced && ((unsigned char)s.p[--i] & 0xc0) == 0x80) {}
+    for (; i < s.n; n++) i += sc_char_bytes(s.p + i, s.p + s.n);
     return n;
 }
 

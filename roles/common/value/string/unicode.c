@@ -1,5 +1,6 @@
 #include "unicode.h"
 
+#include "chars.h"
 #include "utf8.h"
 
 #include <dlfcn.h>
@@ -21,6 +22,7 @@ struct mapped { /* what a character becomes */
 
 struct sc_case_map {
     enum sc_case kind;
+    bool needs_context;
     struct mapped *known; /* by code point, for the Basic Multilingual Plane */
     void *lib;
     UCaseMap *map;
@@ -31,21 +33,22 @@ struct sc_case_map {
 
 static void *symbol(const struct sc_case_map *m, const char *name) { return m->lib ? dlsym(m->lib, name) : NULL; }
 
-struct sc_error *sc_case_map_open(enum sc_case kind, struct sc_case_map **ret) {
+struct sc_error *sc_case_map_open(enum sc_case kind, const char *locale, struct sc_case_map **ret) {
     struct sc_case_map *m = calloc(1, sizeof *m);
     SC_TRY_ALLOC(m);
     UErrorCode status = U_ZERO_ERROR;
     m->kind = kind;
+    m->needs_context = kind >= SC_CASE_TITLE || (locale && *locale);
     m->lib = dlopen(SC_SONAME_ICUUC, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE); /* unloading would leak its caches */
     UCaseMap *(*open)(const char *locale, uint32_t options, UErrorCode *status) =
         (UCaseMap * (*)(const char *, uint32_t, UErrorCode *))(uintptr_t)symbol(m, "ucasemap_open_" MAJOR);
     m->close = (void (*)(UCaseMap *))(uintptr_t)symbol(m, "ucasemap_close_" MAJOR);
     m->run = (int32_t(*)(const UCaseMap *, char *, int32_t, const char *, int32_t, UErrorCode *))(uintptr_t)symbol(
-        m, (const char *[]){"ucasemap_utf8ToLower_" MAJOR, "ucasemap_utf8ToUpper_" MAJOR, "ucasemap_utf8ToTitle_" MAJOR}[kind]);
+        m, (const char *[]){"ucasemap_utf8ToLower_" MAJOR, "ucasemap_utf8ToUpper_" MAJOR, "ucasemap_utf8ToTitle_" MAJOR}[SC_MIN(kind, SC_CASE_TITLE)]);
     static const char *const kinds[] = {NULL, "u_isupper_" MAJOR, "u_islower_" MAJOR, "u_isdigit_" MAJOR};
     bool ok = open && m->close && m->run;
     for (size_t i = 1; i < SC_COUNTOF(kinds); i++) ok = (m->is[i] = (UBool(*)(UChar32))(uintptr_t)symbol(m, kinds[i])) && ok;
-    if (ok) m->map = open("", U_TITLECASE_WHOLE_STRING | U_TITLECASE_NO_BREAK_ADJUSTMENT, &status);
+    if (ok) m->map = open(locale ? locale : "", kind == SC_CASE_WORDS ? 0 : U_TITLECASE_WHOLE_STRING | U_TITLECASE_NO_BREAK_ADJUSTMENT, &status);
     if (m->map && U_SUCCESS(status)) {
         *ret = m;
         return NULL;
@@ -76,7 +79,7 @@ static void learn(struct sc_case_map *m, uint32_t c, const char *from, size_t n)
 
 /* Character by character, from what ICU has said of each. Returns the result's end, or NULL if ICU has to see s. */
 static char *map_by_table(struct sc_case_map *m, struct sc_str s, char *to) {
-    if (m->kind == SC_CASE_TITLE || (!m->known && !(m->known = calloc(BMP_CHARS, sizeof *m->known))) || !sc_utf8_is_valid(s)) return NULL;
+    if (m->needs_context || (!m->known && !(m->known = calloc(BMP_CHARS, sizeof *m->known))) || !sc_utf8_is_valid(s)) return NULL;
     for (const unsigned char *p = (const unsigned char *)s.p, *end = p + s.n; p < end;) {
         uint32_t c = *p, n = 1;
         if (c >= 0xf0) {
@@ -108,7 +111,15 @@ struct sc_error *sc_case_map(struct sc_case_map *m, struct sc_arena *a, struct s
         *ret_n = (size_t)(end - *ret);
         return NULL;
     }
+    struct sc_buf valid = {0};
+    if (!sc_utf8_is_valid(s)) {
+        sc_put_valid(&valid, s);
+        s = (struct sc_str){(const char *)valid.p, valid.n};
+    }
+    const bool failed = valid.failed;
     int32_t n = m->run(m->map, *ret, (int32_t)cap, s.p, (int32_t)s.n, &status);
+    sc_buf_free(&valid);
+    if (failed) return sc_error_no_memory();
     if (U_FAILURE(status)) return SC_ERR(INTERNAL_ERROR, {"message", SC_F("ICU could not map the case of a string: status %d.", (int)status)});
     *ret_n = (size_t)n;
     return NULL;

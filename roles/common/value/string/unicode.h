@@ -6,13 +6,13 @@
 
 struct sc_case_map; /* one thread at a time */
 
-enum sc_case { SC_CASE_LOWER, SC_CASE_UPPER, SC_CASE_TITLE }; /* title: the first letter large, the others small */
+enum sc_case { SC_CASE_LOWER, SC_CASE_UPPER, SC_CASE_TITLE, SC_CASE_WORDS }; /* title: the first letter large, the others small; words: so for each of ICU's */
 enum sc_char_kind { SC_CHAR_OTHER, SC_CHAR_UPPER, SC_CHAR_LOWER, SC_CHAR_DIGIT };
 
-/* UNSUPPORTED_FEATURE when ICU is not installed. */
-struct sc_error *sc_case_map_open(enum sc_case kind, struct sc_case_map **ret);
+/* `locale` is ICU's name of one, or NULL for the root. UNSUPPORTED_FEATURE when ICU is not installed. */
+struct sc_error *sc_case_map_open(enum sc_case kind, const char *locale, struct sc_case_map **ret);
 void sc_case_map_close(struct sc_case_map *m); /* NULL is fine */
-/* Full mapping in the root locale (ß becomes SS). The result lives in `a`. */
+/* Full mapping (ß becomes SS). The result lives in `a`. */
 struct sc_error *sc_case_map(struct sc_case_map *m, struct sc_arena *a, struct sc_str s, char **ret, size_t *ret_n);
 
 enum sc_char_kind sc_char_kind(const struct sc_case_map *m, uint32_t code_point);
