@@ -39,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     for (size_t i = 0; i < SC_COUNTOF(types); i++) {
         struct sc_build b;
         struct sc_error *e = sc_build_init(&b, &a, sc_type_of((enum sc_type_id)types[i]));
-        if (!e) sc_variant_get(&v, NULL, &b);
+        if (!e) sc_variant_get(&v, NULL, v.n % 2, &b);
         sc_error_free(e);
     }
     if (whole && size < 4096) check_copy(&a, &v, &json);

@@ -92,10 +92,26 @@ def test_files():
     check("misspelt write option", written("json", "compresion 'gzip'", "SELECT 1 a"), None, "'compression'?")
 
 
+def test_line_ends_inside_quotes():
+    for end, option, value in (
+        ("\r\n", "", "0A0D"),
+        ("\r", "", "0A0A0A"),
+        ("\n", "", "0D0A0D"),
+        ("|", ", lineSep '|'", "0D0A0D"),
+    ):
+        data = end.join([*["1,a"] * 50, '2,"\r\n\r"'] * 2)
+        result = read(
+            "csv", data, f"multiLine true, autoDetect false{option}", query="SELECT hex(_c1) FROM t WHERE _c0 = 2"
+        )
+        check(f"quoted line ends in a file with {end!r}", result, [value] * 2)
+
+
 def test_invalid_utf8():
     quiet = "autoDetect false"
     check("surrogates", read("csv", b"a\xed\xa0\x80b\xe2\x82", quiet), ["a\ufffdb\ufffd"])
     check("invalid JSON", read("json", b'{"a":"\xff"}\n{"a":"b"}', quiet), ['{"a":"\ufffd"}|NULL', "NULL|b"])
+    latin = "SELECT decode(binary(value), 'ISO-8859-1') FROM t"
+    check("text keeps its bytes", read("text", b"caf\xe9\n", quiet, query=latin), ["café"])
     # One flaw a file, at any position relative to the validator's blocks.
     rng = random.Random(1)
     flaws = [b"\x80", b"\xc0\xaf", b"\xc3", b"\xe0\x80\x80", b"\xe2\x82", b"\xf0\x80\x80\x80", b"\xf4\x90\x80\x80"]
@@ -103,12 +119,12 @@ def test_invalid_utf8():
     for i in range(400):
         before, after = ("".join(rng.choices(rng.choice(["a", "aé€😀"]), k=rng.randrange(n))) for n in (300, 3))
         files[f"{i:03}"] = before.encode() + rng.choice(flaws) + (after * rng.choice([1, 90])).encode()
-    rows, errors = read("text", files, quiet)
+    rows, errors = read("csv", files, quiet)
     check("random flaws", (sorted(rows), errors), sorted(data.decode(errors="replace") for data in files.values()))
     line = b"\xff\xff\xff" + "é€".encode() * 6 + b"\n"
     n = SPLIT_BYTES // len(line) + 1000
-    query = "SELECT value, count(*) FROM t GROUP BY 1"
-    check("repair across splits", read("text", line * n, quiet, query=query), ["\ufffd" * 3 + "é€" * 6 + f"|{n}"])
+    query = "SELECT _c0, count(*) FROM t GROUP BY 1"
+    check("repair across splits", read("csv", line * n, quiet, query=query), ["\ufffd" * 3 + "é€" * 6 + f"|{n}"])
 
 
 def test_detection():
@@ -265,6 +281,7 @@ def test_no_row_is_lost_or_added():
 
 test_values()
 test_files()
+test_line_ends_inside_quotes()
 test_invalid_utf8()
 test_detection()
 test_java_numbers()

@@ -17,6 +17,7 @@ struct style {
     enum sc_print_as as;
     struct sc_cast_style cast;
     bool upper_nulls; /* inside nested values too */
+    const struct sc_str *csv_null; /* for nulls inside nested values; NULL: this is no CSV */
     bool ml_vectors;  /* as pyspark.ml prints them, not as structs */
 };
 
@@ -177,13 +178,16 @@ static void put_list(struct sc_buf *b, const struct sc_vec *v, uint32_t row, con
 static void put_spark2_item(struct sc_buf *b, const char *separator, const struct sc_vec *v, uint32_t row,
                             const struct style *s) {
     put_c(b, separator);
-    if (sc_vec_is_null(v, row)) return;
+    const bool is_null = sc_vec_is_null(v, row);
+    if (is_null && !(s->csv_null && s->csv_null->n)) return;
     if (*separator) sc_put_u8(b, ' ');
-    put_value(b, v, row, s, true);
+    if (is_null) sc_put_bytes(b, s->csv_null->p, s->csv_null->n);
+    else put_value(b, v, row, s, true);
 }
 
 static void put_spark2_nested(struct sc_buf *b, const struct sc_vec *v, uint32_t row, const struct style *s) {
-    sc_put_u8(b, '[');
+    const bool has_braces = s->csv_null && v->type->id != SC_T_ARRAY;
+    sc_put_u8(b, has_braces ? '{' : '[');
     if (v->phys == SC_P_STRUCT) {
         for (uint32_t i = 0; i < v->n_child; i++)
             put_spark2_item(b, i ? "," : "", &v->child[i], v->form == SC_CONST ? 0 : row, s);
@@ -194,7 +198,7 @@ static void put_spark2_nested(struct sc_buf *b, const struct sc_vec *v, uint32_t
             if (v->n_child == 2) put_spark2_item(b, " ->", &v->child[1], l.off + i, s);
         }
     }
-    sc_put_u8(b, ']');
+    sc_put_u8(b, has_braces ? '}' : ']');
 }
 
 static void put_value(struct sc_buf *b, const struct sc_vec *v, uint32_t row, const struct style *s, bool nested) {
@@ -226,8 +230,8 @@ static void put_value(struct sc_buf *b, const struct sc_vec *v, uint32_t row, co
     }
 }
 
-struct sc_error *sc_value_print_cast(struct sc_buf *out, const struct sc_vec *v, uint32_t row, const struct sc_zone *zone, enum sc_print_as bytes) {
-    const struct style s = {zone, false, bytes, {.scientific = true}};
+struct sc_error *sc_value_print_csv(struct sc_buf *out, const struct sc_vec *v, uint32_t row, const struct sc_zone *zone, enum sc_print_as bytes, struct sc_str null) {
+    const struct style s = {zone, false, bytes, {.scientific = true, .spark2 = true}, .csv_null = &null};
     put_value(out, v, row, &s, false);
     return out->failed ? sc_error_no_memory() : NULL;
 }

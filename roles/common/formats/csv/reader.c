@@ -270,6 +270,7 @@ static uint32_t put_regular(struct reader *r, uint32_t row) {
             if (sc_csv_index_fields(r->index, i) != r->n_fields) n = i;
         for (uint32_t i = 0; i < r->scan->table.n && n; i++) n = put_column(r, &r->cols[i], row, n);
         w->at = s->at += sc_csv_index_bytes(r->index, n);
+        if (n && s->at > 1) s->cr_bytes = s->buf[s->at - 2] == '\r' ? 2 : 0; /* the last record may have no line end */
         row += n;
         more = n == r->stride;
         if (more || n < r->index->n) r->stride = SC_MIN(2 * n + 1, SC_CSV_INDEX_RECORDS);

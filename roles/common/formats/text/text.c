@@ -1,6 +1,7 @@
 /* https://spark.apache.org/docs/latest/sql-data-sources-text.html */
 #include "text.h"
 
+#include "roles/common/formats/io/recode.h"
 #include "roles/common/formats/scan/stages.h"
 #include "roles/common/formats/io/window.h"
 #include "roles/common/serde/forms.h"
@@ -49,7 +50,8 @@ static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *
 
 static struct sc_error *take_split(struct reader *r, const struct sc_split *s) {
     sc_window_close(&r->window);
-    return sc_window_open(&r->window, &r->env, sc_split_file(s), r->options.encoding, r->options.line_sep, s->off, s->len);
+    const bool keeps_bytes = sc_sniffing_of(r->options.encoding) == SC_SNIFF_NOTHING && sc_recode_is_utf8(r->options.encoding); /* for decode() */
+    return sc_window_open(&r->window, &r->env, sc_split_file(s), keeps_bytes ? SC_STR(SC_ENCODING_RAW) : r->options.encoding, r->options.line_sep, s->off, s->len);
 }
 
 static void reader_close(struct sc_scan_reader *base) {

@@ -154,7 +154,7 @@ static struct sc_error *k_variant_get(struct sc_call *c) {
             return sc_error_at(SC_ERR(INVALID_VARIANT_PATH, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"functionName", SC_F("`%s`", sc_fn_info((enum sc_fn)c->e->fn)->name)}), c->e->at);
         }
         r.at[i] = r.values.n;
-        if (found && !sc_variant_get(&part, c->state, &r.values) && !tries) return bad_cast(c, &part);
+        if (found && !sc_variant_get(&part, c->state, tries, &r.values) && !tries) return bad_cast(c, &part);
         if (r.values.n == r.at[i]) r.at[i] = SC_NO_ROW;
     }
     return sc_texts_rows_end(c, &r);
@@ -202,7 +202,7 @@ static struct sc_error *k_variant_explode(struct sc_call *c) {
             SC_BUILD_PUT(&row->child[0], int32_t, (int32_t)k);
             if (x.kind == SC_V_OBJECT) sc_build_str(&row->child[1], name);
             else sc_build_null(&row->child[1]);
-            if (!sc_variant_get(&item, NULL, &row->child[2])) return damaged(c);
+            if (!sc_variant_get(&item, NULL, false, &row->child[2])) return damaged(c);
             sc_build_close(row);
         }
     }

@@ -1,6 +1,7 @@
 /* XML in strings: to values and back, its type, and XPath. */
 #include <math.h>
 
+#include "roles/common/serde/print.h"
 #include "texts.h"
 #include "roles/common/serde/xml/read.h"
 #include "roles/common/serde/xml/variant.h"
@@ -14,7 +15,9 @@ static struct sc_error *read_options(struct sc_arena *a, const struct sc_expr *e
     SC_TRY(sc_texts_options(a, e, &options, &n));
     const struct sc_forms_env forms = sc_texts_env(a, e, env, writing);
     *ret = o;
-    return sc_xml_options_read(&forms, options, n, o);
+    SC_TRY(sc_xml_options_read(&forms, options, n, o));
+    if (!o->forms.binary) o->forms.binary = SC_PRINT_HEX_DISCRETE;
+    return NULL;
 }
 static struct sc_error *prepare_read(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) { return read_options(a, e, env, false, ret); }
 static struct sc_error *prepare_write(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) { return read_options(a, e, env, true, ret); }
@@ -94,7 +97,7 @@ static struct sc_error *k_schema_of_xml(struct sc_call *c) {
         const struct sc_type *t = sc_xml_infer(c->state, c->heap, root, &l->zones);
         t = t ? sc_xml_settle(c->heap, t) : NULL;
         const struct sc_field value = {((const struct sc_xml_options *)c->state)->value_tag, t, true};
-        const struct sc_type row = {.id = SC_T_STRUCT, .n_fields = 1, .fields = &value};
+        const struct sc_type row = {.id = SC_T_STRUCT, .n_fields = sc_str_trim(root->text).n > 0, .fields = &value};
         if (t && t->id != SC_T_STRUCT) t = &row; /* text alone */
         const char *text = t ? sc_type_sql(c->heap, t) : NULL;
         if (!text || !sc_call_text(c, i, text, strlen(text))) return sc_error_no_memory();

@@ -37,7 +37,7 @@ INLINE struct marks marks_of(const char *p, const struct sc_csv_options *o, stru
     m.odd = quotes & inside & ~behind(m.ends, &c->end);
     m.odd |= behind(quotes & ~inside, &c->closing) & ~(m.ends | cr);
     m.odd |= behind(cr & ~inside, &c->cr) & ~nl;
-    m.odd |= inside & ((equal(p, o->escape) & ~quotes) | (o->multi_line ? 0 : nl | cr));
+    m.odd |= inside & ((equal(p, o->escape) & ~quotes) | cr | (o->multi_line ? 0 : nl));
     return m;
 }
 

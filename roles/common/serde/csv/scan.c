@@ -132,6 +132,10 @@ static void take_quoted(struct sc_csv_scan *s, size_t from, char *out, struct qu
             PUT(quote);
         } else if (c != quote && c != escape) {
             if (escape && before == escape) PUT(escape);
+            if (c == '\r' && (s->cr_bytes == 1 || (s->cr_bytes == 2 && i + 1 < s->n && s->buf[i + 1] == '\n'))) {
+                c = '\n';
+                i += s->cr_bytes - 1u;
+            }
             PUT(c);
         } else if (escape && before == escape && c != quote) {
             PUT(escape);
@@ -154,6 +158,7 @@ static bool simple_quoted(struct sc_csv_scan *s, size_t from, struct sc_csv_fiel
     *ret_stop = i;
     if (i == s->n && !s->at_end) return true; /* it goes on: the caller asks for more text and drops the field */
     if (i + 1 >= s->n || s->buf[i] != o->quote || !(is_sep(s, i + 1) || is_line_end(s, s->buf[i + 1]))) return false;
+    if (o->multi_line && memchr(s->buf + from, '\r', i - from)) return false;
     *f = (struct sc_csv_field){.p = s->buf + from + 1, .n = (uint32_t)(i - from - 1), .is_quoted = true};
     *ret_stop = i + 1;
     return true;
@@ -328,6 +333,7 @@ struct sc_error *sc_csv_scan_next(struct sc_csv_scan *s, enum sc_csv_next *ret) 
         }
         size_t next = stop;
         if (stop < s->n && !skip_line_end(s, &next)) return NULL;
+        if (stop < s->n) s->cr_bytes = !o->line_end && s->buf[stop] == '\r' ? (uint8_t)(next - stop) : 0;
         s->record = s->at;
         s->record_n = stop - s->at;
         s->at = next;

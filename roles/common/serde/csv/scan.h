@@ -28,6 +28,7 @@ struct sc_csv_scan {
     uint32_t n_fields, fields_cap;
     size_t record, record_n; /* the last record in buf */
     const char *wrong;  /* the record cannot be read: why */
+    uint8_t cr_bytes;   /* of the last line end, if that began with CR: such a one inside quotes is read as LF */
     uint64_t mask;      /* special characters of the 64 bytes from `block` on */
     size_t block;
     uint64_t (*find)(const char *p, char a, char b, char c);

@@ -74,7 +74,7 @@ static struct sc_error *put_value(const struct sc_csv_options *o, struct sc_buf 
         }
         sc_print_bytes(text, s, o->forms.binary ? (enum sc_print_as)o->forms.binary : SC_PRINT_HEX_DISCRETE);
     } else if (v->type->n_fields || v->type->id == SC_T_VARIANT) {
-        SC_TRY(sc_value_print_cast(text, v, row, o->forms.zone, (enum sc_print_as)o->forms.binary));
+        SC_TRY(sc_value_print_csv(text, v, row, o->forms.zone, (enum sc_print_as)o->forms.binary, o->null_value));
     } else {
         sc_forms_put(&o->forms, text, v, row);
     }

@@ -336,10 +336,18 @@ static const struct sc_type *type_of(const struct sc_json_infer *x, struct sc_ar
     return t;
 }
 
+/* The type of a document of which no field is left. */
+static const struct sc_type *emptied(const struct sc_json_node *root) {
+    static const struct sc_type object = {.id = SC_T_STRUCT};
+    static const struct sc_field element = {{"element", 7}, &object, true};
+    static const struct sc_type objects = {.id = SC_T_ARRAY, .n_fields = 1, .fields = &element};
+    return root->kind == STRUCT ? &object : root->kind == ARRAY && root->item->kind == STRUCT ? &objects : sc_type_of(SC_T_STRING);
+}
+
 struct sc_error *sc_json_infer_end(struct sc_json_infer *x, struct sc_arena *a, bool loose, const struct sc_type **ret) {
     static const struct sc_json_node nothing = {0};
     bool gone;
     *ret = type_of(x, a, x->root ? x->root : &nothing, loose, &gone);
-    if (gone) *ret = sc_type_of(SC_T_STRING);
+    if (gone) *ret = emptied(x->root ? x->root : &nothing);
     return *ret ? NULL : sc_error_no_memory();
 }

@@ -11,8 +11,8 @@ static inline bool put_usual(const struct sc_forms *forms, struct sc_build *to, 
                              const struct sc_numeral *number) {
     void *slot = (char *)to->data + (size_t)to->n * to->size;
     enum sc_type_id id = to->type->id;
-    if (number)
-        return sc_numeral_store(number, id, to->type, slot) && sc_build_slot(to);
+    if (number) /* json_number tells -0 from -0.0 */
+        return (number->digits || !number->minus) && sc_numeral_store(number, id, to->type, slot) && sc_build_slot(to);
     if (id == SC_T_STRING)
         return sc_forms_string(s, slot), sc_build_slot(to);
     if (id == SC_T_TIMESTAMP)

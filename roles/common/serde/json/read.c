@@ -198,7 +198,10 @@ static enum got put_moment(struct ctx *x, struct sc_build *to, const struct json
     if (!slot) return FAIL;
     if (t->kind == JK_STRING) {
         struct sc_str text = text_of(x, t);
-        return keep(to, text.n && sc_forms_parse(&x->r->options->forms, to->type, text, &x->r->zones, slot));
+        const struct sc_forms *forms = &x->r->options->forms;
+        if (text.n && sc_forms_parse(forms, to->type, text, &x->r->zones, slot)) return keep(to, true);
+        const bool is_days = to->type->id == SC_T_DATE && (!forms->date || forms->fallback) && sc_forms_int(text, &s); /* as Spark 1.5 wrote them */
+        return keep(to, is_days && sc_forms_store_int(sc_type_of(SC_T_INT), s, slot));
     }
     bool seconds = t->kind == JK_NUMBER && t->integral && to->type->id == SC_T_TIMESTAMP && sc_forms_int(t->text, &s);
     return keep(to, seconds && !__builtin_mul_overflow(s, INT64_C(1000000), (int64_t *)slot));

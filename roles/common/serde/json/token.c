@@ -188,7 +188,7 @@ struct sc_str json_text(struct json *j, const struct json_token *t, struct sc_ar
 }
 
 bool json_number(const struct json_token *t, double *ret) {
-    if (!t->word) return sc_parse_f64(t->text, ret);
+    if (!t->word) return sc_parse_f64(t->text.n == 2 && sc_str_eqc(t->text, "-0") ? SC_STR("0") : t->text, ret); /* an integer has one zero */
     char c = t->text.p[0];
     *ret = c == 'N' ? __builtin_nan("") : c == '-' ? -__builtin_inf() : __builtin_inf();
     return true;

@@ -71,6 +71,14 @@ static bool to_decimal(const struct sc_variant_value *x, const struct sc_type *t
     return sc_forms_decimal(t, s, slot);
 }
 
+static bool seconds_to_micros(const struct sc_variant_value *x, int64_t *ret) {
+    struct sc_variant_value micros = *x;
+    const unsigned places = SC_MIN(x->scale, 6u);
+    micros.d *= 1e6;
+    micros.scale = (uint8_t)(x->scale - places);
+    return !__builtin_mul_overflow(x->unscaled, sc_pow10[6 - places], &micros.unscaled) && to_long(&micros, ret);
+}
+
 static bool to_moment(const struct sc_variant_value *x, const struct sc_type *t, const struct sc_zone *zone, void *slot) {
     const struct sc_forms forms = {.zone = zone};
     int64_t local;
@@ -79,6 +87,7 @@ static bool to_moment(const struct sc_variant_value *x, const struct sc_type *t,
         return x->kind == SC_V_TIME && !__builtin_mul_overflow(x->i, INT64_C(1000), (int64_t *)slot);
     }
     if (x->kind == SC_V_LONG && t->id == SC_T_TIMESTAMP) return !__builtin_mul_overflow(x->i, INT64_C(1000000), (int64_t *)slot);
+    if (x->kind >= SC_V_DECIMAL && x->kind <= SC_V_DOUBLE && t->id == SC_T_TIMESTAMP) return seconds_to_micros(x, slot);
     if (x->kind == SC_V_DATE && t->id == SC_T_DATE) { /* also days that no timestamp reaches */
         *(int32_t *)slot = (int32_t)x->i;
         return true;
@@ -124,15 +133,20 @@ static bool to_scalar(const struct sc_variant_value *x, const struct sc_type *t,
     }
 }
 
-/* One that cannot be converted spoils the whole. */
-static bool put_items(const struct sc_variant *v, const struct sc_variant_value *x, const struct sc_zone *zone, struct sc_build *to) {
+static bool put_part(const struct sc_variant *v, const struct sc_zone *zone, bool tries, struct sc_build *to) {
+    if (sc_variant_get(v, zone, tries, to)) return true;
+    if (tries) sc_build_null(to);
+    return tries;
+}
+
+static bool put_items(const struct sc_variant *v, const struct sc_variant_value *x, const struct sc_zone *zone, bool tries, struct sc_build *to) {
     bool map = to->type->id == SC_T_MAP;
     for (uint32_t i = 0; i < x->n; i++) {
         struct sc_str name;
         struct sc_variant item;
         bool ok = sc_variant_item(v, x, i, &name, &item);
         if (ok && map) sc_build_str(&to->child[0], name);
-        if (ok && sc_variant_get(&item, zone, &to->child[map])) continue;
+        if (ok && put_part(&item, zone, tries, &to->child[map])) continue;
         sc_build_undo(to);
         return false;
     }
@@ -140,13 +154,13 @@ static bool put_items(const struct sc_variant *v, const struct sc_variant_value 
     return true;
 }
 
-static bool put_fields(const struct sc_variant *v, const struct sc_variant_value *x, const struct sc_zone *zone, struct sc_build *to) {
+static bool put_fields(const struct sc_variant *v, const struct sc_variant_value *x, const struct sc_zone *zone, bool tries, struct sc_build *to) {
     uint32_t row = to->n;
     for (uint32_t i = 0; i < to->n_child; i++) {
         struct sc_variant item;
         if (!sc_variant_field(v, x, to->type->fields[i].name, &item)) {
             sc_build_null(&to->child[i]);
-        } else if (!sc_variant_get(&item, zone, &to->child[i])) {
+        } else if (!put_part(&item, zone, tries, &to->child[i])) {
             sc_build_cut(to, row);
             return false;
         }
@@ -156,7 +170,7 @@ static bool put_fields(const struct sc_variant *v, const struct sc_variant_value
 }
 
 /* Recursion is as deep as the type. */
-bool sc_variant_get(const struct sc_variant *v, const struct sc_zone *zone, struct sc_build *to) {
+bool sc_variant_get(const struct sc_variant *v, const struct sc_zone *zone, bool tries, struct sc_build *to) {
     struct sc_variant_value x = sc_variant_read(v);
     const struct sc_type *t = to->type;
     if (t->id == SC_T_VARIANT) {
@@ -180,8 +194,8 @@ bool sc_variant_get(const struct sc_variant *v, const struct sc_zone *zone, stru
     }
     if (sc_type_is_string(t)) return put_text(v, zone, to);
     if (x.kind >= SC_V_ARRAY) {
-        if (x.kind == SC_V_ARRAY ? t->id == SC_T_ARRAY : t->id == SC_T_MAP && sc_type_is_string(t->fields[0].type)) return put_items(v, &x, zone, to);
-        return x.kind == SC_V_OBJECT && t->id == SC_T_STRUCT && put_fields(v, &x, zone, to);
+        if (x.kind == SC_V_ARRAY ? t->id == SC_T_ARRAY : t->id == SC_T_MAP && sc_type_is_string(t->fields[0].type)) return put_items(v, &x, zone, tries, to);
+        return x.kind == SC_V_OBJECT && t->id == SC_T_STRUCT && put_fields(v, &x, zone, tries, to);
     }
     if (t->n_fields || t->id == SC_T_STRUCT) return false;
     void *slot = sc_build_slot(to);

@@ -9,12 +9,12 @@
 
 /* ---- JSON ---- */
 
-static void put_moment(struct sc_buf *out, const struct sc_variant_value *x, const struct sc_zone *zone) {
+static void put_moment(struct sc_buf *out, const struct sc_variant_value *x, const struct sc_zone *zone, bool plain) {
     char text[SC_TEXT_MAX];
     size_t n = x->kind == SC_V_DATE ? sc_text_date(text, (int32_t)x->i) : x->kind == SC_V_TIME ? sc_text_time(text, sc_floor_mod(x->i, SC_DAY_US) * 1000)
                : sc_text_timestamp(text, x->i, x->kind == SC_V_TIMESTAMP ? zone : NULL);
     sc_put_bytes(out, text, n);
-    if (x->kind != SC_V_TIMESTAMP) return;
+    if (x->kind != SC_V_TIMESTAMP || plain) return;
     int32_t s = zone ? sc_zone_at(zone, x->i / 1000000 - (x->i % 1000000 < 0)).offset_s : 0;
     sc_put_fmt(out, "%c%02d:%02d", s < 0 ? '-' : '+', abs(s) / 3600, abs(s) / 60 % 60);
 }
@@ -50,7 +50,10 @@ static bool put(const struct sc_variant *v, const struct sc_zone *zone, bool pla
         if (plain) sc_put_bytes(out, x.s.p, x.s.n);
         else sc_json_put_string(out, x.s);
         return true;
-    case SC_V_BINARY: put_base64(out, x.s); return true;
+    case SC_V_BINARY:
+        if (plain) sc_put_bytes(out, x.s.p, x.s.n);
+        else put_base64(out, x.s);
+        return true;
     case SC_V_UUID:
         if (!plain) sc_put_u8(out, '"');
         for (unsigned i = 0; i < 16; i++) sc_put_fmt(out, "%s%02x", i == 4 || i == 6 || i == 8 || i == 10 ? "-" : "", (unsigned)(unsigned char)x.s.p[i]);
@@ -60,7 +63,7 @@ static bool put(const struct sc_variant *v, const struct sc_zone *zone, bool pla
     case SC_V_OBJECT: break;
     default:
         if (quoted) sc_put_u8(out, '"');
-        put_moment(out, &x, zone);
+        put_moment(out, &x, zone, plain);
         if (quoted) sc_put_u8(out, '"');
         return true;
     }

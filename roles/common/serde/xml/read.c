@@ -44,6 +44,8 @@ static enum sc_xml_got put(const struct sc_xml_options *o, const struct sc_xml_n
 static bool parse_scalar(const struct sc_xml_options *o, const struct sc_type *t, struct sc_str s,
                          struct sc_zone_cache *zones, void *to) {
     double d;
+    if (t->id == SC_T_BOOLEAN && (sc_str_eqc(s, "0") || sc_str_eqc(s, "1")))
+        s = s.p[0] == '1' ? SC_STR("true") : SC_STR("false");
     if (t->id != SC_T_FLOAT && t->id != SC_T_DOUBLE)
         return sc_forms_value(&o->forms, t, s, zones, to);
     bool negative = s.n && s.p[0] == '-';
