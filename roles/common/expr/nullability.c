@@ -41,10 +41,22 @@ static uint32_t count_nullable(const struct sc_expr *e, enum rule rule) {
     return n;
 }
 
+/* Also sees through what is only declared nullable, such as a remainder in ANSI mode. */
+static bool may_be_null(const struct sc_expr *e) {
+    const bool is_arithmetic =
+        e->kind == SC_X_CALL && (rule_of(e->fn) == ARITHMETIC || e->fn == SC_F_MOD || e->fn == SC_F_IDIV);
+    if (!e->nullable || e->mode != SC_ANSI || !(is_arithmetic || e->kind == SC_X_CAST))
+        return e->nullable;
+    for (uint32_t i = 0; i < e->n_args; i++)
+        if (!sc_type_is_integral(e->args[i]->type) || may_be_null(e->args[i]))
+            return true;
+    return false;
+}
+
 static bool item_is_nullable(const struct sc_expr *e) {
     const struct sc_expr *array = e->args[0];
     const struct sc_expr *index = e->args[1];
-    if (array->type->id != SC_T_ARRAY || array->nullable || index->nullable)
+    if (array->type->id != SC_T_ARRAY || array->nullable || may_be_null(index))
         return true;
     if (index->kind == SC_X_LITERAL) {
         if (array->kind != SC_X_CALL || array->fn != SC_F_ARRAY)
@@ -89,7 +101,8 @@ bool sc_call_is_nullable(const struct sc_expr *e) {
         return rule != NEVER;
     if (e->fn == SC_F_FIELD)
         return n_nullable || (e->args[0]->type->id == SC_T_STRUCT && e->args[0]->type->fields[e->col].nullable);
-    if (e->fn == SC_F_TIMESTAMP_SECONDS && sc_type_is_integral(e->args[0]->type))
+    if (e->fn == SC_F_TIMESTAMP_SECONDS &&
+        (sc_type_is_integral(e->args[0]->type) || e->args[0]->type->id == SC_T_DECIMAL))
         return n_nullable;
     switch (rule) {
     case BY_CLASS:
@@ -119,11 +132,15 @@ static bool is_floating(const struct sc_type *t) {
     return t->id == SC_T_FLOAT || t->id == SC_T_DOUBLE;
 }
 
-/* Outside ANSI mode it wraps around or saturates. */
+/* Outside ANSI mode it wraps around or saturates, or only parts of it become null. */
 static bool always_converts(const struct sc_type *from, const struct sc_type *to) {
+    if (from->n_fields || ((from->id == SC_T_BOOLEAN || from->id == SC_T_DECIMAL) && to->id == SC_T_TIMESTAMP))
+        return true;
+    if (to->id == SC_T_INTERVAL_YM || to->id == SC_T_INTERVAL_DT) /* or fails in any mode */
+        return true;
     if (from->id == SC_T_TIMESTAMP)
-        return to->id == SC_T_LONG || is_floating(to);
-    return sc_type_is_integral(from) && (sc_type_is_integral(to) || to->id == SC_T_TIMESTAMP);
+        return to->id == SC_T_LONG || to->id == SC_T_BOOLEAN || is_floating(to);
+    return sc_type_is_integral(from) && (sc_type_is_integral(to) || to->id == SC_T_TIMESTAMP || to->id == SC_T_BINARY);
 }
 
 bool sc_cast_is_nullable(const struct sc_expr *e) {
@@ -150,6 +167,8 @@ static bool loses_precision(const struct sc_type *from, const struct sc_type *to
 }
 
 bool sc_cast_is_declared_nullable(const struct sc_type *from, const struct sc_type *to, enum sc_expr_mode mode) {
+    if (mode == SC_TRY && (from->n_fields ? sc_type_is_string(to) : from->id == SC_T_DOUBLE && to->id == SC_T_FLOAT))
+        return true;
     if (sc_type_eq(from, to) || sc_type_is_string(to) || to->id == SC_T_BINARY)
         return false;
     if (sc_type_is_string(from) || (mode == SC_TRY && loses_precision(from, to)))

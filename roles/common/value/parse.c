@@ -17,6 +17,13 @@ static struct scan scan_of(struct sc_str s) {
     s = sc_str_trim(s);
     return (struct scan){s.p, s.n ? s.p + s.n : s.p};
 }
+/* All but fractional numbers may also have the control character DEL around them. */
+static inline struct scan scan_within_controls(struct sc_str text) {
+    struct scan s = {text.p, text.n ? text.p + text.n : text.p};
+    while (s.p < s.end && ((unsigned char)*s.p <= ' ' || *s.p == 0x7f)) s.p++;
+    while (s.p < s.end && ((unsigned char)s.end[-1] <= ' ' || s.end[-1] == 0x7f)) s.end--;
+    return s;
+}
 static bool done(const struct scan *s) { return s->p == s->end; }
 static bool at_digit(const struct scan *s) { return s->p < s->end && *s->p >= '0' && *s->p <= '9'; }
 static bool take(struct scan *s, char c) {
@@ -65,7 +72,8 @@ static uint64_t take_fraction(struct scan *s, unsigned width) {
 
 bool sc_parse_bool(struct sc_str s, bool *ret) {
     static const char *const words[] = {"t", "true", "y", "yes", "1", "f", "false", "n", "no", "0"};
-    s = sc_str_trim(s);
+    const struct scan word = scan_within_controls(s);
+    s = (struct sc_str){word.p, (size_t)(word.end - word.p)};
     for (size_t i = 0; i < SC_COUNTOF(words); i++)
         if (sc_str_ieqc(s, words[i])) {
             *ret = i < 5;
@@ -75,10 +83,10 @@ bool sc_parse_bool(struct sc_str s, bool *ret) {
 }
 
 bool sc_parse_i64(struct sc_str text, bool fraction, int64_t *ret) {
-    struct scan s = scan_of(text);
+    struct scan s = scan_within_controls(text);
     bool minus = take_sign(&s);
     uint64_t v = 0;
-    if (!take_number(&s, (uint64_t)INT64_MAX + minus, &v) && !(fraction && s.end - s.p > 1 && *s.p == '.')) return false;
+    if (!take_number(&s, (uint64_t)INT64_MAX + minus, &v) && !(fraction && !done(&s) && *s.p == '.')) return false;
     if (fraction && take(&s, '.'))
         while (at_digit(&s)) s.p++;
     *ret = (int64_t)(minus ? -v : v);
@@ -87,7 +95,7 @@ bool sc_parse_i64(struct sc_str text, bool fraction, int64_t *ret) {
 
 static bool special_float(struct sc_str s, double *ret) {
     bool minus = s.n && s.p[0] == '-';
-    if (sc_str_ieqc(s, "nan")) {
+    if (sc_str_ieqc(s, "nan") || sc_str_eqc(s, "-NaN") || sc_str_eqc(s, "+NaN")) {
         *ret = (double)NAN;
         return true;
     }
@@ -254,7 +262,7 @@ static bool take_date(struct scan *s, int64_t *ret_days, unsigned *ret_parts) {
 }
 
 bool sc_parse_date(struct sc_str text, int32_t *ret_days) {
-    struct scan s = scan_of(text);
+    struct scan s = scan_within_controls(text);
     int64_t days;
     unsigned parts;
     if (!take_date(&s, &days, &parts) || days != (int32_t)days) return false;
@@ -280,7 +288,7 @@ static bool take_clock(struct scan *s, int64_t *ret_ns, bool *ret_full) {
 
 /* Wall clock in microseconds and the zone's text, which may be empty. Without a date, of which ret_dated tells, it is the time of day. */
 static bool local_of(struct sc_str text, int64_t *ret_us, struct sc_str *ret_zone, bool *ret_dated) {
-    struct scan s = scan_of(text);
+    struct scan s = scan_within_controls(text);
     int64_t days = 0, ns = 0;
     unsigned parts = 3;
     bool full = false;
@@ -361,7 +369,7 @@ bool sc_parse_timestamp_ntz(struct sc_str text, bool refuse_zone, int64_t *ret_m
 }
 
 bool sc_parse_time(struct sc_str text, int64_t *ret_nanos) {
-    struct scan s = scan_of(text);
+    struct scan s = scan_within_controls(text);
     bool full;
     bool marked = take(&s, 'T');
     if ((!marked && (text.n < 3 || !memchr(text.p, ':', text.n))) || !take_clock(&s, ret_nanos, &full)) return false; /* an hour alone is none */
@@ -397,7 +405,7 @@ static bool unwrap(struct scan *s, const char *const *units, unsigned from, unsi
 
 bool sc_parse_interval_ym(struct sc_str text, unsigned from, unsigned to, int32_t *ret_months) {
     static const char *const units[] = {"year", "month"};
-    struct scan s = scan_of(text);
+    struct scan s = scan_within_controls(text);
     bool minus;
     uint64_t v, months = 0;
     if (!unwrap(&s, units, from, to, &minus)) return false;
@@ -414,7 +422,7 @@ bool sc_parse_interval_ym(struct sc_str text, unsigned from, unsigned to, int32_
 bool sc_parse_interval_dt(struct sc_str text, unsigned from, unsigned to, int64_t *ret_micros) {
     static const char *const units[] = {"day", "hour", "minute", "second"};
     static const int64_t size[] = {SC_DAY_US, 3600000000, 60000000, 1000000}, most[] = {0, 23, 59, 59};
-    struct scan s = scan_of(text);
+    struct scan s = scan_within_controls(text);
     bool minus;
     if (!unwrap(&s, units, from, to, &minus)) return false;
     minus ^= take_sign(&s);

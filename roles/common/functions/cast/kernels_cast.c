@@ -260,8 +260,9 @@ static struct sc_error *k_real_timestamp(struct sc_call *c) {
         if (!isfinite(s)) {
             char text[SC_TEXT_MAX];
             SC_TRY(sc_call_fail(c, i, sc_cast_invalid(c, (struct sc_str){text, value_text(c, i, text)})));
-        } else
-            (void)double_int64_t(s * 1e6, &((int64_t *)c->out)[i]);
+        } else if (double_int64_t(s * 1e6, &((int64_t *)c->out)[i]) < 0 && c->e->mode != SC_LEGACY) {
+            SC_TRY(sc_call_fail(c, i, sc_cast_overflow(c, i)));
+        }
     }
     return NULL;
 }

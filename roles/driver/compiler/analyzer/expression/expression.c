@@ -56,7 +56,7 @@ struct sc_error *sc_an_cast(struct sc_frame *f, struct sc_typed *x, const struct
         x->e = raise;
         return NULL;
     }
-    if (e->type->id == SC_T_VOID) {
+    if (e->type->id == SC_T_VOID && (e->kind != SC_X_CASE || sc_expr_is_safe(e))) { /* assert_true must run too */
         x->e = sc_expr_literal(an->a, t, (struct sc_value){.null = true});
         SC_TRY_ALLOC(x->e);
         return NULL;
