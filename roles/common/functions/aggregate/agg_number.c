@@ -1,5 +1,6 @@
 /* count, sum, avg, variance. Integers and decimals are added exactly in 128 bits, so that neither the order of rows nor how
  * they were divided among threads changes the answer or what fails. */
+#include <float.h>
 #include <math.h>
 
 #include "agg.h"
@@ -272,7 +273,11 @@ static struct sc_error *finish_avg(const struct sc_agg_fn *f, void *const *state
         }
         sc_i128 r;
         unsigned digits = t->id == SC_T_DECIMAL ? t->precision : SC_DECIMAL_MAX;
-        if (s->sum != LOST && sc_decimal_div(s->sum, scale, s->n, 0, digits, t->scale, &r) && put(out, i, r)) continue;
+        if (digits <= DBL_DIG) { /* Spark divides doubles then, which decides ties */
+            if (sc_decimal_from_f64((double)s->sum / (double)s->n / (double)sc_pow10[scale], digits, t->scale, &r) && put(out, i, r)) continue;
+        } else if (s->sum != LOST && sc_decimal_div(s->sum, scale, s->n, 0, digits, t->scale, &r) && put(out, i, r)) {
+            continue;
+        }
         if (e->mode == SC_ANSI) return sc_error_at(does_not_fit(e, s->sum, scale), e->at);
         sc_bit_clear(out->valid, i);
     }

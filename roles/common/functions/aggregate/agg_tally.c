@@ -132,6 +132,48 @@ static void put_all(const struct tally *t, struct sc_build *to) {
     for (const struct entry *e = t->first; e; e = e->next) sc_unpack(to, e->n_shown ? shown_of(e) : bytes_of(e));
 }
 
+struct ranked {
+    uint64_t rank;
+    const struct entry *entry;
+    uint32_t row;
+};
+
+static int by_rank(const void *a, const void *b) {
+    const struct ranked *x = a, *y = b;
+    return x->rank != y->rank ? (x->rank > y->rank) - (x->rank < y->rank) : sc_str_cmp(bytes_of(x->entry), bytes_of(y->entry));
+}
+
+static void sort_by_rank(struct ranked *v, uint32_t n) {
+    if (n > 4 * FEW) {
+        qsort(v, n, sizeof *v, by_rank);
+        return;
+    }
+    for (uint32_t i = 1, k; i < n; i++) {
+        const struct ranked x = v[i];
+        for (k = i; k && by_rank(&v[k - 1], &x) > 0; k--) v[k] = v[k - 1];
+        v[k] = x;
+    }
+}
+
+/* Puts the elements of the sets into the order of Spark's hash table, which follows from their values alone. */
+static struct sc_error *order_sets(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *sets) {
+    uint32_t largest = 0, row = 0;
+    for (uint32_t i = 0; i < n; i++) largest = SC_MAX(largest, ((const struct tally *)states[i])->n);
+    if (largest < 2) return NULL;
+    const struct sc_vec arrived = sets->child[0];
+    uint32_t *rows = SC_NEW_N(f->heap, uint32_t, sets->child_rows);
+    struct ranked *set = SC_NEW_N(f->heap, struct ranked, largest);
+    if (!rows || !set) return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++) {
+        const struct tally *t = states[i];
+        uint32_t k = 0;
+        for (const struct entry *e = t->first; e; e = e->next, k++) set[k] = (struct ranked){sc_scala_set_rank(sc_scala_hash(&arrived, row + k), t->n), e, row + k};
+        sort_by_rank(set, t->n);
+        for (k = 0; k < t->n; k++) rows[row++] = set[k].row;
+    }
+    return sc_vec_take(f->heap, &arrived, rows, row, &sets->child[0]);
+}
+
 /* The most frequent value; of several the first one in the order of WITHIN GROUP, or else in Spark's hash table. */
 static struct sc_error *put_mode(const struct sc_agg_fn *f, const struct tally *t, struct sc_build *to) {
     uint32_t *hashes = SC_NEW_N(f->heap, uint32_t, 2 * (size_t)t->n), i = 0, best = 0;
@@ -162,7 +204,7 @@ static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, u
     for (uint32_t i = 0; i < n; i++) {
         const struct tally *t = states[i];
         warm(states, i, n);
-        SC_TRY(sc_agg_fits(f, (uint64_t)t->n * sizeof(struct sc_strv)));
+        SC_TRY(sc_agg_fits(f, (uint64_t)t->n * (2 * sizeof(struct sc_strv) + sizeof(struct ranked))));
         if (f->agg->fn == SC_F_COLLECT_SET) {
             put_all(t, &b.child[0]);
             sc_build_close(&b);
@@ -173,6 +215,7 @@ static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, u
         }
     }
     SC_TRY(sc_build_end(&b, &r));
+    if (f->agg->fn == SC_F_COLLECT_SET) SC_TRY(order_sets(f, states, n, &r));
     return sc_agg_put(&r, n, out);
 }
 

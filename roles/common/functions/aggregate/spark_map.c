@@ -72,3 +72,18 @@ bool sc_spark_map_places(struct sc_arena *a, const uint32_t *hashes, uint32_t n,
         if (slots[k] != FREE) places[slots[k]] = k;
     return true;
 }
+
+/* A long hashes like the int that equals it, and floating-point numbers are kept as their bits. */
+uint32_t sc_scala_hash(const struct sc_vec *v, uint32_t row) {
+    int64_t x;
+    if (v->type->id == SC_T_DECIMAL || (v->phys != SC_P_I64 && v->phys != SC_P_F64)) return sc_java_hash(v, row);
+    memcpy(&x, (const int64_t *)sc_vec_values(v) + sc_vec_index(v, row), sizeof x);
+    return x == (int32_t)x ? (uint32_t)x : of_long((uint64_t)x);
+}
+
+/* By bucket, and in it by signed hash. The table is less than three quarters full. */
+uint64_t sc_scala_set_rank(uint32_t hash, uint32_t n) {
+    const uint64_t mask = UINT64_MAX >> __builtin_clzll((uint64_t)n * 4 / 3 | 15);
+    hash ^= hash >> 16;
+    return (hash & mask) << 32 | (hash ^ UINT32_C(0x80000000));
+}

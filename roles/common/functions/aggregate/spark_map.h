@@ -8,5 +8,9 @@
 uint32_t sc_java_hash(const struct sc_vec *v, uint32_t row);
 /* Keys by their hashes in the order in which they came; place[i]: where key i stands. False when memory is exhausted. */
 bool sc_spark_map_places(struct sc_arena *a, const uint32_t *hashes, uint32_t n, uint32_t *places);
+/* The hash of a value that is not null in collect_set's table, which is Scala's mutable.HashSet. */
+uint32_t sc_scala_hash(const struct sc_vec *v, uint32_t row);
+/* Such a table with n keys gives them in the ascending order of this. */
+uint64_t sc_scala_set_rank(uint32_t hash, uint32_t n);
 
 #endif

@@ -57,6 +57,14 @@ static bool set_find(struct set *s, unsigned which, uint32_t row, uint64_t hash,
 /* What the elements are compared by: themselves, or the array behind all others that holds their collation keys. */
 static struct sc_items keys_of(const struct sc_call *c, uint32_t k, uint32_t arrays, uint32_t row) { return sc_call_items(c, c->n_args > arrays ? k + arrays : k, row); }
 
+/* The set functions return 0.0 for -0.0, at any depth. */
+static void normalize_zeros(struct sc_build *b) {
+    if (!b || b->failed) return;
+    for (uint32_t i = 0; b->phys == SC_P_F32 && i < b->n; i++) ((float *)b->data)[i] += 0.0f;
+    for (uint32_t i = 0; b->phys == SC_P_F64 && i < b->n; i++) ((double *)b->data)[i] += 0.0;
+    for (uint32_t k = 0; k < b->n_child; k++) normalize_zeros(&b->child[k]);
+}
+
 #define FEW_ELEMENTS 12u /* comparing all pairs of them is cheaper than a set */
 
 /* False: the array is long, or may have nulls. */
@@ -84,6 +92,7 @@ static struct sc_error *k_distinct(struct sc_call *c) { /* array_distinct, array
                 if (!set_find(&s, k, keys.off + j, hashes[j], true)) sc_build_copy(to, l.v, l.off + j);
         }
     }
+    normalize_zeros(c->items);
     return NULL;
 }
 
@@ -105,6 +114,7 @@ static struct sc_error *k_intersect(struct sc_call *c) { /* array_intersect, arr
         for (uint32_t j = 0; j < l.n; j++)
             if (set_find(&other, 0, l.off + j, hl[j], false) == both && !set_find(&seen, 0, l.off + j, hl[j], true)) sc_build_copy(to, shown.v, shown.off + j);
     }
+    normalize_zeros(c->items);
     return NULL;
 }
 
@@ -393,7 +403,7 @@ static bool nth(const struct sc_call *c, int64_t start, struct sc_interval s, in
     if (id != SC_T_DATE) return sc_move_timestamp(start, v, c->state, ret);
     int32_t day;
     if (!sc_move_date((int32_t)start, v, &day)) return false;
-    *ret = day + us / SC_DAY_US;
+    *ret = day + sc_floor_div(us, SC_DAY_US);
     return true;
 }
 
@@ -416,6 +426,7 @@ static struct sc_error *k_sequence(struct sc_call *c) {
             if (k > ELEMENTS_MAX || to->failed) return sc_error_no_memory();
             put_whole(to, v);
             if (start == stop || !nth(c, start, s, k, &v)) break;
+            if (v == stop && way > 0 && c->e->args[0]->type->id == SC_T_DATE && s.micros * k % SC_DAY_US) break; /* after that day's midnight */
         }
     }
     return NULL;

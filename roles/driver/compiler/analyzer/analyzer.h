@@ -273,6 +273,7 @@ struct sc_frame {
     bool in_aggregate;
     bool in_filter;                /* of that aggregate */
     bool in_window;                /* in a call with OVER, or in its window */
+    bool in_pivot;                 /* whose groups are the columns that no aggregate names */
     bool has_aggregate;            /* set when one was resolved */
     bool has_lateral;              /* set when a select item named another */
     uint32_t n_items;              /* select list so far: aliases */

@@ -3,7 +3,10 @@
  *   one set of distinct arguments   GROUP BY g, x below, with the other aggregates half done; GROUP BY g above
  *   several sets, or aggregates     each row once for each set and once for the others; then the same, in one pass
  *   that cannot be done in halves */
+#include <float.h>
+
 #include "optimizer.h"
+#include "roles/common/value/decimal.h"
 #include "roles/common/functions/aggregate/aggregate.h"
 
 struct list {
@@ -35,7 +38,7 @@ static const struct sc_expr *cast(struct sc_arena *a, const struct sc_expr *e, c
 static struct sc_error *normalize(struct sc_opt *o, const struct sc_expr *e, const struct sc_expr **ret) {
     *ret = e;
     if (!e->distinct) return NULL;
-    bool idle = e->fn == SC_F_MIN || e->fn == SC_F_MAX || e->fn == SC_F_ANY_VALUE || e->n_args == 0;
+    bool idle = e->fn == SC_F_MIN || e->fn == SC_F_MAX || e->fn == SC_F_ANY_VALUE || e->fn == SC_F_FIRST || e->fn == SC_F_LAST || e->n_args == 0;
     struct sc_expr *x = SC_NEW(o->a, struct sc_expr);
     SC_TRY_ALLOC(x);
     *x = *e;
@@ -103,6 +106,23 @@ static const struct sc_type *sum_type(struct sc_opt *o, const struct sc_type *t)
     return t->id == SC_T_DECIMAL ? sc_type_decimal(o->a, SC_MIN(t->precision + 10u, (unsigned)SC_DECIMAL_MAX), t->scale) : sc_type_of(SC_T_DOUBLE);
 }
 
+/* As the kernel of avg does for narrow decimals: the unscaled sum by the count, and then by the unit. */
+static struct sc_error *divide_as_doubles(struct sc_opt *o, const struct sc_expr *sum, const struct sc_expr *n, const struct sc_type *to,
+                                          const struct sc_expr **ret) {
+    const struct sc_type *real = sc_type_of(SC_T_DOUBLE), *unit_type = sc_type_decimal(o->a, DBL_DIG, 0), *wide = sc_type_decimal(o->a, SC_DECIMAL_MAX, sum->type->scale);
+    const struct sc_expr *unit = unit_type ? sc_expr_literal(o->a, unit_type, (struct sc_value){.i = (int64_t)sc_pow10[sum->type->scale]}) : NULL;
+    SC_TRY_ALLOC(*ret = unit && wide ? sc_expr_call2(o->a, SC_F_MUL, wide, sum, unit) : NULL);
+    SC_TRY_ALLOC(*ret = cast(o->a, *ret, real));
+    for (int i = 0; i < 2; i++) {
+        const struct sc_expr *by = cast(o->a, i ? unit : n, real);
+        struct sc_expr *ratio = by ? sc_expr_call2(o->a, SC_F_DIV, real, *ret, by) : NULL;
+        SC_TRY_ALLOC(*ret = ratio);
+        sc_expr_set_mode(ratio, SC_LEGACY);
+    }
+    SC_TRY_ALLOC(*ret = cast(o->a, *ret, to));
+    return NULL;
+}
+
 static struct sc_error *average(struct sc_opt *o, struct halves *h, const struct sc_expr *e, const struct sc_expr **ret) {
     const struct sc_type *t = sum_type(o, e->args[0]->type), *n_type = sc_type_of(SC_T_LONG);
     SC_TRY_ALLOC(t);
@@ -112,6 +132,7 @@ static struct sc_error *average(struct sc_opt *o, struct halves *h, const struct
     SC_TRY(partial(o, e, SC_F_COUNT, n_type, arg, &n));
     SC_TRY(half(o, h, sum, SC_F_SUM, &sum));
     SC_TRY(half(o, h, n, SC_F_SUM, &n));
+    if (t->id == SC_T_DECIMAL && e->type->precision <= DBL_DIG) return divide_as_doubles(o, sum, n, e->type, ret);
     if (t->id == SC_T_DECIMAL) SC_TRY_ALLOC(t = sc_type_decimal(o->a, 20, 0));
     SC_TRY_ALLOC(n = cast(o->a, n, t));
     struct sc_expr *ratio = sc_expr_call2(o->a, SC_F_DIV, e->type, sum, n);

@@ -88,9 +88,12 @@ static int compare_bound(const struct sc_winfn_state *s, int side, const unsigne
     const struct sc_rowcol *x = &op->sort.layout->cols[key->row], *y = &op->sort.layout->cols[s->fn->bounds[side]];
     bool nx = sc_row_null(x, row), ny = sc_row_null(y, of);
     int r;
-    if (nx != ny) return nx == key->nulls_last ? 1 : -1;
+    const bool is_real = x->phys == SC_P_F32 || x->phys == SC_P_F64, has_overflowed = ny && !is_real && !sc_row_null(x, of);
+    if (nx != (ny && !has_overflowed)) return nx == key->nulls_last ? 1 : -1;
     if (nx) return 0;
-    if (x->phys == SC_P_F32 || x->phys == SC_P_F64) {
+    if (has_overflowed) {
+        r = whole_at(x, of) < 0 ? 1 : -1;
+    } else if (is_real) {
         double a = real_at(x, row), b = real_at(y, of);
         r = a != a || b != b ? (a != a) - (b != b) : (a > b) - (a < b); /* NaN is the greatest */
     } else {

@@ -154,6 +154,12 @@ static struct sc_error *value_bounds(struct over *o) {
         if (!moves(t, o->offset[i].e->type) || !(sc_type_is_numeric(t) || as_is))
             return sc_error_at(SC_ERR(RANGE_FRAME_TYPE, {"sqlExpr", sql}, {"orderSpecType", sc_an_type(an, t)}, {"valueBoundaryType", sc_an_type(an, o->offset[i].e->type)}), o->w->at);
         SC_TRY(signed_offset(o, i, desc, &by));
+        if (t->id == SC_T_DECIMAL || (sc_type_is_integral(t) && !an->types.ansi)) { /* null means beyond all values of the type */
+            struct sc_expr *bound = sc_expr_call2(an->a, SC_F_ADD, t, o->order[0].e, by.e);
+            SC_TRY_ALLOC(o->bounds[i] = bound);
+            sc_expr_set_mode(bound, SC_TRY);
+            continue;
+        }
         SC_TRY(sc_an_apply(o->c, SC_F_ADD, (struct sc_typed[]){o->order[0], by}, 2, &by));
         if (by.e->type->id != t->id) SC_TRY(sc_an_explicit_cast(o->c->f, &by, t, SC_ANSI, by.label));
         o->bounds[i] = by.e;

@@ -26,7 +26,7 @@ static struct sc_error *want(struct sc_call *c, uint32_t i, enum sc_type_id id) 
 
 /* The common type, without strings turning into numbers or the reverse. */
 static const struct sc_type *common(struct sc_call *c, const struct sc_type *x, const struct sc_type *y) {
-    if (c->fn != SC_F_CONCAT && x->id != SC_T_VOID && y->id != SC_T_VOID && sc_type_is_string(x) != sc_type_is_string(y)) return NULL;
+    if (c->fn != SC_F_CONCAT && c->fn != SC_F_SEQUENCE && x->id != SC_T_VOID && y->id != SC_T_VOID && sc_type_is_string(x) != sc_type_is_string(y)) return NULL;
     return sc_co_wider(&c->f->an->types, x, y);
 }
 

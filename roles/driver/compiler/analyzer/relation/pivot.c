@@ -146,6 +146,7 @@ static bool note_column(const struct sc_expr *e, void *ctx) {
 
 static struct sc_error *resolve_pivot(struct pivot *p, struct sc_frame *f) {
     const struct sc_ast_rel *r = p->r;
+    f->in_pivot = !r->pivot.has_groups;
     SC_TRY_ALLOC(p->aggs = SC_NEW_N(p->an->a, struct sc_typed, r->pivot.n_aggs));
     SC_TRY_ALLOC(p->keys = SC_NEW_N(p->an->a, struct sc_typed, r->pivot.n_columns));
     for (uint32_t i = 0; i < r->pivot.n_aggs; i++) {

@@ -444,7 +444,7 @@ static struct sc_error *count(struct sc_call *c) {
         nullable |= c->args[i].e->nullable;
         if (c->ast->distinct) SC_TRY(sc_an_key(c->f->an, &c->args[i].e));
     }
-    if (!nullable) c->n = 0; /* counts every row */
+    if (!nullable && !c->f->in_pivot) c->n = 0; /* counts every row */
     return sc_an_build(c, of(SC_T_LONG));
 }
 
