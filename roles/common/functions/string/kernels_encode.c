@@ -73,6 +73,7 @@ SC_TEXTS(k_base32, base32)
 /* strict: nothing but digits, blanks and either no = or the right number. Otherwise what is no digit is passed over, as in MIME. */
 static bool read_base64(struct sc_str s, bool strict, struct sc_buf *b) {
     uint32_t have = 0, n = 0, pads = 0;
+    if (strict) s = sc_str_trim(s);
     for (size_t k = 0; k < s.n; k++) {
         int v = sc_base64_digit(s.p[k]);
         if (s.p[k] == '=') {
@@ -90,7 +91,7 @@ static bool read_base64(struct sc_str s, bool strict, struct sc_buf *b) {
         }
     }
     n %= 4;
-    if (n == 1 || (pads && pads != 4 - n) || (strict && pads > 2)) return false;
+    if (n == 1 || (pads && pads != 4 - n)) return false;
     if (n >= 2) sc_put_u8(b, (uint8_t)(n == 2 ? have >> 4 : have >> 10));
     if (n == 3) sc_put_u8(b, (uint8_t)(have >> 2));
     return true;
