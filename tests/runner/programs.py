@@ -13,7 +13,11 @@ from pathlib import Path
 from .supervisor import ROOT
 
 LOAD_THE_LIBRARY = {"tests/peers/test_arrow_export.py", "tests/peers/test_capi.py"}
-LOAD_THE_LIBRARY |= {"tests/sql/test_ignored_settings.py", "tests/sql/test_partitions.py"}
+LOAD_THE_LIBRARY |= {
+    "tests/sql/test_ignored_settings.py",
+    "tests/sql/test_partitions.py",
+    "tests/python/test_values.py",
+}
 
 
 def matching(*patterns):
