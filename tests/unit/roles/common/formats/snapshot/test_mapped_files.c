@@ -144,7 +144,7 @@ static struct sc_delete_file write_plain(const char *format, const struct field 
 static void print_batch(struct sc_buf *out, const struct sc_batch *b) {
     for (uint32_t i = 0; i < sc_batch_count(b); i++)
         for (uint32_t k = 0; k < b->n_cols; k++) {
-            ok(sc_value_print_cast(out, &b->cols[k], sc_batch_row(b, i), NULL, sc_print_style("UTF-8")));
+            ok(sc_value_print(out, &b->cols[k], sc_batch_row(b, i), NULL, SC_PRINT_CAST));
             sc_put_u8(out, k + 1 < b->n_cols ? '|' : '\n');
         }
 }
