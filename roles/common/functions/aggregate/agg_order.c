@@ -86,7 +86,7 @@ static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, co
         if (sc_vec_is_null(&cols[0], row)) continue;
         const struct sc_strv *s = (const struct sc_strv *)sc_vec_values(&cols[0]) + sc_vec_index(&cols[0], row);
         SC_TRY(room(g, s->n, heap));
-        memcpy(g->p + g->n, sc_strv_ptr(s), s->n);
+        if (s->n) memcpy(g->p + g->n, sc_strv_ptr(s), s->n);
         g->n += s->n;
         g->rows += ((const int64_t *)sc_vec_values(&cols[1]))[sc_vec_index(&cols[1], row)];
     }

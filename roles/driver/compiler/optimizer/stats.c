@@ -1,6 +1,7 @@
 #include "stats.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/common/value/decimal.h"
 
 #include <math.h>
 
@@ -115,7 +116,7 @@ static struct sc_attr_stats relation_attr(const struct sc_relation *r, uint32_t 
         s.filtered_rows = s.filtered_distinct = fmax(rows, 1);
     }
     s.distinct = fmin(s.distinct, s.of_rows);
-    if (s.has_exact) s.distinct = fmin(s.distinct, (double)(s.hi - s.lo) + 1);
+    if (s.has_exact) s.distinct = fmin(s.distinct, (double)((sc_u128)s.hi - (sc_u128)s.lo) + 1);
     return s;
 }
 
