@@ -257,6 +257,14 @@ static struct sc_error *finish_sum(const struct sc_agg_fn *f, void *const *state
     return NULL;
 }
 
+/* As Spark does for narrow decimals. Only near a half do the double's decimal digits decide, which take long to find. */
+static bool mean_by_doubles(const struct exact *s, unsigned scale, const struct sc_type *t, sc_i128 *ret) {
+    const double mean = (double)s->sum / (double)s->n / (double)sc_pow10[scale], unscaled = mean * (double)sc_pow10[t->scale];
+    if (fabs(unscaled - floor(unscaled) - 0.5) <= fabs(unscaled) * 2 * DBL_EPSILON) return sc_decimal_from_f64(mean, t->precision, t->scale, ret);
+    *ret = llround(unscaled);
+    return sc_decimal_fits(*ret, t->precision);
+}
+
 static struct sc_error *finish_avg(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
     const struct sc_expr *e = f->agg;
     const struct sc_type *t = e->type;
@@ -273,11 +281,8 @@ static struct sc_error *finish_avg(const struct sc_agg_fn *f, void *const *state
         }
         sc_i128 r;
         unsigned digits = t->id == SC_T_DECIMAL ? t->precision : SC_DECIMAL_MAX;
-        if (digits <= DBL_DIG) { /* Spark divides doubles then, which decides ties */
-            if (sc_decimal_from_f64((double)s->sum / (double)s->n / (double)sc_pow10[scale], digits, t->scale, &r) && put(out, i, r)) continue;
-        } else if (s->sum != LOST && sc_decimal_div(s->sum, scale, s->n, 0, digits, t->scale, &r) && put(out, i, r)) {
-            continue;
-        }
+        const bool fits = digits <= DBL_DIG ? mean_by_doubles(s, scale, t, &r) : s->sum != LOST && sc_decimal_div(s->sum, scale, s->n, 0, digits, t->scale, &r);
+        if (fits && put(out, i, r)) continue;
         if (e->mode == SC_ANSI) return sc_error_at(does_not_fit(e, s->sum, scale), e->at);
         sc_bit_clear(out->valid, i);
     }
