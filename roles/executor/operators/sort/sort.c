@@ -245,6 +245,8 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
     if (r->n_pages + r->n_heap < RUN_PAGES || !sc_mem_can_spill(op->node.exec->pool)) return NULL;
     size_t bytes = sc_rows_bytes(r) + r->n * 24, share = sc_mem_share(op->node.exec->pool) / s->w->exec->width / 4;
     if (bytes <= share) return NULL;
+    const double of_all_threads = (double)atomic_load_explicit(&r->mem->bytes, memory_order_relaxed) / (double)sc_rows_bytes(r) * (double)bytes;
+    if (of_all_threads <= (double)share * s->w->exec->width) return NULL; /* of many threads only a few may get rows */
     return op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 ? trim(op, p) : sc_sort_part_write(op, p);
 }
 
