@@ -103,20 +103,24 @@ $(BUILD)/obj/%.o: %.c | $(GEN_H) $(SKEL)
 
 $(OBJ): VERSION # peers compare it
 
+# Through a response file, since Linux limits a shell command to 128 KiB, which a long $(BUILD) exceeds.
+object_list = $(BUILD)/obj/$(notdir $(@D))-$(@F).list
+listed = $(shell mkdir -p $(BUILD)/obj)$(file >$(object_list),$1)@$(object_list)
+
 $(LIB_A): $(OBJ)
 	@rm -f $@
 	$(call say,AR,$@)
-	$(Q)ar rcsDT $@ $(OBJ)
+	$(Q)ar rcsDT $@ $(call listed,$(OBJ))
 
 $(LIB_SO): $(OBJ) packaging/libsparkc.map
 	$(call say,LINK,$@)
-	$(Q)$(CC) $(CFLAGS) -shared -Wl,-z,defs -Wl,-soname,libsparkc.so.0 -Wl,--version-script=packaging/libsparkc.map -o $@ $(OBJ) $(LDFLAGS) $(LIBS)
+	$(Q)$(CC) $(CFLAGS) -shared -Wl,-z,defs -Wl,-soname,libsparkc.so.0 -Wl,--version-script=packaging/libsparkc.map -o $@ $(call listed,$(OBJ)) $(LDFLAGS) $(LIBS)
 	@ln -sf libsparkc.so $(BUILD)/libsparkc.so.0
 
 # The program has the library's soname and exports, so the loader binds a submitted shared object to the running engine.
 PROGRAM_PARTS := $(BUILD)/obj/cmd/main.o $(OBJ) packaging/libsparkc.map
 link_program = $(CC) $(CFLAGS) -pie -Wl,--export-dynamic,-soname,libsparkc.so.0,--version-script=packaging/libsparkc.map \
-    -o $@ $(filter %.o,$(PROGRAM_PARTS)) $(LDFLAGS) $(PROGRAM_LIBS)
+    -o $@ $(call listed,$(filter %.o,$(PROGRAM_PARTS))) $(LDFLAGS) $(PROGRAM_LIBS)
 
 $(BIN): $(PROGRAM_PARTS)
 	$(call say,LINK,$@)
@@ -154,7 +158,7 @@ $(TEST_OBJ) $(UNIT:%.c=$(BUILD)/obj/%.o): VERSION
 $(TEST_SO): $(OBJ)
 	@mkdir -p $(@D)
 	$(call say,LINK,$@)
-	$(Q)$(CC) $(CFLAGS) -shared -Wl,-soname,$(@F) -o $@ $(OBJ) $(LDFLAGS) $(TEST_LDFLAGS) $(LIBS)
+	$(Q)$(CC) $(CFLAGS) -shared -Wl,-soname,$(@F) -o $@ $(call listed,$(OBJ)) $(LDFLAGS) $(TEST_LDFLAGS) $(LIBS)
 
 # The recipe of a test program: its objects, then `| test-library`.
 .PHONY: test-library
