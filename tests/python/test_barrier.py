@@ -15,6 +15,13 @@ from server import connect_server
 from support.harness import until
 
 
+@pytest.fixture(scope="module")
+def server():
+    """The tests count its slots."""
+    with connect_server("--master", "local[2]") as process:
+        yield process
+
+
 def in_barrier(df, work):
     """A row for each task, with what work(context, number of its rows) returns."""
 

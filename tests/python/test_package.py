@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from programs import SESSION, output
 from server import BUILD, ROOT, WAIT_S
+from support.harness import IS_SANITIZED
 
 
 def run(*command, **options):
@@ -19,6 +20,8 @@ def run(*command, **options):
 @pytest.fixture(scope="module")
 def venv(tmp_path_factory):
     """It borrows pyspark and pytest from this Python, so that the test needs no package index."""
+    if IS_SANITIZED:
+        pytest.skip("a wheel does not bundle the sanitizers' libraries")
     directory = tmp_path_factory.mktemp("wheel")
     run(
         "make",
