@@ -295,7 +295,7 @@ static void numbers_are_read_as_casts_do(void **s) {
     assert_true(sc_parse_i64(SC_STR("1.5"), true, &i) && i == 1);
     assert_true(sc_parse_i64(SC_STR("-.5"), true, &i) && i == 0);
     assert_false(sc_parse_i64(SC_STR("+"), true, &i));
-    assert_false(sc_parse_i64(SC_STR("."), true, &i));
+    assert_true(sc_parse_i64(SC_STR("."), true, &i) && i == 0); /* as in Spark */
     assert_true(sc_parse_f64(SC_STR("1.5E3"), &d) && d == 1500);
     assert_true(sc_parse_f64(SC_STR("1.5f"), &d) && d == 1.5);
     assert_true(sc_parse_f64(SC_STR("123456789012345678901234567890"), &d) && d == 123456789012345678901234567890.0);
