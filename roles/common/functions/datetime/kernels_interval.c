@@ -58,8 +58,8 @@ static struct sc_error *k_calendar(struct sc_call *c) {
 
 static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)a;
-    bool zoned = e->type->id == SC_T_TIMESTAMP || e->type->id == SC_T_DATE;
-    for (uint32_t i = 0; i < e->n_args; i++) zoned |= e->args[i]->type->id == SC_T_TIMESTAMP;
+    bool zoned = e->type->id == SC_T_TIMESTAMP;
+    for (uint32_t i = 0; i < e->n_args; i++) zoned |= e->args[i]->type->id == SC_T_TIMESTAMP || (e->type->id == SC_T_DATE && e->args[i]->type->id == SC_T_INTERVAL);
     const struct sc_zone *zone = NULL;
     if (zoned) SC_TRY(sc_env_zone(env, &zone));
     *ret = zone;
