@@ -17,7 +17,7 @@ struct style {
     enum sc_print_as as;
     struct sc_cast_style cast;
     bool upper_nulls; /* inside nested values too */
-    const struct sc_str *csv_null; /* for nulls inside nested values; NULL: this is no CSV */
+    const struct sc_str *csv_null; /* for nulls inside nested values; NULL for other formats */
     bool ml_vectors;  /* as pyspark.ml prints them, not as structs */
 };
 

@@ -70,7 +70,7 @@ static struct sc_error *base32(struct sc_call *c, uint32_t i, struct sc_buf *b) 
 }
 SC_TEXTS(k_base32, base32)
 
-/* strict: nothing but digits, blanks and either no = or the right number. Otherwise what is no digit is passed over, as in MIME. */
+/* strict: nothing but digits, blanks and either no = or the right number. Otherwise invalid characters are skipped, as in MIME. */
 static bool read_base64(struct sc_str s, bool strict, struct sc_buf *b) {
     uint32_t have = 0, n = 0, pads = 0;
     if (strict) s = sc_str_trim(s);
@@ -103,7 +103,7 @@ static struct sc_error *unbase64(struct sc_call *c, uint32_t i, struct sc_buf *b
 }
 SC_TEXTS(k_unbase64, unbase64)
 
-/* As Apache Commons Codec: it ends at the first =, and passes over what is no digit. */
+/* As Apache Commons Codec: it ends at the first =, and skips invalid characters. */
 static struct sc_error *unbase32(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
     uint32_t have = 0, n = 0;
