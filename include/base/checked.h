@@ -21,7 +21,7 @@
 
 /* What changes how a query runs. The variable SC_CHECKED_OFF lists those to turn off, in lower case. */
 enum sc_stress {
-    SC_STRESS_SIZES,  /* base/sizes.h */
+    SC_STRESS_SIZES,  /* roles/common/column/sizes.h */
     SC_STRESS_FORMS,  /* batches come as constants, dictionaries and selections in turn */
     SC_STRESS_HASHES, /* similar values have equal hashes */
     SC_STRESS_SPLITS, /* the sizes that decide how many partitions and files there are */

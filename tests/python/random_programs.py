@@ -114,6 +114,15 @@ POSITIONAL = [
     "{0}.orderBy(F.rand($N)).limit(200)",
     "{0}.withColumn('v', F.row_number().over(Window.orderBy(F.monotonically_increasing_id())).cast('long'))",
 ]
+ORDERED = [
+    "{0}.dropDuplicates([<'k'|'k', 's'|'id'>])",
+    "{0}.groupBy('k').agg(F.<first|last|mode>('id').alias('id'), F.<max|min>_by('v', 's').alias('v'),"
+    " F.last('s', True).alias('s')).select(COLUMNS)",
+    "{0}.<groupBy|rollup>('s').agg(F.expr('bigint(hash(collect_list(<|DISTINCT >id))) % 999 id'),"
+    " F.any_value('k').alias('k'), F.max('v').alias('v')).select(COLUMNS)",
+]
+UNORDERED = re.compile(r"cache|InArrow|row_number|lag")  # the exceptions of docs/random.md
+PYTHON = re.compile(r"label|filled|unpredictable|token|is_number|parse|InArrow")
 SELECTIVE = [  # these tempt the engine to remove rows early, so they often follow a positional step
     "{0}.join(F.broadcast(spark.range(<2|300>, 1200, <2|13>)), 'id', '<inner|semi>')",
     "{0}.join(F.broadcast(spark.range(1, 20, 2).toDF('k')), 'k').select(COLUMNS)",
@@ -231,10 +240,11 @@ def generate(seed):
         may_combine = sum(len(step.inputs) == 2 for step in program.values()) < COMBINING_STEPS_MAX
         names = list(program)
         weights = [5, 4 * has_positions, 8 * program[names[-1]].is_positional, 2 * may_combine]
-        kind = draw.choices([PLAIN, POSITIONAL, SELECTIVE, COMBINING], weights)[0]
+        weights.append(3 * (has_positions and not UNORDERED.search(source_code(program))))
+        kind = draw.choices([PLAIN, POSITIONAL, SELECTIVE, COMBINING, ORDERED], weights)[0]
         inputs = [names[-1], draw.choice(names)] if kind is COMBINING else [names[-1]]
         draw.shuffle(inputs)
-        program[f"d{len(names)}"] = Step(expand(draw, draw.choice(kind)), tuple(inputs), kind is POSITIONAL)
+        program[f"d{len(names)}"] = Step(expand(draw, draw.choice(kind)), tuple(inputs), kind in (POSITIONAL, ORDERED))
     return ending_at(program, result_of(program)), {key: draw.choice(values) for key, values in SETTINGS.items()}
 
 

@@ -15,7 +15,7 @@ from pyspark.sql import SparkSession
 from server import connect_server
 from support.harness import seeds
 
-PROGRAMS = 130  # about half a minute
+PROGRAMS = 100  # about a minute
 
 
 def rows_of(df):
@@ -59,13 +59,14 @@ def engines(remote, tmp_path):
     programs.write_tables(tmp_path)
     with contextlib.ExitStack() as stack:
         sessions = []
-        for master in ("local[1]", "local[3]"):
+        for master in ("local[1]", "local[2]", "local[64]"):
             server = stack.enter_context(connect_server("--master", master))
             sessions.append(SparkSession.builder.remote(server.url).create())
             stack.callback(sessions[-1].stop)
         yield {
             "reference": Engine(sessions[0], tmp_path, 2048, excluded="*"),
             "threads": Engine(sessions[1], tmp_path, 64),
+            "many threads": Engine(sessions[2], tmp_path, 64),
             "cluster": Engine(remote, tmp_path, 100),
         }
 
@@ -74,7 +75,8 @@ def fault(engines, program, recreated):
     where = "reference"
     try:
         expected = engines[where].run(program)
-        for where in ("threads", "cluster"):
+        starts_workers = programs.PYTHON.search(programs.source_code(program))  # 64 of them would take seconds
+        for where in ("threads", "cluster") if starts_workers else ("threads", "many threads", "cluster"):
             if found := difference(expected, engines[where].run(program)):
                 return f"{where}: {found}"
         where = f"threads, with {recreated} created anew"

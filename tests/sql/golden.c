@@ -179,6 +179,7 @@ static bool has_order(const char *sql) {
 }
 
 static bool agrees(struct sc_client *c, struct sc_arena *a, const char *sql, const char *schema, const char *output) {
+    if (strstr(sql, ".`https://")) return false; /* sparkc would read that URL, and tests contact no other host */
     char *rows = NULL, *type = NULL, *want_class = NULL;
     size_t n, m, end;
     const char *class = strstr(output, "\"errorClass\" : \"");

@@ -163,7 +163,7 @@ static bool window_eq(const struct sc_window_spec *a, const struct sc_window_spe
 }
 
 bool sc_expr_same_settings(const struct sc_expr *a, const struct sc_expr *b) {
-    return a->legacy == b->legacy && (a->zone && b->zone ? !strcmp(a->zone, b->zone) : a->zone == b->zone);
+    return a->legacy == b->legacy && a->order == b->order && (a->zone && b->zone ? !strcmp(a->zone, b->zone) : a->zone == b->zone);
 }
 
 bool sc_expr_eq(const struct sc_expr *a, const struct sc_expr *b) {

@@ -57,6 +57,17 @@ struct sc_window_spec {
     const struct sc_window_spec *within; /* an aggregate with WITHIN GROUP: its own, whose keys are among the n_args */
 };
 
+/* How an aggregate is kept independent of the order in which its rows arrive (functions/aggregate/position.h). */
+enum sc_agg_order {
+    SC_ORDER_ARRIVAL,     /* it is not */
+    SC_ORDER_SETTLED,     /* it need not be: that order is fixed, or cannot show in the result */
+    SC_ORDER_BY_POSITION, /* its last SC_POSITION_ARGS arguments are the row's position */
+    SC_ORDER_SAME_ROW,    /* physical plans only: first or last of the row that the previous such call by position picks */
+    SC_ORDER_EXACT_SUM,   /* physical plans only: floating-point numbers are added in fixed point */
+    SC_ORDER_COUNT
+};
+#define SC_POSITION_ARGS 2u
+
 struct sc_expr {
     uint8_t kind;     /* enum sc_expr_kind */
     uint8_t phys;     /* enum sc_phys of the result */
@@ -68,6 +79,7 @@ struct sc_expr {
     uint32_t col;     /* COLUMN, VAR, OUTER; CALL of SC_F_FIELD: which field */
     uint32_t n_args;
     uint32_t call_site; /* a non-deterministic CALL: copies with one number share a value, as in BETWEEN; 0: none does */
+    uint8_t order;    /* AGG: enum sc_agg_order */
     const struct sc_type *type;
     const struct sc_expr *const *args;
     const struct sc_expr *filter; /* AGG: rows that count, or NULL */
@@ -80,6 +92,9 @@ struct sc_expr {
                                    * anything when the user wrote the cast: sc_expr_sql leaves out the others */
     const char *zone;             /* CALL, CAST in a view or SQL function: its time zone; NULL: the session's */
 };
+
+/* Its arguments without those of a position. */
+static inline uint32_t sc_expr_own_args(const struct sc_expr *e) { return e->n_args - (e->order == SC_ORDER_BY_POSITION ? SC_POSITION_ARGS : 0); }
 
 /* Constructors; NULL when memory is exhausted. `phys` and `nullable` are derived (phys of a type: sc_phys_of). The mode of a
  * call is SC_ANSI: change it with sc_expr_set_mode. An aggregate function gives an SC_X_AGG. */
@@ -98,7 +113,7 @@ struct sc_expr *sc_expr_lambda(struct sc_arena *a, const struct sc_expr *body, c
 /* Field i of a struct, or of each struct of an array: then an array of them. */
 struct sc_expr *sc_expr_field(struct sc_arena *a, const struct sc_expr *e, uint32_t i);
 
-/* Do two nodes have the same `legacy` and `zone`? */
+/* Do two nodes have the same `legacy`, `order` and `zone`? */
 bool sc_expr_same_settings(const struct sc_expr *a, const struct sc_expr *b);
 /* Structural equality: places, names and call sites do not count. */
 bool sc_expr_eq(const struct sc_expr *a, const struct sc_expr *b);

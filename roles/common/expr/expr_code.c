@@ -97,7 +97,7 @@ void sc_expr_encode(struct sc_buf *b, const struct sc_expr *e) {
     sc_put_u8(b, e->kind);
     sc_put_u8(b, e->phys);
     sc_put_u8(b, (uint8_t)((e->nullable ? NULLABLE : 0) | (e->distinct ? DISTINCT : 0) | (e->filter ? FILTER : 0) | (e->at.set ? PLACE : 0) |
-                           (e->name.n ? NAME : 0) | e->mode << MODE_SHIFT | (e->legacy || e->zone ? SETTINGS : 0)));
+                           (e->name.n ? NAME : 0) | e->mode << MODE_SHIFT | (e->legacy || e->order || e->zone ? SETTINGS : 0)));
     sc_type_encode(b, e->type);
     if (e->at.set) {
         sc_put_varint(b, e->at.start);
@@ -106,8 +106,8 @@ void sc_expr_encode(struct sc_buf *b, const struct sc_expr *e) {
         sc_put_varint(b, e->at.column);
     }
     if (e->name.n) sc_put_str(b, e->name);
-    if (e->legacy || e->zone) {
-        sc_put_u8(b, e->legacy);
+    if (e->legacy || e->order || e->zone) {
+        sc_put_u8(b, (uint8_t)(e->legacy | e->order << 1));
         sc_put_str(b, sc_str_c(e->zone ? e->zone : ""));
     }
     if (has_number(e)) sc_put_varint(b, e->col);
@@ -145,6 +145,13 @@ static bool lambda_fits(const struct sc_expr *e) {
 }
 
 static bool args_fit(const struct sc_expr *e) {
+    if (e->order == SC_ORDER_BY_POSITION) {
+        struct sc_expr own = *e;
+        own.n_args = sc_expr_own_args(e);
+        own.order = SC_ORDER_ARRIVAL;
+        return e->n_args > SC_POSITION_ARGS && !e->window && e->args[own.n_args]->type->id == SC_T_BINARY &&
+               e->args[own.n_args + 1]->type->id == SC_T_LONG && args_fit(&own);
+    }
     if (e->kind == SC_X_CALL && e->fn == SC_F_FIELD) return field_fits(e);
     switch (e->kind) {
     case SC_X_CALL:
@@ -206,7 +213,10 @@ static bool decode_into(struct sc_arena *a, struct sc_reader *r, struct sc_expr 
     }
     if (flags & NAME && !(e->name = sc_arena_str(a, sc_get_str(r))).p) return false;
     if (flags & SETTINGS) {
-        e->legacy = sc_get_u8(r) != 0;
+        const uint8_t settings = sc_get_u8(r);
+        e->legacy = settings & 1;
+        e->order = settings >> 1;
+        if (e->order >= SC_ORDER_COUNT || (e->order && e->kind != SC_X_AGG)) return false;
         struct sc_str zone = sc_get_str(r);
         if (zone.n && !(e->zone = sc_arena_strndup(a, zone.p, zone.n))) return false;
     }

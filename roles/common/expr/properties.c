@@ -25,7 +25,7 @@ bool sc_node_is_strict(const struct sc_expr *e) {
 
 bool sc_node_is_deterministic(const struct sc_expr *e) {
     if (e->kind == SC_X_AGG)
-        return e->fn != SC_F_FIRST && e->fn != SC_F_LAST && e->fn != SC_F_ANY_VALUE;
+        return e->order != SC_ORDER_ARRIVAL || (e->fn != SC_F_FIRST && e->fn != SC_F_LAST && e->fn != SC_F_ANY_VALUE);
     if (e->kind != SC_X_CALL)
         return true;
     return e->fn == SC_F_PYTHON ? !e->distinct : info(e)->cls != SC_FC_VOLATILE;
@@ -43,7 +43,12 @@ bool sc_node_is_current_time(const struct sc_expr *e) {
 bool sc_node_ignores_order(const struct sc_expr *e, const struct sc_frame_spec *frame) {
     bool counts_rows = frame && frame->rows && info(e)->cls == SC_FC_AGG &&
                        (frame->start != SC_BOUND_UNBOUNDED_PRECEDING || frame->end != SC_BOUND_UNBOUNDED_FOLLOWING);
-    return declared[e->fn] == UNORDERED && !counts_rows;
+    return (declared[e->fn] == UNORDERED || e->order != SC_ORDER_ARRIVAL) && !counts_rows;
+}
+
+bool sc_node_is_float_sum(const struct sc_expr *e) {
+    return e->kind == SC_X_AGG && (e->fn == SC_F_SUM || e->fn == SC_F_AVG) && e->type->id == SC_T_DOUBLE &&
+           (e->args[0]->type->id == SC_T_DOUBLE || e->args[0]->type->id == SC_T_FLOAT);
 }
 
 /* ---- errors ---- */

@@ -21,6 +21,8 @@ bool sc_node_is_current_time(const struct sc_expr *e);
 /* An aggregate gives the same result for any order of its rows, but for rounding and a sketch's error. A window
  * function does so for any order of peer rows; `frame` is NULL for an aggregate of groups. */
 bool sc_node_ignores_order(const struct sc_expr *e, const struct sc_frame_spec *frame);
+/* sum or avg of floating-point numbers, whose rounding depends on that order. */
+bool sc_node_is_float_sum(const struct sc_expr *e);
 
 /* ---- of a tree, without the plans of its subqueries; expr.h has two more ---- */
 

@@ -24,6 +24,7 @@ struct walk {
     uint32_t recursion; /* the number of the innermost RECURSE */
     bool is_exact;
     bool is_pinned;         /* the layout of this node's rows counts, which a shared subplan would lose */
+    uint32_t n_positions;   /* such operators above this node: it may be shared only together with them */
     uint64_t n_unique;      /* nodes that were made to differ from all others */
     struct sc_map subplans; /* their fingerprints */
 };
@@ -127,7 +128,7 @@ static struct sc_error *put_expr(const struct sc_expr *e, void *scope, const str
         put_column(s, e->col);
         return NULL;
     }
-    sc_put_u8(b, (uint8_t)(e->distinct | e->legacy << 1 | (e->filter != NULL) << 2 | e->mode << 3));
+    sc_put_u8(b, (uint8_t)(e->distinct | e->legacy << 1 | (e->filter != NULL) << 2 | e->mode << 3 | e->order << 5));
     sc_put_varint(b, e->fn);
     sc_put_varint(b, e->col);
     sc_put_varint(b, e->n_args);
@@ -309,6 +310,7 @@ static void put_members(struct scope *s) {
         put_address(b, n->stateful.op);
         break;
     case SC_L_PIN:
+    case SC_L_POSITION:
     case SC_L_PYTHON_EVAL:
     case SC_L_FILTER:
     case SC_L_PROJECT:
@@ -327,10 +329,12 @@ static struct sc_error *put_node(struct scope *s) {
     const bool is_pinned = s->walk->is_pinned;
     if (is_pinned)
         make_unique(s);
-    s->walk->is_pinned = sc_logical_pins_input(n, is_pinned);
+    s->walk->is_pinned = n->op == SC_L_POSITION ? is_pinned : sc_logical_pins_input(n, is_pinned);
+    s->walk->n_positions += n->op == SC_L_POSITION;
     for (uint32_t c = 0; c < n->n_children; c++) /* the right side of a join may be lateral */
         SC_TRY(put_plan(s, n->op == SC_L_JOIN && c == 1 ? s : s->outer, n->children[c]));
     s->walk->is_pinned = is_pinned;
+    s->walk->n_positions -= n->op == SC_L_POSITION;
     bool passes_columns = sc_logical_info(n)->output != SC_L_OUTPUT_OWN;
     for (uint32_t i = 0; i < n->n_out; i++) {
         sc_type_encode(&s->bytes, n->out[i].type);
@@ -382,7 +386,7 @@ static struct sc_error *fingerprint(struct walk *w, const struct scope *outer, c
     w->recursion = recursion;
     *ret = (struct sc_fingerprint){sc_digest_of(s.bytes.p, s.bytes.n), s.files};
     sc_buf_free(&s.bytes);
-    return e || !w->visit ? e : w->visit(n, ret, w->arg);
+    return e || !w->visit || (w->n_positions && !subplan) ? e : w->visit(n, ret, w->arg);
 }
 
 struct sc_error *sc_fingerprint(const struct sc_logical *plan, sc_fingerprint_fn visit, void *arg,

@@ -41,7 +41,8 @@ bool sc_logical_keeps_layout(const struct sc_logical *n) {
 }
 
 bool sc_logical_pins_input(const struct sc_logical *n, bool is_pinned) {
-    return n->op == SC_L_PIN || (is_pinned && (n->op == SC_L_LIMIT || sc_logical_keeps_layout(n)));
+    return n->op == SC_L_PIN || n->op == SC_L_POSITION ||
+           (is_pinned && (n->op == SC_L_LIMIT || sc_logical_keeps_layout(n)));
 }
 
 static bool any_in_list(const struct sc_expr *const *v, size_t n, bool (*test)(const struct sc_expr *e)) {

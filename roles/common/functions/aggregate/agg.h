@@ -30,6 +30,19 @@ static inline const void *sc_agg_values(const struct sc_vec *v, const uint32_t *
 static inline bool sc_agg_is_null(const struct sc_vec *v, const uint32_t *sel, uint32_t k) { return sc_vec_is_null(v, sel ? sel[k] : k); }
 static inline bool sc_agg_has_nulls(const struct sc_vec *v) { return v->valid || v->phys == SC_P_NONE; }
 
+/* first(x, true), last(x, true): rows with a null do not count. */
+static inline bool sc_agg_ignores_nulls(const struct sc_expr *agg) { return agg->n_args > 1 && !agg->args[1]->value->null && agg->args[1]->value->i; }
+/* Of first, last and any_value: does each row replace the value of its state? */
+static inline bool sc_agg_overwrites(const struct sc_expr *agg) { return agg->fn == SC_F_LAST || agg->order == SC_ORDER_BY_POSITION || agg->order == SC_ORDER_SAME_ROW; }
+
+/* Without groups every row has the same state; then a chunk is aggregated apart from it, which vectorises. n > 0. */
+static inline bool sc_agg_is_one_state(void *const *states, uint32_t n) {
+    if (states[0] != states[n - 1]) return false;
+    uintptr_t differ = 0;
+    for (uint32_t i = 0; i < n; i++) differ |= (uintptr_t)states[i] ^ (uintptr_t)states[0];
+    return !differ;
+}
+
 #define SC_AGG_NAME(f) SC_F("`%s`", sc_fn_info((enum sc_fn)(f)->agg->fn)->name) /* lives as long as the block that it stands in */
 static inline struct sc_error *sc_agg_damaged(const struct sc_agg_fn *f) {
     return SC_ERR(INTERNAL_ERROR, {"message", SC_F("The aggregation state of %s has an unexpected layout.", sc_fn_info((enum sc_fn)f->agg->fn)->name)});
@@ -136,5 +149,8 @@ bool sc_agg_whole(const struct sc_expr *agg, struct sc_agg_fn *ret);   /* what e
 bool sc_agg_distinct(const struct sc_expr *agg, struct sc_agg_fn *ret); /* approx_count_distinct */
 bool sc_agg_sketch(const struct sc_expr *agg, struct sc_agg_fn *ret);  /* sketches that grow value by value */
 bool sc_agg_ordered(const struct sc_expr *agg, struct sc_agg_fn *ret); /* what has WITHIN GROUP; listagg */
+bool sc_agg_picking(const struct sc_expr *agg, struct sc_agg_fn *ret); /* first and last by position */
+bool sc_agg_sequence(const struct sc_expr *agg, struct sc_agg_fn *ret); /* collect_list and its like by position */
+bool sc_agg_exact_sum(const struct sc_expr *agg, struct sc_agg_fn *ret);
 
 #endif

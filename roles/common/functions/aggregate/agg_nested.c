@@ -1,6 +1,7 @@
 /* Aggregates whose states grow, or hold arrays, maps and structs. Values are kept as strings of bytes (column/pack.h), whose order is
  * that of the values; outside an operator a state is such a string. */
 #include "agg.h"
+#include "list.h"
 #include "roles/common/column/pack.h"
 
 /* ---- min, max, first, last, any_value of nested values ---- */
@@ -39,9 +40,6 @@ static struct sc_error *bytes_of(struct sc_buf *b, const struct sc_vec *v, uint3
     return b->failed ? sc_error_no_memory() : NULL;
 }
 
-/* first(x, true), last(x, true): rows with a null do not count. */
-static bool ignores_nulls(const struct sc_expr *agg) { return agg->n_args > 1 && !agg->args[1]->value->null && agg->args[1]->value->i; }
-
 static bool is_extreme(const struct sc_agg_fn *f) { return f->agg->fn == SC_F_MIN || f->agg->fn == SC_F_MAX; }
 
 /* A row for the state; `b` is room for its bytes. */
@@ -53,7 +51,7 @@ static struct sc_error *see(const struct sc_agg_fn *f, struct packed *s, struct 
         SC_TRY(bytes_of(b, v, row, &bytes));
         return offer(f, s, bytes, heap);
     }
-    if (f->agg->fn != SC_F_LAST && s->has) return NULL;
+    if (!sc_agg_overwrites(f->agg) && s->has) return NULL;
     s->has = true;
     s->null = null;
     if (null) return NULL;
@@ -64,7 +62,7 @@ static struct sc_error *see(const struct sc_agg_fn *f, struct packed *s, struct 
 static struct sc_error *update_packed(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                       uint32_t n, struct sc_agg_heap *heap) {
     (void)n_args;
-    bool skip = !is_extreme(f) && ignores_nulls(f->agg), last = f->agg->fn == SC_F_LAST;
+    bool skip = !is_extreme(f) && sc_agg_ignores_nulls(f->agg), last = f->agg->fn == SC_F_LAST;
     struct sc_buf b = {0};
     struct sc_error *e = NULL;
     for (uint32_t i = 0; i < n && !e; i++) {
@@ -113,36 +111,23 @@ static struct sc_error *finish_packed(const struct sc_agg_fn *f, void *const *st
 
 /* ---- collect_list: values in chunks, one after another ---- */
 
-#define CHUNK_MIN 64u
 #define CHUNK_MAX 16384u
-#define PREFETCH_ROWS 6u
 
-struct chunk { /* whole items only */
-    struct chunk *next;
-    uint32_t used, cap;
-    char bytes[];
-};
+static void init_list(void *s) { memset(s, 0, sizeof(struct sc_agg_list)); }
 
-struct list {
-    struct chunk *first, *last;
-    uint64_t bytes;
-};
-
-static void init_list(void *s) { memset(s, 0, sizeof(struct list)); }
-
-static struct sc_error *chunk_new(struct sc_agg_heap *heap, uint32_t cap, struct chunk **ret) {
-    struct chunk *c = sc_agg_room(heap, sizeof *c + cap);
+static struct sc_error *chunk_new(struct sc_agg_heap *heap, uint32_t cap, struct sc_list_chunk **ret) {
+    struct sc_list_chunk *c = sc_agg_room(heap, sizeof *c + cap);
     SC_TRY_ALLOC(c);
-    *c = (struct chunk){.cap = cap};
+    *c = (struct sc_list_chunk){.cap = cap};
     *ret = c;
     return NULL;
 }
 
-static struct sc_error *append(struct list *l, const char *p, size_t n, struct sc_agg_heap *heap) {
-    struct chunk *c = l->last;
+struct sc_error *sc_list_append(struct sc_agg_list *l, const char *p, size_t n, struct sc_agg_heap *heap) {
+    struct sc_list_chunk *c = l->last;
     if (n > INT32_MAX / 2) return sc_error_no_memory();
     if (!c || c->cap - c->used < n) {
-        uint32_t cap = c ? SC_MIN(c->cap * 2, CHUNK_MAX) : CHUNK_MIN;
+        uint32_t cap = c ? SC_MIN(c->cap * 2, CHUNK_MAX) : SC_LIST_CHUNK_MIN;
         SC_TRY(chunk_new(heap, SC_MAX(cap, (uint32_t)n), &c));
         if (l->last)
             l->last->next = c;
@@ -157,7 +142,7 @@ static struct sc_error *append(struct list *l, const char *p, size_t n, struct s
 }
 
 /* Each value is its length and its bytes. */
-static struct sc_error *append_value(struct list *l, struct sc_buf *b, const struct sc_vec *v, uint32_t row, struct sc_agg_heap *heap) {
+static struct sc_error *append_value(struct sc_agg_list *l, struct sc_buf *b, const struct sc_vec *v, uint32_t row, struct sc_agg_heap *heap) {
     uint32_t n = 0;
     b->n = 0;
     sc_put_bytes(b, &n, sizeof n);
@@ -165,17 +150,17 @@ static struct sc_error *append_value(struct list *l, struct sc_buf *b, const str
     if (b->failed) return sc_error_no_memory();
     n = (uint32_t)(b->n - sizeof n);
     memcpy(b->p, &n, sizeof n);
-    return append(l, (const char *)b->p, b->n, heap);
+    return sc_list_append(l, (const char *)b->p, b->n, heap);
 }
 
 /* Goes through the values that a list has. A window keeps copies of earlier states, whose chunks have grown since: hence `left`. */
 struct item {
-    const struct chunk *chunk;
+    const struct sc_list_chunk *chunk;
     uint32_t at;
     uint64_t left;
 };
 
-static struct item items_of(const struct list *l) { return (struct item){l->first, 0, l->bytes}; }
+static struct item items_of(const struct sc_agg_list *l) { return (struct item){l->first, 0, l->bytes}; }
 
 static bool next_item(struct item *i, struct sc_str *ret) {
     if (!i->left) return false;
@@ -191,27 +176,6 @@ static bool next_item(struct item *i, struct sc_str *ret) {
     return true;
 }
 
-/* With many groups, the list, its last chunk's header and that chunk's end are three cache misses, each found through the one before.
- * GCC drops calls of a function that only prefetches. */
-static inline __attribute__((always_inline)) void prefetch_lists(void *const *states, uint32_t i, uint32_t n) {
-    if (n - i <= 3 * PREFETCH_ROWS) return;
-    const struct list *later = states[i + 2 * PREFETCH_ROWS], *soon = states[i + PREFETCH_ROWS];
-    __builtin_prefetch(states[i + 3 * PREFETCH_ROWS]);
-    __builtin_prefetch(later->last);
-    if (soon->last) __builtin_prefetch(soon->last->bytes + SC_MIN(soon->last->used + 16, soon->last->cap), 1);
-}
-
-/* The same for reading lists from their start. */
-static inline __attribute__((always_inline)) void prefetch_chunks(void *const *states, uint32_t i, uint32_t n) {
-    if (n - i <= 3 * PREFETCH_ROWS) return;
-    const struct list *later = states[i + 2 * PREFETCH_ROWS], *soon = states[i + PREFETCH_ROWS];
-    __builtin_prefetch(states[i + 3 * PREFETCH_ROWS]);
-    __builtin_prefetch(later->first);
-    __builtin_prefetch(later->last);
-    if (soon->first) __builtin_prefetch(soon->first->bytes + CHUNK_MIN - 1);
-    if (soon->first) __builtin_prefetch(soon->last->bytes + soon->last->used);
-}
-
 static struct sc_error *update_list(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                     uint32_t n, struct sc_agg_heap *heap) {
     (void)f, (void)n_args;
@@ -219,7 +183,7 @@ static struct sc_error *update_list(const struct sc_agg_fn *f, void *const *stat
     struct sc_error *e = NULL;
     for (uint32_t i = 0; i < n && !e; i++) {
         uint32_t row = sel ? sel[i] : i;
-        prefetch_lists(states, i, n);
+        sc_list_prefetch_ends(states, i, n);
         if (sc_vec_is_null(&args[0], row)) continue;
         e = append_value(states[i], &b, &args[0], row, heap);
     }
@@ -233,16 +197,16 @@ static struct sc_error *merge_list(const struct sc_agg_fn *f, void *const *state
     const struct sc_strv *x = sc_vec_values(&cols[0]);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
-        prefetch_lists(states, i, n);
+        sc_list_prefetch_ends(states, i, n);
         if (sc_vec_is_null(&cols[0], row)) continue;
         const struct sc_strv *v = &x[sc_vec_index(&cols[0], row)];
-        if (v->n) SC_TRY(append(states[i], sc_strv_ptr(v), v->n, heap));
+        if (v->n) SC_TRY(sc_list_append(states[i], sc_strv_ptr(v), v->n, heap));
     }
     return NULL;
 }
 
-static void copy_list(const struct list *l, char *to) {
-    const struct chunk *c = l->first;
+static void copy_list(const struct sc_agg_list *l, char *to) {
+    const struct sc_list_chunk *c = l->first;
     for (uint64_t left = l->bytes, n; left; left -= n, to += n, c = c->next) {
         n = SC_MIN(left, c->used); /* less in a copy of an earlier state */
         memcpy(to, c->bytes, n);
@@ -252,8 +216,8 @@ static void copy_list(const struct list *l, char *to) {
 /* All values as one string. Merging could not tell null from nothing when there is no memory for it: hence `failed`. */
 static void save_list(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *cols) {
     for (uint32_t i = 0; i < n; i++) {
-        const struct list *l = states[i];
-        prefetch_chunks(states, i, n);
+        const struct sc_agg_list *l = states[i];
+        sc_list_prefetch_starts(states, i, n);
         char *p = l->bytes <= INT32_MAX ? sc_arena_alloc(f->heap, l->bytes) : NULL;
         *f->failed |= !p;
         if (p) copy_list(l, p);
@@ -267,8 +231,8 @@ static struct sc_error *finish_list(const struct sc_agg_fn *f, void *const *stat
     uint64_t items = 0, bytes = 0;
     SC_TRY(sc_build_init(&b, f->heap, f->agg->type));
     for (uint32_t i = 0; i < n; i++) {
-        prefetch_chunks(states, i, n);
-        bytes += ((const struct list *)states[i])->bytes;
+        sc_list_prefetch_starts(states, i, n);
+        bytes += ((const struct sc_agg_list *)states[i])->bytes;
         for (struct item at = items_of(states[i]); next_item(&at, &v);) items++;
     }
     SC_TRY(sc_agg_fits(f, bytes));
@@ -287,19 +251,19 @@ static inline struct sc_error *update_words(uint32_t size, void *const *states, 
     const void *values = sc_vec_values(v);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
-        prefetch_lists(states, i, n);
+        sc_list_prefetch_ends(states, i, n);
         if (sc_vec_is_null(v, row)) continue;
         int64_t word; /* its low bytes come first */
         if (v->phys == SC_P_F64) memcpy(&word, (const double *)values + sc_vec_index(v, row), sizeof word);
         else word = (int64_t)sc_int_at(values, v->phys, sc_vec_index(v, row));
-        struct list *l = states[i];
-        struct chunk *c = l->last;
+        struct sc_agg_list *l = states[i];
+        struct sc_list_chunk *c = l->last;
         if (c && c->cap - c->used >= size) {
             memcpy(c->bytes + c->used, &word, size);
             c->used += size;
             l->bytes += size;
         } else {
-            SC_TRY(append(l, (const char *)&word, size, heap));
+            SC_TRY(sc_list_append(l, (const char *)&word, size, heap));
         }
     }
     return NULL;
@@ -324,7 +288,7 @@ static struct sc_error *finish_words(const struct sc_agg_fn *f, void *const *sta
     struct sc_build *items = &b.child[0];
     if (items->phys != sc_phys_of(f->agg->args[0]->type)) return sc_agg_damaged(f);
     for (uint32_t i = 0; i < n; i++) {
-        uint64_t own = ((const struct list *)states[i])->bytes;
+        uint64_t own = ((const struct sc_agg_list *)states[i])->bytes;
         if (own % items->size) return sc_agg_damaged(f);
         bytes += own;
     }
@@ -332,8 +296,8 @@ static struct sc_error *finish_words(const struct sc_agg_fn *f, void *const *sta
     sc_build_reserve(items, (uint32_t)SC_MIN(bytes / items->size, UINT32_MAX));
     if (items->failed || items->cap < bytes / items->size) return sc_error_no_memory();
     for (uint32_t i = 0; i < n; i++) {
-        const struct list *l = states[i];
-        prefetch_chunks(states, i, n);
+        const struct sc_agg_list *l = states[i];
+        sc_list_prefetch_starts(states, i, n);
         if (l->bytes) copy_list(l, (char *)items->data + (size_t)items->n * items->size);
         items->n += (uint32_t)(l->bytes / items->size);
         sc_build_close(&b);
@@ -346,7 +310,7 @@ static struct sc_error *finish_words(const struct sc_agg_fn *f, void *const *sta
 bool sc_agg_nested(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     const struct sc_type *bytes = sc_type_of(SC_T_BINARY);
     if (agg->fn == SC_F_COLLECT_LIST) {
-        *ret = (struct sc_agg_fn){.state_size = sizeof(struct list), .n_cols = 1, .cols = {bytes}, .col_phys = {SC_P_STR}, .init = init_list,
+        *ret = (struct sc_agg_fn){.state_size = sizeof(struct sc_agg_list), .n_cols = 1, .cols = {bytes}, .col_phys = {SC_P_STR}, .init = init_list,
                                   .update = update_list, .merge = merge_list, .save = save_list, .finish = finish_list, .agg = agg};
         enum sc_phys item = sc_phys_of(agg->args[0]->type); /* agg_whole.c comes here with other result types too */
         if (item == SC_P_I32 || item == SC_P_I64 || item == SC_P_F64) {

@@ -35,14 +35,6 @@ static const struct sc_type *sum_type(unsigned scale) {
 
 /* ---- count ---- */
 
-/* Without groups every row has the same state; then a chunk is summed apart from it, which vectorises. */
-static bool is_one_state(void *const *states, uint32_t n) {
-    if (states[0] != states[n - 1]) return false;
-    uintptr_t differ = 0;
-    for (uint32_t i = 0; i < n; i++) differ |= (uintptr_t)states[i] ^ (uintptr_t)states[0];
-    return !differ;
-}
-
 static void init_count(void *s) { *(int64_t *)s = 0; }
 
 static struct sc_error *update_count(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
@@ -51,7 +43,7 @@ static struct sc_error *update_count(const struct sc_agg_fn *f, void *const *sta
     (void)heap;
     bool nulls = false;
     for (uint32_t a = 0; a < n_args; a++) nulls |= sc_agg_has_nulls(&args[a]);
-    if (n && !nulls && is_one_state(states, n)) {
+    if (n && !nulls && sc_agg_is_one_state(states, n)) {
         *(int64_t *)states[0] += n;
         return NULL;
     }
@@ -129,7 +121,7 @@ TOTAL(int64_t)
                                        const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap) {                               \
         (void)f, (void)n_args, (void)heap;                                                                                        \
         T buf[SC_AGG_CHUNK];                                                                                                      \
-        bool nulls = sc_agg_has_nulls(&args[0]), one = n && !nulls && is_one_state(states, n);                                    \
+        bool nulls = sc_agg_has_nulls(&args[0]), one = n && !nulls && sc_agg_is_one_state(states, n);                             \
         if (args[0].phys == SC_P_NONE) return NULL;                                                                               \
         for (uint32_t k = 0, m; k < n; k += m) {                                                                                  \
             m = SC_MIN(n - k, SC_AGG_CHUNK);                                                                                      \
@@ -293,18 +285,10 @@ static struct sc_error *finish_avg(const struct sc_agg_fn *f, void *const *state
 
 static void init_real(void *s) { memset(s, 0, sizeof(struct real)); }
 
-#define LANES 8u
-#define LANES_FROM 128u /* fewer values are added one after another, as anyone would */
-
-/* Many values for one state: an addition need not wait for the one before it. */
+/* One after another, as Spark adds the rows of a partition. agg_exact_sum.c has sums of rows in any order. */
 #define REAL(T)                                                                                                                   \
     static double add_##T(double sum, const T *x, uint32_t n) {                                                                   \
-        double lanes[LANES] = {0};                                                                                                \
-        uint32_t i = 0;                                                                                                           \
-        for (; n >= LANES_FROM && i + LANES <= n; i += LANES)                                                                     \
-            for (uint32_t k = 0; k < LANES; k++) lanes[k] += (double)x[i + k];                                                    \
-        for (uint32_t k = 0; i && k < LANES; k++) sum += lanes[k];                                                                \
-        for (; i < n; i++) sum += (double)x[i];                                                                                   \
+        for (uint32_t i = 0; i < n; i++) sum += (double)x[i];                                                                     \
         return sum;                                                                                                               \
     }                                                                                                                             \
     static struct sc_error *update_##T(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, \
@@ -316,7 +300,7 @@ static void init_real(void *s) { memset(s, 0, sizeof(struct real)); }
         for (uint32_t k = 0, m; k < n; k += m) {                                                                                  \
             m = SC_MIN(n - k, SC_AGG_CHUNK);                                                                                      \
             const T *x = sc_agg_values(&args[0], sel, k, m, buf);                                                                 \
-            if (!nulls && is_one_state(states + k, m)) {                                                                          \
+            if (!nulls && sc_agg_is_one_state(states + k, m)) {                                                                   \
                 struct real *s = states[k];                                                                                       \
                 s->sum = add_##T(s->sum, x, m);                                                                                   \
                 s->n += m;                                                                                                        \

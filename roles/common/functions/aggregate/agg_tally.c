@@ -1,10 +1,12 @@
 /* collect_set and mode: each different value once, in the order in which they came, and how often it did.
  *
  * Values are kept as bytes (column/pack.h). Outside an operator a state is, for each, its count and its bytes. Under a collation
- * mode has a key as its last argument: that is what is counted, and the first value which had it lies behind it. */
+ * mode has a key as its last argument: that is what is counted, and the first value which had it lies behind it.
+ * By position, each entry has its first occurrence before it, and the entries are sorted by that in the end. */
 #include <xxhash.h>
 
 #include "agg.h"
+#include "position.h"
 #include "roles/common/column/pack.h"
 #include "spark_map.h"
 
@@ -18,6 +20,11 @@ struct entry {
     char bytes[];
 };
 
+struct occurrence {
+    struct sc_position at;
+    struct sc_str shown;
+};
+
 struct tally {
     struct entry *first, *last;
     struct entry **slots; /* beyond FEW: at most half full */
@@ -26,7 +33,17 @@ struct tally {
 
 static void init(void *s) { memset(s, 0, sizeof(struct tally)); }
 static struct sc_str bytes_of(const struct entry *e) { return (struct sc_str){e->bytes, e->n}; }
-static struct sc_str shown_of(const struct entry *e) { return (struct sc_str){e->bytes + e->n, e->n_shown}; }
+static bool is_by_position(const struct sc_agg_fn *f) { return f->agg->order == SC_ORDER_BY_POSITION; }
+static const struct occurrence *first_of(const struct entry *e) { return (const struct occurrence *)(const void *)e - 1; }
+static struct sc_str shown_of(const struct sc_agg_fn *f, const struct entry *e) { return is_by_position(f) ? first_of(e)->shown : (struct sc_str){e->bytes + e->n, e->n_shown}; }
+
+static struct sc_error *set_first(struct entry *e, const struct sc_position *at, struct sc_str shown, struct sc_agg_heap *heap) {
+    struct occurrence *first = (struct occurrence *)(void *)e - 1;
+    *first = (struct occurrence){*at, shown};
+    if (at->prefix.n) SC_TRY_ALLOC(first->at.prefix.p = heap->keep(heap, at->prefix.p, (uint32_t)at->prefix.n));
+    if (shown.n) SC_TRY_ALLOC(first->shown.p = heap->keep(heap, shown.p, (uint32_t)shown.n));
+    return NULL;
+}
 
 /* Where the value hangs, or would. */
 static struct entry **find(struct tally *t, uint32_t hash, struct sc_str v) {
@@ -36,14 +53,19 @@ static struct entry **find(struct tally *t, uint32_t hash, struct sc_str v) {
     return e;
 }
 
-static struct sc_error *add(struct tally *t, struct sc_str v, struct sc_str shown, uint64_t times, struct sc_agg_heap *heap) {
+/* position: NULL unless the function has one. */
+static struct sc_error *add(struct tally *t, struct sc_str v, struct sc_str shown, uint64_t times, const struct sc_position *position, struct sc_agg_heap *heap) {
     uint32_t hash = (uint32_t)XXH3_64bits(v.p, v.n);
     struct entry **at = find(t, hash, v), *e = *at;
     if (e) {
         e->times += times;
-        return NULL;
+        return position && sc_position_compare(position, &first_of(e)->at) < 0 ? set_first(e, position, shown, heap) : NULL;
     }
-    SC_TRY_ALLOC(e = sc_agg_room(heap, sizeof *e + v.n + shown.n));
+    const size_t before = position ? sizeof(struct occurrence) : 0;
+    char *room = sc_agg_room(heap, before + sizeof *e + v.n + shown.n);
+    SC_TRY_ALLOC(room);
+    e = (struct entry *)(void *)(room + before);
+    if (position) SC_TRY(set_first(e, position, shown, heap));
     *e = (struct entry){NULL, times, hash, (uint32_t)v.n, (uint32_t)shown.n};
     if (v.n) memcpy(e->bytes, v.p, v.n);
     if (shown.n) memcpy(e->bytes + v.n, shown.p, shown.n);
@@ -81,17 +103,20 @@ static void warm(void *const *states, uint32_t at, uint32_t n) {
 
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
+    struct sc_position at, *position = is_by_position(f) ? &at : NULL;
+    n_args -= position ? SC_POSITION_ARGS : 0;
     const struct sc_vec *key = f->agg->fn == SC_F_MODE ? &args[n_args - 1] : args;
     struct sc_buf b = {0};
     struct sc_error *e = NULL;
     for (uint32_t i = 0; i < n && !e; i++) {
         warm(states, i, n);
         if (sc_agg_is_null(args, sel, i) || sc_agg_is_null(key, sel, i)) continue;
+        if (position && !sc_position_at(args + n_args, sel ? sel[i] : i, position)) continue;
         b.n = 0;
         sc_pack(&b, key, sel ? sel[i] : i, true);
         size_t end = b.n;
         if (key != args) sc_pack(&b, args, sel ? sel[i] : i, true);
-        e = b.failed ? sc_error_no_memory() : add(states[i], (struct sc_str){(const char *)b.p, end}, (struct sc_str){(const char *)b.p + end, b.n - end}, 1, heap);
+        e = b.failed ? sc_error_no_memory() : add(states[i], (struct sc_str){(const char *)b.p, end}, (struct sc_str){(const char *)b.p + end, b.n - end}, 1, position, heap);
     }
     sc_buf_free(&b);
     return e;
@@ -105,7 +130,12 @@ static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, co
         for (struct sc_reader r = sc_reader(all.p, all.n); sc_get_left(&r);) {
             uint64_t times = sc_get_varint(&r);
             struct sc_str v = sc_get_str(&r), shown = sc_get_str(&r);
-            SC_TRY(r.failed ? sc_agg_damaged(f) : add(states[i], v, shown, times, heap));
+            struct sc_position at, *position = is_by_position(f) ? &at : NULL;
+            if (position) {
+                at.ordinal = sc_get_varint(&r);
+                at.prefix = sc_get_str(&r);
+            }
+            SC_TRY(r.failed ? sc_agg_damaged(f) : add(states[i], v, shown, times, position, heap));
         }
     }
     return NULL;
@@ -119,7 +149,10 @@ static void save(const struct sc_agg_fn *f, void *const *states, uint32_t n, str
         for (const struct entry *e = ((const struct tally *)states[i])->first; e; e = e->next) {
             sc_put_varint(&b, e->times);
             sc_put_str(&b, bytes_of(e));
-            sc_put_str(&b, shown_of(e));
+            sc_put_str(&b, shown_of(f, e));
+            if (!is_by_position(f)) continue;
+            sc_put_varint(&b, first_of(e)->at.ordinal);
+            sc_put_str(&b, first_of(e)->at.prefix);
         }
         struct sc_str s = b.failed ? (struct sc_str){0} : sc_arena_str(f->heap, (struct sc_str){b.p ? (const char *)b.p : "", b.n});
         *f->failed |= !s.p;
@@ -128,8 +161,8 @@ static void save(const struct sc_agg_fn *f, void *const *states, uint32_t n, str
     sc_buf_free(&b);
 }
 
-static void put_all(const struct tally *t, struct sc_build *to) {
-    for (const struct entry *e = t->first; e; e = e->next) sc_unpack(to, e->n_shown ? shown_of(e) : bytes_of(e));
+static void put_all(const struct sc_agg_fn *f, const struct tally *t, struct sc_build *to) {
+    for (const struct entry *e = t->first; e; e = e->next) sc_unpack(to, e->n_shown ? shown_of(f, e) : bytes_of(e));
 }
 
 struct ranked {
@@ -174,6 +207,22 @@ static struct sc_error *order_sets(const struct sc_agg_fn *f, void *const *state
     return sc_vec_take(f->heap, &arrived, rows, row, &sets->child[0]);
 }
 
+static int by_first_position(const void *a, const void *b) {
+    return sc_position_compare(&first_of(*(struct entry *const *)a)->at, &first_of(*(struct entry *const *)b)->at);
+}
+
+static struct sc_error *sort_by_position(const struct sc_agg_fn *f, struct tally *t) {
+    struct entry **entries = SC_NEW_N(f->heap, struct entry *, (size_t)t->n + 1);
+    uint32_t n = 0;
+    SC_TRY_ALLOC(entries);
+    for (struct entry *e = t->first; e; e = e->next) entries[n++] = e;
+    qsort(entries, n, sizeof *entries, by_first_position);
+    for (uint32_t i = 0; i < n; i++) entries[i]->next = entries[i + 1];
+    t->first = entries[0];
+    t->last = entries[n - 1];
+    return NULL;
+}
+
 /* The most frequent value; of several the first one in the order of WITHIN GROUP, or else in Spark's hash table. */
 static struct sc_error *put_mode(const struct sc_agg_fn *f, const struct tally *t, struct sc_build *to) {
     uint32_t *hashes = SC_NEW_N(f->heap, uint32_t, 2 * (size_t)t->n), i = 0, best = 0;
@@ -183,7 +232,7 @@ static struct sc_error *put_mode(const struct sc_agg_fn *f, const struct tally *
     struct sc_vec v;
     SC_TRY_ALLOC(hashes);
     SC_TRY(sc_build_init(&all, f->heap, f->agg->type));
-    put_all(t, &all);
+    put_all(f, t, &all);
     SC_TRY(sc_build_end(&all, &v));
     uint32_t *places = hashes + t->n;
     for (uint32_t k = 0; k < t->n; k++) hashes[k] = sc_java_hash(&v, k);
@@ -206,9 +255,10 @@ static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, u
         warm(states, i, n);
         SC_TRY(sc_agg_fits(f, (uint64_t)t->n * (2 * sizeof(struct sc_strv) + sizeof(struct ranked))));
         if (f->agg->fn == SC_F_COLLECT_SET) {
-            put_all(t, &b.child[0]);
+            put_all(f, t, &b.child[0]);
             sc_build_close(&b);
         } else if (t->n) {
+            if (is_by_position(f)) SC_TRY(sort_by_position(f, states[i]));
             SC_TRY(put_mode(f, t, &b));
         } else {
             sc_build_null(&b);

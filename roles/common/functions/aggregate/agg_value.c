@@ -32,10 +32,6 @@ static struct sc_error *keep(struct sc_agg_heap *heap, struct sc_strv v, struct 
 #define LESS(x, y) ((x) < (y))
 #define LESS_REAL(x, y) ((x) < (y) || ((x) == (x) && (y) != (y))) /* NaN is the greatest */
 
-static bool is_one_state(void *const *states, uint32_t n) {
-    return states[0] == states[n - 1] && memcmp(states, states + 1, (n - 1) * sizeof *states) == 0;
-}
-
 #define EXTREME(name, T, member, less)                                                                                            \
     static struct sc_error *update_##name(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, \
                                           const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap) {                            \
@@ -47,7 +43,7 @@ static bool is_one_state(void *const *states, uint32_t n) {
             m = SC_MIN(n - k, SC_AGG_CHUNK);                                                                                      \
             const T *x = sc_agg_values(&args[0], sel, k, m, buf);                                                                 \
             uint32_t rows = m;                                                                                                    \
-            if (!nulls && is_one_state(states + k, m)) { /* only the chunk's own extreme can count */                             \
+            if (!nulls && sc_agg_is_one_state(states + k, m)) { /* only the chunk's own extreme can count */                      \
                 T least = x[0], most = x[0];                                                                                      \
                 for (uint32_t i = 0; i < m; i++) {                                                                                \
                     least = less(x[i], least) ? x[i] : least;                                                                     \
@@ -130,13 +126,10 @@ static struct sc_error *take(struct value *s, const struct sc_vec *v, uint32_t r
     return NULL;
 }
 
-/* first(x, true), last(x, true): rows with a null do not count. */
-static bool ignores_nulls(const struct sc_expr *agg) { return agg->n_args > 1 && !agg->args[1]->value->null && agg->args[1]->value->i; }
-
 static struct sc_error *update_first(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                      uint32_t n, struct sc_agg_heap *heap) {
     (void)n_args;
-    bool skip = ignores_nulls(f->agg);
+    bool skip = sc_agg_ignores_nulls(f->agg);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
         if (!((struct value *)states[i])->has && !(skip && sc_vec_is_null(&args[0], row))) SC_TRY(take(states[i], &args[0], row, heap));
@@ -148,7 +141,7 @@ static struct sc_error *update_first(const struct sc_agg_fn *f, void *const *sta
 static struct sc_error *update_last(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                     uint32_t n, struct sc_agg_heap *heap) {
     (void)n_args;
-    bool skip = ignores_nulls(f->agg);
+    bool skip = sc_agg_ignores_nulls(f->agg);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
         if (skip && sc_vec_is_null(&args[0], row)) continue;
@@ -161,7 +154,7 @@ static struct sc_error *update_last(const struct sc_agg_fn *f, void *const *stat
 /* Columns: the value, and whether there was a row. */
 static struct sc_error *merge_first(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *cols, const uint32_t *sel, uint32_t n,
                                     struct sc_agg_heap *heap) {
-    bool last = f->agg->fn == SC_F_LAST;
+    bool last = sc_agg_overwrites(f->agg);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
         bool seen = !sc_vec_is_null(&cols[1], row) && ((const uint8_t *)sc_vec_values(&cols[1]))[sc_vec_index(&cols[1], row)];
@@ -223,7 +216,7 @@ bool sc_agg_value(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     const struct kind *k = &kinds[x->phys];
     if (!k->save || (!first && !k->extreme) || x->phys != sc_phys_of(x->type) || (!first && !sc_collation_is_binary(x->type->collation))) return false;
     *ret = (struct sc_agg_fn){.state_size = sizeof(struct value), .n_cols = first ? 2 : 1, .cols = {x->type, sc_type_of(SC_T_BOOLEAN)},
-                              .col_phys = {x->phys, SC_P_BOOL}, .init = init_value, .update = agg->fn == SC_F_LAST ? update_last : first ? update_first : k->extreme,
+                              .col_phys = {x->phys, SC_P_BOOL}, .init = init_value, .update = sc_agg_overwrites(agg) ? update_last : first ? update_first : k->extreme,
                               .merge = first ? merge_first : merge_extreme, .save = save, .finish = finish, .agg = agg};
     return true;
 }

@@ -1,22 +1,22 @@
 /* Aggregate functions: states and their kernels, one row of tables for each function and physical type.
  *
  * A state is a fixed number of bytes in a row page (executor/memory/rows.h), aligned to 8; min, max and first of strings
- * keep the bytes in the page's heap through `keep`. Outside an operator a state is one to three ordinary columns, so that
- * exchanges, spills and merges need nothing special. States that grow (collect_list) are strings there: agg_nested.c. */
+ * keep the bytes in the page's heap through `keep`. Outside an operator a state is one to four ordinary columns, so that
+ * exchanges, spills and merges need nothing special. States that grow (collect_list) are strings there: list.h. */
 #ifndef SC_EXPR_AGGREGATE_H
 #define SC_EXPR_AGGREGATE_H
 
 #include "roles/common/expr/expr.h"
 #include "roles/common/sketch/heap.h"
 
-#define SC_AGG_STATE_COLS 3u
+#define SC_AGG_STATE_COLS 4u
 
 struct sc_agg_fn {
     uint16_t state_size; /* bytes */
     uint8_t n_cols;      /* columns of the state */
     const struct sc_type *cols[SC_AGG_STATE_COLS];
     uint8_t col_phys[SC_AGG_STATE_COLS];
-    void (*init)(void *state);
+    void (*init)(void *state); /* which must be zeroed if it has a position */
     /* states[i] belongs to the i-th selected row; args are evaluated vectors. All states may be the same (no groups). */
     struct sc_error *(*update)(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                uint32_t n, struct sc_agg_heap *heap);
@@ -30,6 +30,8 @@ struct sc_agg_fn {
     /* Takes the rows of `less`, which `state` has, out again; false when it cannot tell. NULL: the function cannot. */
     bool (*subtract)(void *state, const void *less);
     const struct sc_expr *agg;
+    /* Not 0: the offset in a state of its row's position. Then update and merge must get only the rows that sc_agg_pick (position.h) returns. */
+    uint16_t position;
     bool large; /* most of a state is in the heap and may change there: a copy of its bytes is no copy of it, and finishing takes time */
     /* For save and finish: whoever calls them sets both in a copy of this struct. `heap` has what the vectors refer to (arrays, states of
      * any length) until the caller resets it; *failed: memory was exhausted while saving. */
@@ -38,6 +40,8 @@ struct sc_agg_fn {
     size_t room; /* bytes that results may take; 0: no bound */
 };
 
+void sc_agg_save_positions(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *cols); /* agg_pick.c */
+
 /* save with memory, as an error. */
 static inline struct sc_error *sc_agg_save_states(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_arena *heap, struct sc_vec *cols) {
     bool failed = false;
@@ -45,6 +49,7 @@ static inline struct sc_error *sc_agg_save_states(const struct sc_agg_fn *f, voi
     with.heap = heap;
     with.failed = &failed;
     with.save(&with, states, n, cols);
+    if (f->position) sc_agg_save_positions(f, states, n, cols);
     return failed ? sc_error_no_memory() : NULL;
 }
 static inline struct sc_error *sc_agg_finish_states(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_arena *heap, size_t room,

@@ -178,7 +178,12 @@ SC_TEXTS(k_uuid, uuid)
 static struct sc_error *k_row_id(struct sc_call *c) {
     struct sc_random *r;
     SC_TRY(sc_call_random(c, 0, &r));
-    SC_EACH(c, i) ((int64_t *)c->out)[i] = (int64_t)(c->part << 33 | r->rows++);
+    const uint64_t first = (c->part << 33) + r->rows;
+    const uint32_t n = c->n, *rows = c->rows;
+    int64_t *out = c->out;
+    for (uint32_t k = 0; !rows && k < n; k++) out[k] = (int64_t)(first + k);
+    for (uint32_t k = 0; rows && k < n; k++) out[rows[k]] = (int64_t)(first + k);
+    r->rows += n;
     return NULL;
 }
 static struct sc_error *k_part(struct sc_call *c) {
@@ -209,7 +214,7 @@ static struct sc_error *k_counter_error(struct sc_call *c) {
 #define F(id, k) {.fn = SC_F_##id, .run = k, .flags = SC_K_ROWWISE | SC_K_NULLS}
 static const struct sc_kernel sc_kernels_random_table[] = {
     F(RAND, k_rand), F(RANDN, k_rand), F(RANDSTR, k_randstr), F(UUID, k_uuid), F(MONOTONICALLY_INCREASING_ID, k_row_id), F(SPARK_PARTITION_ID, k_part),
-    F(PHYSICAL_ROW_ID, k_row_id), F(RAISE_ERROR, k_raise_error),
+    F(PHYSICAL_ROW_ID, k_row_id), F(ROW_POSITION, k_row_id), F(RAISE_ERROR, k_raise_error),
     {.fn = SC_F_COUNTER_NEGATIVE, .run = k_counter_error, .flags = SC_K_ROWWISE}, {.fn = SC_F_COUNTER_EARLIER, .run = k_counter_error, .flags = SC_K_ROWWISE},
 };
 SC_KERNELS(sc_kernels_random);

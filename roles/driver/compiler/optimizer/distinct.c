@@ -56,8 +56,8 @@ static struct sc_error *normalize(struct sc_opt *o, const struct sc_expr *e, con
 }
 
 static bool same_set(const struct sc_expr *a, const struct sc_expr *b) {
-    if (a->n_args != b->n_args) return false;
-    for (uint32_t i = 0; i < a->n_args; i++)
+    if (sc_expr_own_args(a) != sc_expr_own_args(b)) return false;
+    for (uint32_t i = 0; i < sc_expr_own_args(a); i++)
         if (!sc_expr_eq(a->args[i], b->args[i])) return false;
     return true;
 }
@@ -66,16 +66,23 @@ static bool has_halves(const struct sc_expr *e) {
     return e->fn == SC_F_COUNT || e->fn == SC_F_SUM || e->fn == SC_F_MIN || e->fn == SC_F_MAX || (e->fn == SC_F_ANY_VALUE && e->n_args == 1) || e->fn == SC_F_AVG;
 }
 
-/* The aggregate over columns that hold its arguments, each value once. Literals stay what they are. */
-static const struct sc_expr *over(struct sc_opt *o, const struct sc_expr *e, const struct sc_expr *const *values) {
-    struct sc_expr *x = SC_NEW(o->a, struct sc_expr);
+/* The aggregate over columns that hold its arguments, each value once. Literals stay what they are. If it has a position, that
+ * becomes the first one of each value: `below` computes it from `position`. */
+static struct sc_error *over(struct sc_opt *o, const struct sc_expr *e, const struct sc_expr *const *values, const struct sc_expr *const *position,
+                             struct list *below, struct sc_expr **ret) {
+    struct sc_expr *x = *ret = SC_NEW(o->a, struct sc_expr);
     const struct sc_expr **args = SC_NEW_N(o->a, const struct sc_expr *, e->n_args);
-    if (!x || !args) return NULL;
-    for (uint32_t i = 0; i < e->n_args; i++) args[i] = e->args[i]->kind == SC_X_LITERAL ? e->args[i] : values[i];
+    if (!x || !args) return sc_error_no_memory();
+    for (uint32_t i = 0, own = sc_expr_own_args(e); i < e->n_args; i++) {
+        args[i] = e->args[i];
+        if (args[i]->kind == SC_X_LITERAL) continue;
+        SC_TRY_ALLOC(args[i] = i < own ? values[i] : sc_opt_first_by_position(o->a, position[i - own], position));
+        if (i >= own) SC_TRY(add_new(o, below, args[i], &args[i]));
+    }
     *x = *e;
     x->args = args;
     x->distinct = false;
-    return x;
+    return NULL;
 }
 
 /* ---- one set ---- */
@@ -156,7 +163,7 @@ static struct sc_error *split_plain(struct sc_opt *o, struct halves *h, const st
 static struct sc_error *one_set(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr *const *aggs, const struct sc_expr *set,
                                 const struct sc_logical **ret) {
     struct halves h = {0};
-    const struct sc_expr *column, **values = SC_NEW_N(o->a, const struct sc_expr *, set->n_args);
+    const struct sc_expr *column, **values = SC_NEW_N(o->a, const struct sc_expr *, sc_expr_own_args(set));
     SC_TRY_ALLOC(values);
     uint32_t groups = n->exprs.n_groups;
     for (uint32_t i = 0; i < groups; i++) {
@@ -165,18 +172,19 @@ static struct sc_error *one_set(struct sc_opt *o, const struct sc_logical *n, co
         SC_TRY_ALLOC(column = sc_opt_attr(o->a, &n->out[i]));
         SC_TRY(add(o, &h.last, column, n->out[i]));
     }
-    for (uint32_t i = 0; i < set->n_args; i++) SC_TRY(add_new(o, &h.below, set->args[i], &values[i]));
+    for (uint32_t i = 0; i < sc_expr_own_args(set); i++) SC_TRY(add_new(o, &h.below, set->args[i], &values[i]));
     for (uint32_t i = groups; i < n->n_out; i++) {
         const struct sc_expr *e = aggs[i];
         if (e->distinct) {
-            SC_TRY_ALLOC(e = over(o, e, values));
-            SC_TRY(add_new(o, &h.above, e, &e));
+            struct sc_expr *x;
+            SC_TRY(over(o, e, values, e->args + sc_expr_own_args(e), &h.below, &x));
+            SC_TRY(add_new(o, &h.above, x, &e));
         } else {
             SC_TRY(split_plain(o, &h, e, &e));
         }
         SC_TRY(add(o, &h.last, e, n->out[i]));
     }
-    const struct sc_logical *x = sc_opt_aggregate(o, n->children[0], h.below.exprs.v, h.below.out.v, (uint32_t)h.below.out.n, groups + set->n_args);
+    const struct sc_logical *x = sc_opt_aggregate(o, n->children[0], h.below.exprs.v, h.below.out.v, (uint32_t)h.below.out.n, groups + sc_expr_own_args(set));
     SC_TRY_ALLOC(x);
     SC_TRY_ALLOC(x = sc_opt_aggregate(o, x, h.above.exprs.v, h.above.out.v, (uint32_t)h.above.out.n, groups));
     SC_TRY_ALLOC(*ret = sc_opt_project(o, x, h.last.exprs.v, h.last.out.v, (uint32_t)h.last.out.n));
@@ -244,6 +252,7 @@ static struct sc_error *whole(struct sc_opt *o, struct wide *w, const struct sc_
     SC_TRY(add_new(o, &w->below, x, &column));
     SC_TRY_ALLOC(some = sc_expr_call(o->a, SC_F_ANY_VALUE, column->type, &column, 1));
     SC_TRY(is_set(o, w, 0, &some->filter));
+    some->order = SC_ORDER_SETTLED;
     SC_TRY(add_new(o, &w->above, some, ret));
     const struct sc_expr *either[] = {*ret, NULL};
     SC_TRY(sc_agg_fold_empty(o->a, e, &either[1]));
@@ -254,9 +263,14 @@ static struct sc_error *whole(struct sc_opt *o, struct wide *w, const struct sc_
 
 static struct sc_error *distinct(struct sc_opt *o, struct wide *w, const struct sc_expr *e, const struct sc_exprs *sets, const struct sc_expr **ret) {
     uint32_t set = 0, at = 0;
-    for (; !same_set(sets->v[set], e); set++) at += sets->v[set]->n_args;
-    struct sc_expr *x = (struct sc_expr *)(uintptr_t)over(o, e, w->args.v + at); /* ours to write */
-    SC_TRY_ALLOC(x);
+    for (; !same_set(sets->v[set], e); set++) at += sc_expr_own_args(sets->v[set]);
+    const struct sc_expr *position[SC_POSITION_ARGS] = {0};
+    struct sc_expr *x;
+    for (uint32_t i = 0, own = sc_expr_own_args(e); own + i < e->n_args; i++) {
+        position[i] = e->args[own + i];
+        if (position[i]->kind != SC_X_LITERAL) SC_TRY(spread(o, w, position[i], set + 1, &position[i]));
+    }
+    SC_TRY(over(o, e, w->args.v + at, position, &w->below, &x));
     SC_TRY(is_set(o, w, set + 1, &x->filter));
     return add_new(o, &w->above, x, ret);
 }
@@ -276,7 +290,7 @@ static struct sc_error *several_sets(struct sc_opt *o, const struct sc_logical *
         SC_TRY(add(o, &w.last, column, n->out[i]));
     }
     for (uint32_t k = 0; k < sets->n; k++)
-        for (uint32_t i = 0; i < sets->v[k]->n_args; i++, keys++) {
+        for (uint32_t i = 0; i < sc_expr_own_args(sets->v[k]); i++, keys++) {
             SC_TRY(spread(o, &w, sets->v[k]->args[i], k + 1, &column));
             SC_TRY(add_new(o, &w.below, column, &column));
             SC_TRY_ALLOC(sc_vec_push(o->a, &w.args, column));

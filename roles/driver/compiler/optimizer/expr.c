@@ -239,3 +239,10 @@ struct sc_error *sc_opt_subst(struct sc_opt *o, const struct sc_expr *e, const s
     struct subst ctx = {o, s, NULL};
     return here_expr(o, e, &ctx, ret);
 }
+
+struct sc_expr *sc_opt_first_by_position(struct sc_arena *a, const struct sc_expr *value, const struct sc_expr *const *position) {
+    const struct sc_expr *args[] = {value, sc_expr_bool(a, false), position[0], position[1]};
+    struct sc_expr *first = args[1] ? sc_expr_call(a, SC_F_FIRST, value->type, args, SC_COUNTOF(args)) : NULL;
+    if (first) first->order = SC_ORDER_BY_POSITION;
+    return first;
+}

@@ -231,10 +231,12 @@ static struct sc_error *push_through(struct sc_opt *o, const struct sc_logical *
     struct sc_ids child = {0};
     SC_TRY_ALLOC(sc_ids_add_out(o->a, &child, n->children[0]) ? n : NULL);
     for (size_t i = 0; i < preds->n; i++) {
-        struct sc_ids refs = {0};
-        SC_TRY(sc_opt_refs(o, preds->v[i], &refs, NULL));
+        struct sc_ids refs = {0}, outer = {0};
+        SC_TRY(sc_opt_refs(o, preds->v[i], &refs, &outer));
         /* A watermark removes no rows, and must not see those that the filter does. */
-        const bool may_move = n->op == SC_L_WATERMARK ? may_overtake(&above, preds->v[i]) : sc_opt_is_movable(preds->v[i]);
+        bool may_move = n->op == SC_L_WATERMARK || n->op == SC_L_POSITION ? may_overtake(&above, preds->v[i]) : sc_opt_is_movable(preds->v[i]);
+        if (n->op == SC_L_POSITION) /* these become joins, which lose the order */
+            may_move &= !sc_opt_has_subquery(preds->v[i]) && sc_ids_empty(&outer);
         SC_TRY(add(o, may_move && sc_ids_within(&refs, &child) ? &below : &above, preds->v[i]));
     }
     return with_child(o, n, &below, &above, ret);

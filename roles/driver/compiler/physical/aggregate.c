@@ -97,6 +97,33 @@ static bool keys_are_counted(const struct sc_plan *n, const struct sc_expr *cons
     return true;
 }
 
+static bool picks_row(const struct sc_expr *e) { return e->order == SC_ORDER_BY_POSITION && (e->fn == SC_F_FIRST || e->fn == SC_F_LAST); }
+static bool takes_any_row(const struct sc_expr *pick) { return !pick->filter && !pick->args[1]->value->i; }
+
+/* Is it the position of a group's first row, for an aggregate above? */
+static bool returns_position(const struct sc_expr *e) { return picks_row(e) && (sc_expr_eq(e->args[0], e->args[2]) || sc_expr_eq(e->args[0], e->args[3])); }
+
+static bool picks_same_row(const struct sc_expr *a, const struct sc_expr *b) {
+    return a->fn == b->fn && takes_any_row(a) && takes_any_row(b) && sc_expr_same_value(a->args[2], b->args[2]) && sc_expr_same_value(a->args[3], b->args[3]);
+}
+
+/* The columns of dropDuplicates share one position, and sums of rows in no fixed order become exact. */
+static struct sc_error *choose_orders(struct sc_planner *p, const struct sc_expr **aggs, uint32_t n) {
+    const struct sc_expr *leader = NULL;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_expr *e = aggs[i];
+        const bool follows = picks_row(e) && leader && picks_same_row(leader, e);
+        if (picks_row(e) && !follows) leader = e;
+        if (!follows && (e->order != SC_ORDER_ARRIVAL || !sc_node_is_float_sum(e))) continue;
+        struct sc_expr *copy = SC_NEW(p->o.a, struct sc_expr);
+        SC_TRY_ALLOC(aggs[i] = copy);
+        *copy = *e;
+        copy->n_args = sc_expr_own_args(e);
+        copy->order = follows ? SC_ORDER_SAME_ROW : SC_ORDER_EXACT_SUM;
+    }
+    return NULL;
+}
+
 static struct sc_error *lower_input(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
                                     const struct sc_expr ***groups, const struct sc_expr ***aggs) {
     uint32_t n_groups = n->exprs.n_groups;
@@ -105,7 +132,8 @@ static struct sc_error *lower_input(struct sc_planner *p, const struct sc_logica
     SC_TRY(sc_physical_lower(p, n->children[0], f));
     p->aggregate = outer;
     SC_TRY(sc_physical_bind_all(p, n->exprs.exprs, n_groups, f, groups));
-    return sc_physical_bind_all(p, n->exprs.exprs + n_groups, n->n_out - n_groups, f, aggs);
+    SC_TRY(sc_physical_bind_all(p, n->exprs.exprs + n_groups, n->n_out - n_groups, f, aggs));
+    return choose_orders(p, *aggs, n->n_out - n_groups);
 }
 
 /* The keys of rows that are groups with their states. */
@@ -138,7 +166,9 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     bool from_states = aggs != NULL;
     SC_TRY(from_states ? leading_columns(p, f, n_groups, &groups) : lower_input(p, n, f, &groups, &aggs));
     bool together = sc_frag_is_one(f);
+    p->groups_positions = !sc_logical_any_expr(n, returns_position);
     if (!from_states) SC_TRY(sc_frag_keep_together(p, f, n->exprs.exprs, n_groups, &together));
+    p->groups_positions = false;
     rows = SC_MIN(rows * SC_MAX(sc_frag_correction(f), 1), p->gang ? rows : f->rows);
     if (!together && !from_states && n_groups && rows > PARTIAL_MOST * f->rows) { /* hardly two rows a group */
         enum sc_sharing sharing;

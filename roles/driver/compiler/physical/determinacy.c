@@ -98,7 +98,7 @@ static void look(const struct sc_plan *n, struct findings *f) {
         look(n->children[i], f);
 }
 
-/* Sums of doubles may differ in their last digits when rows come in another order; as in Spark that does not count. */
+/* A variance may differ in its last digits when rows come in another order; as in Spark that does not count. */
 bool sc_physical_is_determinate(const struct sc_stage *st) {
     struct findings f = {.order_sensitive = st->output == SC_OUT_ROUND_ROBIN};
     look_at_list(st->keys, st->n_keys, &f);

@@ -245,6 +245,12 @@ struct sc_error *sc_key_ranges_align(struct sc_planner *p, const struct sc_frag 
     *ret = false;
     if (!scans[0] || (g && !scans[1]) || !sc_optimizes(p->excluded, SC_OPTIMIZE_KEY_RANGES))
         return NULL;
+    for (int i = 0; i < 2 && scans[i]; i++) { /* tasks that share a split would each count its rows from 0 */
+        const struct sc_logical *table = sc_physical_relation(p, scans[i]);
+        const bool is_bucketed = table && table->relation.n_buckets && table->relation.bucket_column == cols[i];
+        if (scans[i]->is_pinned && !is_bucketed && !p->groups_positions)
+            return NULL;
+    }
     for (int i = 0; i < 2 && scans[i]; i++) {
         before[i] = scans[i]->scan.range_key;
         scans[i]->scan.range_key = cols[i] + 1;

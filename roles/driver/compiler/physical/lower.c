@@ -424,6 +424,13 @@ static struct sc_error *script(struct sc_planner *p, const struct sc_logical *n,
     return NULL;
 }
 
+static struct sc_error *append_position(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    const struct sc_expr *position = sc_expr_call(p->o.a, SC_F_ROW_POSITION, sc_type_of(SC_T_LONG), NULL, 0);
+    SC_TRY_ALLOC(position);
+    SC_TRY(sc_opt_extend(&p->o, n->children[0], &position, &n->out[n->n_out - 1], 1, &n));
+    return sc_physical_project(p, n->exprs.exprs, n->out, n->n_out, f);
+}
+
 /* ---- any node ---- */
 
 static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
@@ -469,6 +476,9 @@ static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical
     case SC_L_DEDUPLICATE:
     case SC_L_STATEFUL: return sc_physical_stateful(p, n, rows, ret);
     case SC_L_PIN: return sc_physical_lower(p, n->children[0], ret);
+    case SC_L_POSITION:
+        SC_TRY(sc_physical_lower(p, n->children[0], ret));
+        return append_position(p, n, ret);
     case SC_L_HINT: return sc_physical_hint(p, n, ret);
     }
     return leaf(p, n, rows, ret);

@@ -17,6 +17,7 @@ struct sc_planner {
     struct sc_topology topology;
     bool gang;        /* one executor */
     bool is_pinned;   /* the node that is being lowered must keep its partitions and their order */
+    bool groups_positions; /* for key ranges: row positions will be compared only where the key is equal */
     bool spreads_ranges; /* even a small range may be much work: its rows go to Python or to a cache */
     uint32_t excluded; /* as in sc_stage */
     struct sc_planner *cluster; /* inside a recursion on several executors: the planner of its stage; else NULL */

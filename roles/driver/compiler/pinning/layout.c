@@ -31,6 +31,26 @@ bool sc_pin_has_order(const struct sc_logical *n) {
     }
 }
 
+static uint32_t count_splits(const struct sc_relation *r) {
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < r->n_files; i++)
+        count += r->files[i].n_splits;
+    if (r->deferred || !(sc_format_find(r->format) || sc_str_eqc(r->format, SC_DATASET_FORMAT)))
+        count = UNKNOWN_COUNT;
+    return r->pinned ? r->pinned->n_partitions : (uint32_t)SC_MIN(count, (uint64_t)SC_REPARTITION_MAX);
+}
+
+bool sc_pin_is_one_split(const struct sc_logical *n) {
+    while (sc_logical_is(n, SC_L_KEEPS_LAYOUT) && !sc_logical_any_expr(n, sc_opt_has_subquery))
+        n = n->children[0];
+    if (n->op == SC_L_RANGE)
+        return sc_range_morsels(sc_range_count(n->range.start, n->range.end, n->range.step), n->range.partitions) == 1;
+    if (n->op != SC_L_RELATION)
+        return n->op == SC_L_VALUES && sc_values_morsels(n->values.n_rows) == 1;
+    const struct sc_relation *r = n->relation.rel;
+    return !sc_pin_is_loose(n) && count_splits(r) == 1 && r->n_files && r->files->n_splits <= 1;
+}
+
 /* ---- building blocks ---- */
 
 static struct sc_error *replace_child(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **plan) {
@@ -152,18 +172,12 @@ static struct sc_error *by_content(struct sc_pinner *p, const struct sc_logical 
 }
 
 static struct sc_error *of_relation(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
-    const struct sc_relation *r = n->relation.rel;
     const struct sc_logical *restated = NULL;
     if (sc_pin_is_loose(n))
         SC_TRY(sc_pin_restate_order(p, n, &restated));
     if (restated)
         return arrange(p, restated, ret);
-    uint64_t count = 0;
-    for (uint32_t i = 0; i < r->n_files; i++)
-        count += r->files[i].n_splits;
-    if (r->deferred || !(sc_format_find(r->format) || sc_str_eqc(r->format, SC_DATASET_FORMAT)))
-        count = UNKNOWN_COUNT;
-    ret->count = r->pinned ? r->pinned->n_partitions : (uint32_t)SC_MIN(count, (uint64_t)SC_REPARTITION_MAX);
+    ret->count = count_splits(n->relation.rel);
     return NULL;
 }
 

@@ -191,11 +191,15 @@ static struct sc_error *rewrite(struct sc_rewriter *w, const struct sc_logical *
     struct sc_ids outer = {0};
     if (sc_logical_is_barrier(n))
         return pin_barrier(p, n, ret);
-    if (n->n_children != 1 || !sc_logical_any_expr(n, is_positional))
-        return NULL;
-    SC_TRY(sc_opt_plan_outer(&p->o, n, &outer));
+    if (n->op == SC_L_PROJECT && sc_pin_is_unsettled(n->children[0]))
+        SC_TRY(sc_pin_exempt_lists(p, &n));
+    const bool pins = n->n_children == 1 && sc_logical_any_expr(n, is_positional);
+    if (pins)
+        SC_TRY(sc_opt_plan_outer(&p->o, n, &outer));
     SC_TRY(sc_rewrite_below(w, n, ret));
-    return sc_ids_empty(&outer) ? pin_input_of(p, *ret, ret) : NULL;
+    if (pins && sc_ids_empty(&outer))
+        SC_TRY(pin_input_of(p, *ret, ret));
+    return sc_pin_is_unsettled(*ret) ? sc_pin_aggregate(p, ret) : NULL;
 }
 
 struct search {
@@ -207,7 +211,7 @@ struct search {
 static struct sc_error *look_at(struct sc_rewriter *w, const struct sc_logical *n, const struct sc_logical **ret) {
     struct search *s = SC_CONTAINER_OF(w, struct search, rewriter);
     *ret = NULL;
-    s->is_found |= sc_logical_is_barrier(n) || sc_logical_any_expr(n, is_positional);
+    s->is_found |= sc_logical_is_barrier(n) || sc_pin_is_unsettled(n) || sc_logical_any_expr(n, is_positional);
     for (uint32_t i = 0; i < n->n_out; i++)
         s->next_id = SC_MAX(s->next_id, n->out[i].id + 1);
     return NULL;

@@ -10,6 +10,7 @@ struct sc_pinner {
     struct sc_opt o;
     struct sc_rewriter rewriter;
     struct sc_map surveys;  /* of lineages, by their address */
+    struct sc_map numbered; /* the order of each shared subplan that has been given one, by its address */
     double partition_bytes; /* of source data, for each partition of rows that have none of their own */
 };
 
@@ -29,6 +30,27 @@ struct sc_keys { /* as SC_VEC */
 struct sc_error *sc_pin(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret);
 /* False if its rows have no order but that of their values. */
 bool sc_pin_has_order(const struct sc_logical *n);
+/* Are its rows those of a single split, so that one thread gets them all, in their order? */
+bool sc_pin_is_one_split(const struct sc_logical *n);
+
+/* ---- order.c ---- */
+
+/* Replaces *input, that of an aggregate, by a plan with more columns. `ret` gets SC_POSITION_ARGS expressions over
+ * them, which order the rows of each group. */
+struct sc_error *sc_pin_positions(struct sc_pinner *p, const struct sc_logical *aggregate,
+                                  const struct sc_logical **input, const struct sc_expr **ret);
+/* A call of `sort key`; `orders` has the bits of enum sc_key_order for each key. NULL when out of memory. */
+const struct sc_expr *sc_pin_sort_key(struct sc_pinner *p, const struct sc_expr *const *keys, const uint8_t *orders,
+                                      size_t n);
+
+/* ---- aggregates.c ---- */
+
+/* Is it an aggregate whose result may change with the order in which its rows arrive? */
+bool sc_pin_is_unsettled(const struct sc_logical *n);
+/* Makes such an aggregate repeat its result. Whatever is below it must have been rewritten. */
+struct sc_error *sc_pin_aggregate(struct sc_pinner *p, const struct sc_logical **n);
+/* For a projection of such an aggregate: lists that it only sorts or counts need no order. */
+struct sc_error *sc_pin_exempt_lists(struct sc_pinner *p, const struct sc_logical **project);
 
 /* ---- content.c ---- */
 

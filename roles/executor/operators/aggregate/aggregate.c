@@ -93,8 +93,7 @@ static struct sc_error *update_filtered(struct agg_state *s, uint32_t a, const s
     part.n_sel = passed;
     struct sc_vec *args = s->vals + s->op->n_exprs;
     SC_TRY(sc_run_eval(s->args[a], &part, args));
-    sc_agg_states(c, m->to, passed, m->states);
-    return passed ? c->fn.update(&c->fn, m->states, args, c->n_args, m->sel, passed, &m->heap) : NULL;
+    return passed ? sc_agg_apply(m, c, false, args, m->sel, passed, m->to) : NULL;
 }
 
 /* Does the function leave out the nulls of its one argument, and may that have some? */
@@ -144,8 +143,7 @@ static struct sc_error *update(struct agg_state *s, const struct sc_batch *in, c
             SC_TRY(update_present(s, c, rows, n, groups));
             continue;
         }
-        sc_agg_states(c, groups, n, m->states);
-        SC_TRY(c->fn.update(&c->fn, m->states, s->vals + c->col, c->n_args, rows, n, &m->heap));
+        SC_TRY(sc_agg_apply(m, c, false, s->vals + c->col, rows, n, groups));
     }
     return NULL;
 }
@@ -485,7 +483,7 @@ struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, co
     op->node.sink = &sink;
     op->node.source = &sc_aggregate_source;
     op->node.release = release;
-    op->node.one_thread = sc_plan_is_sorted(p->children[0]); /* a sort is left below only for first(), collect_list() and their like */
+    for (uint32_t a = 0; a < p->agg.n_aggs; a++) op->node.one_thread |= !sc_node_ignores_order(p->agg.aggs[a], NULL) && sc_plan_is_sorted(p->children[0]);
     *ret = &op->node;
     op->from_states = p->agg.phase == SC_AGG_FINAL || p->agg.phase == SC_AGG_MERGE;
     op->to_states = p->agg.phase == SC_AGG_PARTIAL || p->agg.phase == SC_AGG_MERGE;

@@ -20,7 +20,7 @@
 #define SC_EXECUTOR_AGGREGATE_H
 
 #include "groups.h"
-#include "roles/common/functions/aggregate/aggregate.h"
+#include "roles/common/functions/aggregate/position.h"
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 #include "roles/executor/operators/scan/owned.h"
@@ -95,6 +95,10 @@ struct sc_agg_mover {
     void **states;
     uint64_t *hash;
     uint32_t *sel, *order;
+    struct {                     /* by the last function with a position */
+        uint32_t *sel, n;
+        unsigned char **groups;
+    } picked;
     struct sc_groups_work work;
     struct sc_agg_heap heap;     /* of `into` */
     struct sc_arena *results;    /* what states and results loaded last refer to */
@@ -107,6 +111,10 @@ struct sc_error *sc_agg_table_init(struct sc_aggregate *op, struct sc_groups *g)
 
 /* states[i] = where aggregate c has its state in rows[i]. */
 void sc_agg_states(const struct sc_agg_call *c, unsigned char *const *rows, uint32_t n, void **states);
+
+/* Updates the groups' states of c from its arguments, or merges its state columns into them. For one batch, the calls must come in their order. */
+struct sc_error *sc_agg_apply(struct sc_agg_mover *m, const struct sc_agg_call *c, bool merges, const struct sc_vec *cols, const uint32_t *sel, uint32_t n,
+                              unsigned char *const *groups);
 
 /* Loads the state columns of n groups of a table into m->saved, and the keys unless has_null, which tells about those, is NULL. */
 struct sc_error *sc_agg_load(struct sc_agg_mover *m, unsigned char *const *rows, uint32_t n, const bool *has_null);

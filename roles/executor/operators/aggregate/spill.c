@@ -42,6 +42,11 @@ struct sc_error *sc_agg_mover_init(struct sc_agg_mover *m, struct sc_aggregate *
     SC_TRY_ALLOC(m->hash = SC_NEW_N(mem, uint64_t, cap));
     SC_TRY_ALLOC(m->sel = SC_NEW_N(mem, uint32_t, cap));
     SC_TRY_ALLOC(m->order = SC_NEW_N(mem, uint32_t, cap));
+    for (uint32_t a = 0; a < op->n_aggs && !m->picked.sel; a++) {
+        if (!op->aggs[a].fn.position) continue;
+        SC_TRY_ALLOC(m->picked.sel = SC_NEW_N(mem, uint32_t, cap));
+        SC_TRY_ALLOC(m->picked.groups = SC_NEW_N(mem, unsigned char *, cap));
+    }
     return sc_groups_work_init(&m->work, mem, cap);
 }
 
@@ -54,6 +59,32 @@ struct sc_error *sc_agg_table_init(struct sc_aggregate *op, struct sc_groups *g)
 void sc_agg_states(const struct sc_agg_call *c, unsigned char *const *rows, uint32_t n, void **states) {
     const size_t offset = c->state;
     for (uint32_t i = 0; i < n; i++) states[i] = rows[i] + offset;
+}
+
+static struct sc_error *pick_rows(struct sc_agg_mover *m, const struct sc_agg_call *c, const struct sc_vec *cols, bool merges, const uint32_t *sel, uint32_t n,
+                                  unsigned char *const *groups) {
+    uint32_t *picked = m->picked.sel;
+    sc_agg_states(c, groups, n, m->states);
+    SC_TRY(sc_agg_pick(&c->fn, cols, merges, (struct sc_agg_rows){sel, n, m->states}, &m->heap, picked, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        m->picked.groups[i] = groups[picked[i]];
+        if (sel) picked[i] = sel[picked[i]];
+    }
+    m->picked.n = n;
+    return NULL;
+}
+
+struct sc_error *sc_agg_apply(struct sc_agg_mover *m, const struct sc_agg_call *c, bool merges, const struct sc_vec *cols, const uint32_t *sel, uint32_t n,
+                              unsigned char *const *groups) {
+    if (c->fn.position) SC_TRY(pick_rows(m, c, cols, merges, sel, n, groups));
+    if (c->fn.position || c->fn.agg->order == SC_ORDER_SAME_ROW) {
+        sel = m->picked.sel;
+        n = m->picked.n;
+        groups = m->picked.groups;
+    }
+    if (!n) return NULL;
+    sc_agg_states(c, groups, n, m->states);
+    return merges ? c->fn.merge(&c->fn, m->states, cols, sel, n, &m->heap) : c->fn.update(&c->fn, m->states, cols, c->n_args, sel, n, &m->heap);
 }
 
 struct sc_error *sc_agg_load(struct sc_agg_mover *m, unsigned char *const *rows, uint32_t n, const bool *has_null) {
@@ -78,8 +109,7 @@ struct sc_error *sc_agg_merge(struct sc_agg_mover *m, struct sc_groups *into, co
     m->into = into;
     for (uint32_t a = 0; a < m->op->n_aggs && !e; a++) {
         const struct sc_agg_call *c = &m->op->aggs[a];
-        sc_agg_states(c, groups, n, m->states);
-        e = c->fn.merge(&c->fn, m->states, cols, sel, n, &m->heap);
+        e = sc_agg_apply(m, c, true, cols, sel, n, groups);
         cols += c->fn.n_cols;
     }
     if (!m->heap_error) return e;

@@ -270,6 +270,7 @@ static struct sc_error *cell(struct pivot *p, uint32_t a, const struct sc_expr *
     struct sc_expr *some = sc_expr_call(p->an->a, SC_F_ANY_VALUE, x.e->type, &x.e, 1);
     SC_TRY_ALLOC(*ret = some);
     some->filter = same;
+    some->order = SC_ORDER_SETTLED; /* one row passes */
     return NULL;
 }
 

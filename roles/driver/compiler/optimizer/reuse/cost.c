@@ -72,7 +72,8 @@ static struct sc_error *add_filter(struct sc_opt *o, const struct sc_expr *key, 
 /* The filters that reach the input of n. */
 static struct sc_error *pass_filters(struct sc_opt *o, const struct sc_logical *n, struct context *c) {
     const struct runtime_filter *above = c->filters;
-    if (n->op == SC_L_FILTER || n->op == SC_L_SORT || n->op == SC_L_GENERATE || n->op == SC_L_HINT)
+    if (n->op == SC_L_FILTER || n->op == SC_L_SORT || n->op == SC_L_GENERATE || n->op == SC_L_HINT ||
+        n->op == SC_L_POSITION)
         return NULL;
     uint32_t n_copied = n->op == SC_L_PROJECT ? n->n_out : n->op == SC_L_AGGREGATE ? n->exprs.n_groups : 0;
     c->filters = NULL;
@@ -161,6 +162,7 @@ static double operator_cost(const struct sc_logical *n, struct volume in, struct
     case SC_L_UNION:
     case SC_L_HINT:
     case SC_L_PIN:
+    case SC_L_POSITION:
         return 0;
     case SC_L_AGGREGATE:
         if (!n->exprs.n_groups)

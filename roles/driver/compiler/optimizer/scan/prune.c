@@ -208,6 +208,7 @@ static struct sc_error *prune(struct sc_opt *o, const struct sc_logical *n, cons
     case SC_L_UNION: return prune_union(o, n, need, ret);
     case SC_L_EXPAND: return prune_expand(o, n, need, ret);
     case SC_L_WINDOW: return prune_window(o, n, need, ret);
+    case SC_L_POSITION: return sc_ids_has(need, n->out[n->n_out - 1].id) ? prune_input(o, n, need, ret) : prune(o, n->children[0], need, ret);
     default: return n->n_children ? prune_input(o, n, need, ret) : NULL;
     }
 }
