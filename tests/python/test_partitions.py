@@ -108,3 +108,44 @@ def test_the_file_name_passes_unions_and_joins(two_cores, tmp_path):
     assert dict(spark.sql(text.format(tmp_path)).collect()) == {"1": 2, "x": -1}
     with pytest.raises(AnalysisException, match="MULTI_SOURCES_UNSUPPORTED_FOR_EXPRESSION"):
         names(jan.join(feb, "id"))
+
+
+BY_USER = {
+    "dropDuplicates": lambda df: df.dropDuplicates(["user", "page"]),
+    "two aggregates": lambda df: df.distinct().filter("page >= 0").groupBy("user").count(),
+    "cache": lambda df: df.cache().distinct(),
+    "window": lambda df: df.selectExpr("*", "rank() OVER (PARTITION BY user ORDER BY page) r").filter("r < 9"),
+}
+
+
+def users_by_call(df):
+    def users(batches):
+        yield pa.record_batch({"users": [sorted({u for batch in batches for u in batch["user"].to_pylist()})]})
+
+    return [row.users for row in df.mapInArrow(users, "users array<long>").collect()]
+
+
+@pytest.mark.parametrize("name", BY_USER)
+def test_stated_partitions_survive(two_cores, tmp_path, name):
+    visits = two_cores.range(0, 60000, 1, 4).selectExpr("id % 50 user", "id page").repartition(3, "user")
+    df = BY_USER[name](visits)
+    assert users_by_call(df) == users_by_call(visits)
+    assert df.filter("spark_partition_id() != pmod(hash(user), 3)").isEmpty()
+    df.write.parquet(str(tmp_path / "out"))
+    assert len(list(tmp_path.glob("out/*.parquet"))) == 3
+
+
+def test_sorts_keep_partitions_and_equal_keys(two_cores):
+    visits = two_cores.range(0, 400000, 1, 4).selectExpr("id % 7 user", "id page")
+    assert sum(users_by_call(visits.orderBy("user")), []) == list(range(7))
+    ranges = users_by_call(visits.repartitionByRange(3, "user").orderBy("user", "page"))
+    assert len(ranges) == 3 and sum(ranges, []) == list(range(7))
+    assert users_by_call(visits.coalesce(1).distinct().orderBy("page")) == [list(range(7))]
+    assert visits.orderBy(F.desc("user")).dropDuplicates(["user"]).take(3) == [(6, 6), (5, 5), (4, 4)]
+
+
+def test_partitions_of_a_union_are_numbered_in_turn(two_cores):
+    number = F.udf(lambda _: TaskContext.get().partitionId(), "int")("id")
+    a, b = two_cores.range(0, 2, 1, 2), two_cores.range(2, 5, 1, 3)
+    for df in a.union(b).select("id", number), a.select("id", number).union(b.select("id", number)):
+        assert sorted(df.collect()) == [(n, n) for n in range(5)]

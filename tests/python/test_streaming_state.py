@@ -191,6 +191,20 @@ def test_a_checkpoint_refuses_another_query(feed):
         feed.resume(feed.rows.groupBy("k").count(), [], "update")
 
 
+def test_a_sum_continues_after_its_input_is_widened(feed):
+    def totals(value):
+        return feed.timed.groupBy(F.window("ts", "10 seconds")).agg(F.sum(value), F.avg(value)).drop("window")
+
+    feed.resume(totals(F.col("t").cast("int")), [("a", 1)])
+    assert feed.resume(totals(F.col("t") * 2**32 + 1), [("a", 2), ("a", 30)]) == [(2**33 + 2, 2**32 + 1)]
+
+
+def test_a_null_key_of_a_static_join_does_not_advance_the_watermark(feed, spark):
+    known = feed.timed.join(spark.sql("VALUES ('a'), ('b') t(k)"), "k")
+    counts = known.groupBy(F.window("ts", "10 seconds")).count().select("count")
+    assert feed.run(counts, "update", [("a", 1), (None, 9000)], [("a", 2)], [("a", 3)])[-1] == [(1,), (2,), (3,)]
+
+
 def test_plans_that_a_stream_cannot_run(feed, spark):
     rows, counts = feed.rows, feed.rows.groupBy("k").count()
     static = spark.createDataFrame([("a", 1, None)], "k string, t long, ts timestamp")

@@ -331,3 +331,12 @@ def test_no_two_calls_of_a_function_of_partitions_have_the_same_id(anywhere, tmp
     files = anywhere.read.parquet(str(tmp_path / "in"))
     for df, total in [(files, 400), (files.union(files), 800), (files.distinct(), 400), (files.sort("id"), 400)]:
         assert sum(dict(rows(df.mapInArrow(own_id, "id long, rows long"))).values()) == total
+
+
+@pytest.mark.parametrize("use_arrow", [False, True])
+def test_a_chain_passes_python_values(spark, use_arrow):
+    words = F.udf(lambda text, end: text.split() + [end], useArrow=use_arrow)
+    rest = F.udf(lambda items: items[1:], useArrow=use_arrow)
+    count = F.udf(lambda items: len(items), "int", useArrow=use_arrow)
+    df = spark.range(1).withColumn("words", words(F.lit("to be or"), "id"))
+    assert df.select(count(rest("words"))).first()[0] == 3

@@ -214,6 +214,8 @@ class Application:
         """Of the queries that this thread starts."""
         properties = {CALL_SITE: call_site, **self.thread.properties}
         tags = properties[JOB_TAGS].split(",") if properties.get(JOB_TAGS) else []
+        if self.thread.properties:
+            tags.append("sparkc-all-" + json.dumps(self.thread.properties, default=str).encode().hex())
         return tags + [property_tag(key, properties[key]) for key in TAGGED_PROPERTIES if key in properties]
 
     def stop(self) -> None:

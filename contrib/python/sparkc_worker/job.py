@@ -29,6 +29,7 @@ class Function:
         self.record = record
         self.eval_type = int(record["type"])
         self.command = record["command"]
+        self.chained = [Record(outer)["command"] for outer in record.all("then")]  # each gets the previous result
         # Positions in the job's batches, each with its keyword or "".
         self.arguments = [(first_argument + i, name.decode()) for i, name in enumerate(record.all("keyword"))]
         self.inputs = [_names(schema) for schema in record.all("input")]  # the columns of each DataFrame

@@ -183,12 +183,19 @@ def _caller(function: Function, call: Any) -> Callable[[Sequence[list[Any]], int
     return fail_on_stopiteration(call_all)  # type: ignore[no-any-return]
 
 
+def _chain(inner: Any, outer: Any) -> Any:
+    return lambda *values, **named: outer(inner(*values, **named))
+
+
 def _run(job: Job, writer: Callable[[Any, Any], Callable[[list[Any]], Any]]) -> None:
     schema = types.StructType.fromJson(json.loads(job.record["arguments"]))
     readers = [to_python(job, field.dataType) for field in schema]
     steps = []
     for function, field in zip(job.functions, job.result_schema, strict=True):
         call, returns = worker.pickleSer.loads(function.command)
+        for command in function.chained:
+            outer, returns = worker.pickleSer.loads(command)
+            call = _chain(call, outer)
         if profiler := stock.profiler_of(job):
             call = stock.profiled(profiler, call, function)
         steps.append((_caller(function, call), writer(returns, field.type)))

@@ -156,7 +156,8 @@ def _read_udfs(job: Job, arguments: Sequence[Arguments]) -> Any:
     profiler = profiler_of(job)
     udfs = []
     for function, own in zip(job.functions, arguments, strict=True):
-        udf = pack_arguments(own, has_keywords) + pack_int(1) + pack_bytes(function.command)
+        commands = [function.command, *function.chained]
+        udf = pack_arguments(own, has_keywords) + pack_int(len(commands)) + b"".join(map(pack_bytes, commands))
         udfs.append(udf + struct.pack("!q", _profile_id(function)) if profiler or VERSION >= (4, 2) else udf)
     packed = pack_int(len(udfs)) + b"".join(udfs)
     if VERSION < (4, 2):

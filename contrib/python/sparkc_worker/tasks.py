@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from decimal import Decimal
 
 from pyspark import BarrierTaskContext, BarrierTaskInfo, TaskContext
@@ -51,7 +52,7 @@ def begin(channel: Channel, record: Record) -> None:
     context._resources = {}
     TaskContext._setTaskContext(context)
     context._ofMicroBatch = {name: record.text(key) for name, key in MICRO_BATCH.items() if record.all(key)}
-    enter_partition(int(record["partition"]), {})
+    enter_partition(int(record["partition ID"]), json.loads(record["properties"]) if record.all("properties") else {})
 
 
 def enter_partition(number: int, properties: dict[str, str]) -> None:

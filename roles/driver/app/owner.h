@@ -13,6 +13,7 @@ struct sc_job_properties {
     const char *session; /* of Spark Connect */
     const char *description, *group;
     const char *pool; /* takes precedence over the setting spark.scheduler.pool */
+    const char *json; /* an object with all that the program has set, for Python functions */
     const char *const *tags;
     uint32_t n_tags;
 };

@@ -53,6 +53,7 @@ struct sc_compile_env {
     const struct sc_warner *warner; /* may be NULL */
     const struct sc_str *files;   /* absolute paths of ADD FILE, for TRANSFORM */
     uint32_t n_files;
+    const char *local_properties;           /* as JSON, for Python functions; may be NULL */
     const struct sc_python_session *python; /* python.h; NULL: the session has no Python client */
     /* Gives relations better statistics once their filters are known, before the rules that compare costs. May be NULL. */
     struct sc_error *(*estimate)(void *arg, struct sc_opt *o, const struct sc_logical **plan);

@@ -73,6 +73,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     if (s->owner) x->own.properties = s->owner->properties;
     x->owner = s->owner && s->owner->text.n ? s->owner : &x->own;
     x->env.python = s->python;
+    x->env.local_properties = x->own.properties.json;
     x->env.files = s->resources.paths[SC_RESOURCE_FILE].v;
     x->env.n_files = (uint32_t)s->resources.paths[SC_RESOURCE_FILE].n;
     SC_TRY(unbound);

@@ -63,6 +63,7 @@ struct sc_worker {
     struct sc_node *sink;
     uint64_t order; /* place of the current morsel among all that the sink gets: rises within a thread, never used by two */
     uint64_t partition; /* what spark_partition_id() is and rand() is seeded by: the morsel, or the task (pipeline.h) */
+    uint64_t united;    /* TaskContext.partitionId: its number in the last union of the pipeline; else as `partition` */
     struct sc_numbering numbers;
 };
 

@@ -65,6 +65,7 @@ struct builder {
     struct sc_pipes *pipes;
     struct handed *handed;
     uint32_t depth;
+    bool numbers_partitions; /* something in the stage asks for them */
 };
 
 static bool use_column(const struct sc_expr *e, void *used) {
@@ -86,14 +87,20 @@ static bool differs_by_task(const struct sc_plan *p) {
 
 static struct sc_error *add_inflows(struct builder *b, struct sc_pipe *p, const struct tail *to) {
     const struct sc_stage *stage = b->x->spec->stage;
-    if (stage->determinate)
+    if (!b->numbers_partitions)
         return NULL;
     bool is_share = !stage->gang && differs_by_task(p->source->plan);
+    uint32_t stated = sc_plan_partition_count(p->source->plan), last_union = 0;
     SC_TRY_ALLOC(p->inflows = SC_NEW_N(&b->x->arena, struct sc_inflow, p->n_ops + 1));
     for (uint32_t i = 0; to; i++, to = to->next) {
         p->inflows[i] = (struct sc_inflow){.confluence = to->confluence, .rank = to->confluence->pipes++};
         to->confluence->interleaved |= is_share;
+        p->inflows[i].first_stated = to->confluence->stated;
+        to->confluence->stated += stated;
+        to->confluence->has_unstated |= !stated;
+        last_union = to->confluence->is_union ? i : last_union;
     }
+    for (uint32_t i = 0; i <= p->n_ops; i++) p->inflows[i].last_union = SC_MAX(i, last_union);
     return NULL;
 }
 
@@ -252,6 +259,7 @@ static struct sc_error *build(struct builder *b, const struct sc_plan *p, const 
         return pipe_add(b, n, to);
     }
     if (wirings[p->op].wiring == MERGE) {
+        to->confluence->is_union = true;
         for (uint32_t i = 0; i < p->n_children; i++) SC_TRY(build(b, p->children[i], used, to));
         b->depth--;
         return NULL;
@@ -284,10 +292,17 @@ static struct sc_error *build(struct builder *b, const struct sc_plan *p, const 
     return e;
 }
 
+static bool has_operator(const struct sc_plan *p, enum sc_op op) {
+    bool has = p->op == op;
+    for (uint32_t i = 0; i < p->n_children && !has; i++) has = has_operator(p->children[i], op);
+    return has;
+}
+
 struct sc_error *sc_pipes_build(struct sc_exec *x, struct sc_pipes *ret) {
     struct builder b = {.x = x, .pipes = ret};
     const struct sc_plan *root = x->spec->stage->root;
     struct tail out = {0};
+    b.numbers_partitions = !x->spec->stage->determinate || (has_operator(root, SC_OP_UNION) && has_operator(root, SC_OP_PYTHON));
     SC_TRY_ALLOC(out.confluence = SC_NEW(&x->arena, struct sc_confluence));
     SC_TRY(sc_output_new(x, &out.node));
     out.node->exec = x;

@@ -9,6 +9,9 @@
 struct sc_confluence {
     uint32_t pipes;
     bool interleaved; /* other tasks have partitions too, and how many is unknown: the pipelines take numbers in turn */
+    bool is_union;
+    bool has_unstated; /* the partitions of some pipeline are not stated */
+    uint64_t stated;   /* of the others */
     /* run.c's, guarded by its lock. */
     uint32_t started;    /* pipelines */
     uint64_t partitions; /* of those */
@@ -18,6 +21,8 @@ struct sc_confluence {
 struct sc_inflow {
     struct sc_confluence *confluence;
     uint32_t rank;
+    uint64_t first_stated;    /* the stated partitions of the pipelines before it */
+    uint32_t last_union;      /* the index of the last inflow from here on that is into a union; else its own */
     uint64_t first_partition; /* set when the pipeline starts */
 };
 

@@ -79,15 +79,18 @@ static void charge(struct chain *c, uint32_t i, const struct sc_batch *b) {
     c->figures[i].batches++;
 }
 
+static uint64_t number_in(const struct sc_inflow *in, uint64_t partition) {
+    if (!in->confluence->has_unstated)
+        return in->first_stated + partition;
+    return in->confluence->interleaved ? partition * in->confluence->pipes + in->rank : in->first_partition + partition;
+}
+
 /* Before a call of transform i or the sink: the partition's number as that operator sees it. */
 static void set_partition(struct chain *c, uint32_t i) {
     if (!c->pipe->inflows)
         return;
-    const struct sc_inflow *in = &c->pipe->inflows[i];
-    if (in->confluence->interleaved)
-        c->w.partition = c->partition * in->confluence->pipes + in->rank;
-    else
-        c->w.partition = in->first_partition + c->partition;
+    c->w.partition = number_in(&c->pipe->inflows[i], c->partition);
+    c->w.united = number_in(&c->pipe->inflows[c->pipe->inflows[i].last_union], c->partition);
     c->w.partition |= (uint64_t)c->run->x.spec->iteration << SC_ITERATION_SHIFT;
 }
 
@@ -229,7 +232,7 @@ static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *fl
         c->partition = p->source->partitions[m];
     else
         c->partition = p->by_task ? c->run->x.spec->index : m;
-    c->w.partition = c->partition;
+    c->w.partition = c->w.united = c->partition;
     SC_TRY(p->source->source->morsel(c->source, m));
     while (*flow < SC_MORSEL_DONE) {
         struct sc_batch *b;

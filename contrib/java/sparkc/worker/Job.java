@@ -38,7 +38,7 @@ final class Job implements AutoCloseable {
     task =
         new TaskContext(
             (int) record.number("stage"),
-            (int) record.number("partition"),
+            (int) record.number("partition ID"),
             (int) record.number("attempt"),
             (int) record.number("cpus"));
   }

@@ -179,8 +179,16 @@ def _from_pandas_by_arrow(stock: Method, session: Any, data: Any, schema: Any) -
     return stock(data, renamed(inferred, names))
 
 
+def _repeats_field(t: Any) -> bool:
+    """Arrow's conversion finds the fields of a struct by their names."""
+    if isinstance(t, types.StructType):
+        return len(set(t.names)) < len(t) or any(_repeats_field(field.dataType) for field in t)
+    return any(_repeats_field(getattr(t, part)) for part in ("elementType", "keyType", "valueType") if hasattr(t, part))
+
+
 def _from_pandas(stock: Method, session: Any, data: Any, schema: Any, verifies: bool) -> Any:
-    if is_on(session, ARROW):
+    columns = schema if isinstance(schema, types.StructType) else ()
+    if is_on(session, ARROW) and not any(_repeats_field(column.dataType) for column in columns):
         try:
             return _from_pandas_by_arrow(stock, session, data, schema)
         except Exception as e:

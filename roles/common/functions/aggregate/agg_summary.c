@@ -2,10 +2,11 @@
 #include "agg_sketch.h"
 #include "agg_vectors.h"
 #include "roles/common/expr/signature.h"
+#include "spark_rank.h"
 
 /* ---- KLL sketches ---- */
 
-/* approx_percentile is exact for so many values, and beyond them off by less than a ten-thousandth of all in 99 of 100 cases. */
+/* The sketch of approx_percentile is exact for so many values, and beyond them off by less than a ten-thousandth of all in 99 of 100 cases. */
 #define PERCENTILE_K 32000u
 #define PERCENTILE_ACCURACY 10000
 
@@ -73,7 +74,7 @@ static struct sc_error *percentiles(const struct sc_agg_fn *f, const union sc_sk
         return NULL;
     }
     for (uint32_t i = 0; i < (list ? p->n_items : 1); i++) {
-        const double rank = ceil((list ? p->items[i].f : p->f) * n);
+        const double rank = (double)sc_spark_percentile_rank(s->kll->n, list ? p->items[i].f : p->f, f->agg->args[2]->value->i);
         union sc_kll_item v = rank <= 1 ? s->kll->min : s->kll->max; /* exact, as in Spark; compaction may have dropped them */
         if (rank > 1 && rank < n) SC_TRY(sc_kll_quantile(s->kll, rank / n, &v));
         if (each->phys == SC_P_I64) SC_BUILD_PUT(each, int64_t, v.i);

@@ -6,6 +6,7 @@
 #include "roles/common/expr/eval/nested.h"
 #include "roles/common/expr/signature.h"
 #include "roles/common/serde/variant/text.h"
+#include "spark_rank.h"
 
 struct group { /* the values of one group, none of them null */
     const struct sc_vec *v;
@@ -95,8 +96,8 @@ static struct sc_error *approx_percentile(const struct sc_agg_fn *f, const struc
     }
     sort(g);
     for (uint32_t i = 0; i < (list ? p->n_items : 1); i++) {
-        double at = ceil((list ? p->items[i].f : p->f) * g->n);
-        sc_build_copy(list ? &to->child[0] : to, g->v, g->rows[at < 1 ? 0 : (uint32_t)at - 1]);
+        const uint64_t rank = sc_spark_percentile_rank(g->n, list ? p->items[i].f : p->f, f->agg->args[2]->value->i);
+        sc_build_copy(list ? &to->child[0] : to, g->v, g->rows[rank - 1]);
     }
     if (list) sc_build_close(to);
     return NULL;

@@ -6,6 +6,8 @@
 
 #include "guards.h"
 
+enum { PICKLED_ROWS = 100, ARROW_ROWS }; /* families, numbered as PySpark's PythonEvalType */
+
 /* The calls that one operator will compute over `input`. */
 struct extraction {
     struct sc_opt *o;
@@ -156,12 +158,46 @@ static struct sc_error *join(struct sc_opt *o, const struct sc_logical **n) {
     return filter(o, j, &parts[1], n);
 }
 
+/* As in Spark, a function whose only argument is a call of its own kind gets that call's result unconverted. */
+static const struct sc_expr *chain(struct sc_arena *a, const struct sc_expr *e, void *unused) {
+    (void)unused;
+    if (!is_python(e) || e->n_args != 2 || !is_python(e->args[1]) || e->args[1]->col != e->col || e->args[1]->distinct)
+        return e;
+    const struct sc_expr *inner = e->args[1];
+    struct sc_str outer = e->args[0]->value->s, rest = outer, keyword = {0};
+    if ((e->col != PICKLED_ROWS && e->col != ARROW_ROWS) || !sc_record_find(&rest, "keyword", &keyword) || keyword.n)
+        return e;
+    struct sc_value record = *inner->args[0]->value;
+    struct sc_expr *both = SC_NEW(a, struct sc_expr);
+    const struct sc_expr **args = SC_NEW_N(a, const struct sc_expr *, inner->n_args);
+    const char *name = sc_arena_printf(a, SC_STR_FMT "(" SC_STR_FMT ")", SC_STR_ARG(e->name), SC_STR_ARG(inner->name));
+    struct sc_error *error = sc_record_append(a, &record.s, "then", outer);
+    sc_error_free(error);
+    if (error || !both || !args || !name)
+        return NULL;
+    for (uint32_t i = 1; i < inner->n_args; i++)
+        args[i] = inner->args[i];
+    args[0] = sc_expr_literal(a, inner->args[0]->type, record);
+    *both = *e;
+    both->name = sc_str_c(name);
+    both->args = args;
+    both->n_args = inner->n_args;
+    return args[0] ? both : NULL;
+}
+
+static struct sc_error *chain_in(struct sc_opt *o, const struct sc_expr *e, void *unused, const struct sc_expr **ret) {
+    SC_TRY_ALLOC(*ret = sc_expr_map(o->a, e, chain, unused));
+    return NULL;
+}
+
 static struct sc_error *extract(struct sc_opt *o, const struct sc_logical *n, void *ctx,
                                 const struct sc_logical **ret) {
     (void)ctx;
     *ret = n;
     if (!sc_logical_any_expr(n, sc_opt_calls_python))
         return NULL;
+    SC_TRY(sc_opt_map_exprs(o, n, chain_in, NULL, ret));
+    n = *ret;
     if (n->op == SC_L_FILTER)
         SC_TRY(filter(o, n->children[0], &(struct sc_exprs){n->filter.preds, n->filter.n_preds, 0}, ret));
     else

@@ -109,6 +109,8 @@ static bool copy_env(struct sc_arena *a, const struct sc_compile_env *env, struc
     r->o.env = &r->env;
     if (env->time_zone)
         r->env.time_zone = sc_arena_strdup(a, env->time_zone);
+    if (env->local_properties && !(r->env.local_properties = sc_arena_strdup(a, env->local_properties)))
+        return false;
     if (env->python) {
         r->python.id = sc_arena_str(a, env->python->id);
         r->python.record = sc_arena_str(a, env->python->record);

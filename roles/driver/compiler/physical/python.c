@@ -110,6 +110,8 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     sc_record_put_number(record, "attempts", p->topology.attempts);
     const int64_t cpus = n->op == SC_L_PYTHON_MAP ? sc_record_number(n->python_map.record, "cpus") : 0;
     sc_record_put_number(record, "cpus", cpus ? cpus : sc_conf_int(conf, SC_K_TASK_CPUS));
+    if (p->env->local_properties)
+        sc_record_put(record, "properties", sc_str_c(p->env->local_properties));
     if (session)
         sc_put_bytes(record, session->record.p, session->record.n);
     SC_TRY(sc_record_end(record, p->o.a, &job.record));

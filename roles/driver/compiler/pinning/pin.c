@@ -229,16 +229,18 @@ static struct sc_error *init(struct sc_pinner *p, struct sc_arena *a, const stru
 struct sc_error *sc_pin_inputs(struct sc_arena *a, const struct sc_compile_env *env, const struct sc_logical **plan) {
     struct sc_arena scratch = {0};
     struct search s = {{&scratch, look_at, .enters_subplans = true}, .next_id = 1};
-    struct sc_pinner p;
-    const struct sc_logical *copy;
+    struct sc_pinner p = {.o = {a, env}};
+    const struct sc_logical *copy, *original = *plan;
+    SC_TRY(sc_pin_restate_partitions(&p, plan));
+    if (*plan != original)
+        SC_TRY(sc_opt_name_output(&p.o, original, plan));
     struct sc_error *e = sc_rewrite(&s.rewriter, *plan, &copy);
     sc_arena_free(&scratch);
     if (e || !s.is_found)
         return e;
     SC_TRY(init(&p, a, env, *plan));
     p.o.next_id = s.next_id;
-    const struct sc_logical *original = *plan;
-    SC_TRY(sc_rewrite(&p.rewriter, original, plan));
+    SC_TRY(sc_rewrite(&p.rewriter, *plan, plan));
     return sc_opt_name_output(&p.o, original, plan);
 }
 

@@ -8,7 +8,7 @@
 #include "roles/driver/compiler/compile.h"
 
 /* Pins the input of every position-dependent expression and barrier stage, and gives aggregates that depend on row
- * order the positions of their rows. A plan without any of these stays as it is. */
+ * order the positions of their rows. Stated partitions last as long as they do in Spark. */
 struct sc_error *sc_pin_inputs(struct sc_arena *a, const struct sc_compile_env *env, const struct sc_logical **plan);
 /* After that, for a plan that fills the cache of the analyzed plan `lineage`: pins its result too, if that is cheap or
  * if readers could not restore its order. *ret_partitions is the number of its partitions; 0: it is not pinned. */

@@ -65,6 +65,11 @@ struct sc_error *sc_pin_adaptive_count(struct sc_pinner *p, const struct sc_logi
 /* The input of a join whose rows each look up a small table, or -1. */
 struct sc_error *sc_pin_streamed_side(struct sc_pinner *p, const struct sc_logical *join, int *ret);
 
+/* ---- stated.c ---- */
+
+/* Makes the partitions that a program has stated last through aggregates, windows and sorts. Needs only p->o.a. */
+struct sc_error *sc_pin_restate_partitions(struct sc_pinner *p, const struct sc_logical **plan);
+
 /* ---- stored.c ---- */
 
 /* The plan whose rows n reads from a cache or a shared subplan; NULL: it is another node. */

@@ -23,16 +23,20 @@ void sc_connect_emit_session(const struct sc_connect_session *s, enum sc_event_t
 }
 
 /* False: the tag is not that property. */
-static bool take_property(struct sc_arena *a, const char *tag, const char *prefix, const char **ret) {
+static bool take_at_most(struct sc_arena *a, const char *tag, const char *prefix, size_t most, const char **ret) {
     if (strncmp(tag, prefix, strlen(prefix)) != 0)
         return false;
     const char *hex = tag + strlen(prefix);
-    const size_t n = SC_MIN(strlen(hex) / 2, PROPERTY_BYTES_MAX);
+    const size_t n = SC_MIN(strlen(hex) / 2, most);
     unsigned char *bytes = sc_arena_alloc(a, n + 1);
     if (!bytes || sodium_hex2bin(bytes, n, hex, 2 * n, NULL, NULL, NULL) != 0)
         return false;
     *ret = sc_wire_text(a, (struct sc_str){(const char *)bytes, n});
     return true;
+}
+
+static bool take_property(struct sc_arena *a, const char *tag, const char *prefix, const char **ret) {
+    return take_at_most(a, tag, prefix, PROPERTY_BYTES_MAX, ret);
 }
 
 struct sc_error *sc_request_take_tags(struct sc_request *r, const Connect__ExecutePlanRequest *m) {
@@ -44,6 +48,7 @@ struct sc_error *sc_request_take_tags(struct sc_request *r, const Connect__Execu
         if (take_property(&r->mem, tag, PROPERTY_TAG "group-", &p->group) ||
             take_property(&r->mem, tag, PROPERTY_TAG "description-", &p->description) ||
             take_property(&r->mem, tag, PROPERTY_TAG "pool-", &p->pool) ||
+            take_at_most(&r->mem, tag, PROPERTY_TAG "all-", SIZE_MAX, &p->json) ||
             take_property(&r->mem, tag, PROPERTY_TAG "site-", &r->call_site))
             continue;
         if (p->n_tags < TAGS_MAX && !sc_str_starts(sc_str_c(tag), SC_STR("sparkc:")))

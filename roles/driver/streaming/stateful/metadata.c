@@ -43,6 +43,32 @@ static bool are_same_keys(const char *a, const char *b) {
     }
 }
 
+/* Skips a call whose state is the same for all types of a family, and returns a number for both; else 0. */
+static size_t skip_widened_call(const char **text) {
+    static const char *const calls[][4] = {
+        {"sum(tinyint)", "sum(smallint)", "sum(int)", "sum(bigint)"},
+        {"avg(tinyint)", "avg(smallint)", "avg(int)", "avg(bigint)"},
+        {"sum(float)", "sum(double)"},
+        {"avg(float)", "avg(double)"},
+    };
+    for (size_t family = 0; family < SC_COUNTOF(calls); family++) {
+        for (size_t i = 0; i < SC_COUNTOF(*calls) && calls[family][i]; i++) {
+            if (strncasecmp(*text, calls[family][i], strlen(calls[family][i])) != 0)
+                continue;
+            *text += strlen(calls[family][i]);
+            return family + 1;
+        }
+    }
+    return 0;
+}
+
+static bool are_same_values(const char *a, const char *b) {
+    for (; skip_widened_call(&a) == skip_widened_call(&b) && *a == *b; a++, b++)
+        if (!*a)
+            return true;
+    return false;
+}
+
 static struct sc_error *compare(const struct sc_metadata_log *log, const struct sc_stateful_operator *o,
                                 json_t *stored) {
     const char *name;
@@ -54,7 +80,7 @@ static struct sc_error *compare(const struct sc_metadata_log *log, const struct 
         return refuse(log, SC_F("it has the state of %s where the query has %s", name, o->name));
     if (!are_same_keys(keys, o->keys))
         return SC_ERR(STATE_KEY_SCHEMA, {"storedKeySchema", keys}, {"newKeySchema", o->keys});
-    if (strcmp(values, o->values) != 0)
+    if (!are_same_values(values, o->values))
         return SC_ERR(STATE_VALUE_SCHEMA, {"storedValueSchema", values}, {"newValueSchema", o->values});
     return NULL;
 }

@@ -120,7 +120,6 @@ static struct sc_error *infer(struct sc_opt *o, const struct sc_exprs *own, cons
 
 static struct sc_error *push_join(struct sc_opt *o, const struct sc_exprs *above, struct sc_logical *n) {
     const enum sc_join_type type = (enum sc_join_type)n->join.type;
-    const bool keeps_state = sc_stateful_reads_stream(n->children[0]) && sc_stateful_reads_stream(n->children[1]);
     struct sc_exprs own = {0}, movable = {0}, conditions = {0};
     struct sc_exprs known[2] = {{0}}, pushed[2] = {{0}};
     if (n->join.condition && !sc_opt_split(o->a, n->join.condition, &own))
@@ -137,7 +136,8 @@ static struct sc_error *push_join(struct sc_opt *o, const struct sc_exprs *above
     for (uint32_t i = 0; i < 2; i++) {
         if (!returns_unmatched(type, i))
             SC_TRY(infer(o, &own, &known[!i], n->children[i], &pushed[i]));
-        SC_TRY((keeps_state ? push_and_apply : push)(o, pushed[i], &n->children[i]));
+        if (sc_stateful_reads_stream(n->children[i]))
+            SC_TRY(push_and_apply(o, pushed[i], &n->children[i]));
     }
     return NULL;
 }

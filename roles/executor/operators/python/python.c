@@ -120,6 +120,7 @@ static struct sc_error *begin_job(struct python_state *s, const struct sc_batch 
     sc_python_frame_begin(s->worker, SC_PYTHON_START);
     sc_record_put_number(record, "stage", task->stage_number);
     sc_record_put_number(record, "partition", (int64_t)(s->w->partition & INT32_MAX));
+    sc_record_put_number(record, "partition ID", (int64_t)(s->w->united & INT32_MAX));
     sc_record_put_number(record, "attempt", task->attempt);
     if (s->op->is_barrier)
         sc_record_put(record, "addresses", sc_str_c(task->barrier->addresses));

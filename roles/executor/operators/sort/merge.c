@@ -290,7 +290,8 @@ static struct sc_error *morsel(void *state, uint64_t m) {
     bool topn = p->op == SC_OP_TOPN;
     s->skip = topn ? p->sort.offset : 0;
     s->left = topn ? p->sort.limit : UINT64_MAX;
-    return sc_sort_reader_begin(&s->reader, m, 0);
+    /* A program may take morsels for partitions, and Spark's never separate equal keys. Files are rather of even size. */
+    return sc_sort_reader_begin(&s->reader, m, s->op->node.few_morsels ? 0 : s->op->n_keys);
 }
 
 static struct sc_error *next(void *state, struct sc_batch **ret) {
