@@ -59,25 +59,44 @@ static void run_quietly(struct sc_client *c, const char *sql) {
     free(rows);
 }
 
-static void set(struct sc_client *c, const char *key, const char *value) { sc_error_free(sc_conf_set(&c->conf, sc_str_c(key), sc_str_c(value), "golden")); }
+static void set(struct sc_client *c, const char *key, const char *value) { sc_error_free(sc_conf_set(&c->conf, sc_str_trim(sc_str_c(key)), sc_str_trim(sc_str_c(value)), "golden")); }
 
-/* The suite's tables. */
-static void make_tables(struct sc_client *c) {
+/* The suite's tables and functions, made for the files that have the word. Those of TPC-DS are empty, and have only the columns that are used. */
+static const struct {
+    const char *word, *sql;
+} fixtures[] = {
+    {"testdata", "CREATE TABLE testdata USING parquet AS SELECT cast(id AS int) AS key, cast(id AS string) AS value FROM range(1, 101)"},
+    {"arraydata", "CREATE TABLE arraydata USING parquet AS SELECT * FROM VALUES (array(1, 2, 3), array(array(1, 2, 3))), (array(2, 3, 4), array(array(2, 3, 4))) "
+                  "AS t(arraycol, nestedarraycol)"},
+    {"mapdata", "CREATE TABLE mapdata USING parquet AS SELECT * FROM VALUES (map(1, 'a1', 2, 'b1', 3, 'c1', 4, 'd1', 5, 'e1')), "
+                "(map(1, 'a2', 2, 'b2', 3, 'c2', 4, 'd2')), (map(1, 'a3', 2, 'b3', 3, 'c3')), (map(1, 'a4', 2, 'b4')), (map(1, 'a5')) AS t(mapcol)"},
+    {"booleq(", "CREATE TEMPORARY FUNCTION booleq(a boolean, b boolean) RETURN a = b"},
+    {"boolne(", "CREATE TEMPORARY FUNCTION boolne(a boolean, b boolean) RETURN a != b"},
+    {" vol(", "CREATE TEMPORARY FUNCTION vol(s string) RETURN s"},
+    {"date_dim", "CREATE TABLE date_dim (d_date_sk int, d_date date, d_month_seq int, d_week_seq int, d_year int, d_moy int, d_day_name string);"
+                 "CREATE TABLE item (i_item_sk int, i_item_id string, i_item_desc string, i_current_price decimal(7, 2), i_brand_id int, i_brand string, "
+                 "i_class string, i_category string, i_manufact_id int, i_product_name string);"
+                 "CREATE TABLE store (s_store_sk int, s_state string); CREATE TABLE customer (c_customer_sk int, c_customer_id string);"
+                 "CREATE TABLE store_returns (sr_returned_date_sk int, sr_customer_sk int, sr_store_sk int, sr_return_amt decimal(7, 2));"
+                 "CREATE TABLE store_sales (ss_sold_date_sk int, ss_item_sk int, ss_addr_sk int, ss_store_sk int, ss_sales_price decimal(7, 2), "
+                 "ss_ext_sales_price decimal(7, 2), ss_net_profit decimal(7, 2));"
+                 "CREATE TABLE web_sales (ws_sold_date_sk int, ws_item_sk int, ws_sales_price decimal(7, 2), ws_ext_sales_price decimal(7, 2));"
+                 "CREATE TABLE catalog_sales (cs_sold_date_sk int, cs_ext_sales_price decimal(7, 2))"},
+};
+
+static void make_tables(struct sc_client *c, const char *statements) {
     static const struct {
         const char *name, *file, *columns;
     } tables[] = {{"aggtest", "agg", " (a int, b float)"}, {"onek", "onek", NULL}, {"tenk1", "tenk", NULL}};
     static const char columns[] = " (unique1 int, unique2 int, two int, four int, ten int, twenty int, hundred int, thousand int, twothousand int, "
                                   "fivethous int, tenthous int, odd int, even int, stringu1 string, stringu2 string, string4 string)";
     char sql[1024];
-    run_quietly(c, "CREATE TEMPORARY VIEW testdata AS SELECT cast(id AS int) AS key, cast(id AS string) AS value FROM range(1, 101)");
-    run_quietly(c, "CREATE TEMPORARY VIEW arraydata AS SELECT * FROM VALUES (array(1, 2, 3), array(array(1, 2, 3))), (array(2, 3, 4), array(array(2, 3, 4))) "
-                   "AS t(arraycol, nestedarraycol)");
-    run_quietly(c, "CREATE TEMPORARY VIEW mapdata AS SELECT * FROM VALUES (map(1, 'a1', 2, 'b1', 3, 'c1', 4, 'd1', 5, 'e1')), "
-                   "(map(1, 'a2', 2, 'b2', 3, 'c2', 4, 'd2')), (map(1, 'a3', 2, 'b3', 3, 'c3')), (map(1, 'a4', 2, 'b4')), (map(1, 'a5')) AS t(mapcol)");
+    for (size_t i = 0; i < SC_COUNTOF(fixtures); i++)
+        if (strcasestr(statements, fixtures[i].word)) run_quietly(c, fixtures[i].sql);
     for (size_t i = 0; i < SC_COUNTOF(tables); i++) {
         snprintf(sql, sizeof sql, "CREATE TABLE %s%s USING csv OPTIONS (path '%s/test-data/postgresql/%s.data', sep '\t')", tables[i].name,
                  tables[i].columns ? tables[i].columns : columns, g.root, tables[i].file);
-        run_quietly(c, sql);
+        if (strcasestr(statements, tables[i].name)) run_quietly(c, sql);
     }
 }
 
@@ -95,7 +114,7 @@ static void configure(struct sc_client *c, struct sc_arena *a, const char *name)
             char *eq = strchr(kv, '=');
             if (!eq) continue;
             *eq = 0;
-            set(c, kv + strspn(kv, " "), eq + 1);
+            set(c, kv, eq + 1);
         }
     }
 }
@@ -116,7 +135,7 @@ static void start(struct sc_client *c, struct sc_arena *a, const char *name) {
         fprintf(stderr, "%s: %s\n", name, sc_error_name(e));
         _exit(1);
     }
-    make_tables(c);
+    make_tables(c, read_file(a, sc_arena_printf(a, "%s/sql-tests/results/%s.out", g.root, name)));
 }
 
 /* ---- comparing ---- */
@@ -178,6 +197,16 @@ static bool has_order(const char *sql) {
     return false;
 }
 
+/* Where Spark lets one of Java's exceptions through, it has no error class; every error of ours has one. */
+static bool stands_for(const char *exception, const char *class) {
+    static const char *const pairs[][2] = {{"java.lang.ArithmeticException", "_OVERFLOW"},
+                                           {"java.lang.RuntimeException", "USER_RAISED_EXCEPTION"},
+                                           {"java.util.MissingFormatArgumentException", "INVALID_ARGUMENT"}};
+    for (size_t i = 0; i < SC_COUNTOF(pairs); i++)
+        if (strncmp(exception, pairs[i][0], strlen(pairs[i][0])) == 0 && strstr(class, pairs[i][1])) return true;
+    return false;
+}
+
 static bool agrees(struct sc_client *c, struct sc_arena *a, const char *sql, const char *schema, const char *output) {
     if (strstr(sql, ".`https://")) return false; /* sparkc would read that URL, and tests contact no other host */
     char *rows = NULL, *type = NULL, *want_class = NULL;
@@ -192,13 +221,16 @@ static bool agrees(struct sc_client *c, struct sc_arena *a, const char *sql, con
         want_class = sc_arena_strdup(a, class + strlen("\"errorClass\" : \""));
         want_class[strcspn(want_class, "\"")] = 0;
         same = e && strcmp(want_class, sc_error_name(e)) == 0;
+    } else if (strcmp(schema, "struct<>") == 0 && strncmp(output, "java.", strlen("java.")) == 0) {
+        same = e && stands_for(output, sc_error_name(e));
     } else {
         same = !e && strcmp(type, schema) == 0 && strcmp(normal(a, rows, sorted), normal(a, output, sorted)) == 0;
     }
     if (!same && g.verbose) {
         char message[512] = "";
         if (e) sc_error_message(e->cls == SC_E_TASK_FAILED && e->cause ? e->cause : e, message, sizeof message);
-        printf("--- %s\n  want %s %.600s\n  got  %s %.600s\n", sql, fails ? want_class : schema, fails ? "" : output, e ? sc_error_name(e) : type, e ? message : rows);
+        printf("--- %s\n  want %s %.4000s\n  got  %s %.4000s\n", sql, fails ? want_class : schema, fails ? "" : normal(a, output, sorted), e ? sc_error_name(e) : type,
+               e ? message : normal(a, rows, sorted));
     }
     sc_error_free(e);
     free(rows);

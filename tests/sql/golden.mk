@@ -2,9 +2,9 @@
 GOLDEN_BIN := $(BUILD)/tests/sql/golden
 TEST_NEEDS += $(GOLDEN_BIN)
 SHARED ?= ../shared
-SPARK_GOLDEN := $(or $(wildcard $(SHARED)/conformance),$(BUILD)/spark-files)
+SPARK_GOLDEN := $(BUILD)/spark-files
 DIR    ?= $(SPARK_GOLDEN)
-TEST_NEEDS += $(filter $(BUILD)/spark-files/ready,$(SPARK_GOLDEN)/ready)
+TEST_NEEDS += $(SPARK_GOLDEN)/ready
 export SC_SHARED := $(abspath $(SHARED))
 GOLDEN_FAILURES := tests/sql/expected-failures.txt
 

@@ -6,6 +6,7 @@ usage: spark_files.py DIRECTORY
 Maven fetches the jar, so the mirrors and proxies of ~/.m2/settings.xml apply. The jar is not kept.
 """
 
+import fnmatch
 import hashlib
 import shutil
 import subprocess
@@ -35,11 +36,12 @@ def extract(jar, sha256, members, directory):
     if (actual := hashlib.sha256(jar.read_bytes()).hexdigest()) != sha256:
         sys.exit(f"{jar.name} has the SHA-256 checksum {actual}, expected {sha256}")
     with zipfile.ZipFile(jar) as archive:
-        for member in members:
-            try:
-                archive.extract(member, directory)
-            except KeyError:
-                sys.exit(f"{jar.name} has no {member}")
+        chosen = set()
+        for pattern in members:
+            if not (matches := set(fnmatch.filter(archive.namelist(), pattern.lstrip("!")))):
+                sys.exit(f"{jar.name} has no {pattern}")
+            chosen = chosen - matches if pattern.startswith("!") else chosen | matches
+        archive.extractall(directory, chosen)
 
 
 def main(directory):

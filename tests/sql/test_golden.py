@@ -4,10 +4,8 @@ import os, subprocess, sys, tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-SHARED = Path(os.environ.get("SC_SHARED", ROOT.parent / "shared")) / "conformance"
 GOLDEN = Path(os.environ.get("SC_BUILD", "build")) / "tests/sql/golden"
-if not SHARED.exists():
-    SHARED = Path(os.environ.get("SC_BUILD", "build")) / "spark-files"
+SHARED = Path(os.environ.get("SC_BUILD", "build")) / "spark-files"
 # A correlated LIMIT without ORDER BY may take any rows, and takes others from smaller batches.
 UNORDERED = "subquery/in-subquery/in-limit.sql 21" if os.environ.get("SC_TEST_CHECKED") else ""
 

@@ -28,6 +28,7 @@ def extract(scratch, members, sha256=None):
 
 def only_listed_members_are_extracted(scratch):
     assert extract(scratch, ["inputs/listed.sql"]) == (["inputs/listed.sql"], None)
+    assert extract(scratch, ["inputs/*", "!*/other.sql"]) == (["inputs/listed.sql"], None)
 
 
 def a_missing_member_is_an_error(scratch):

@@ -5,6 +5,7 @@
 #define SC_FORMATS_REBASE_H
 
 #include "roles/common/conf/option.h"
+#include "roles/common/value/datetime/julian.h"
 #include "roles/common/value/datetime/zone.h"
 
 enum sc_rebase_mode { SC_REBASE_CORRECTED, SC_REBASE_LEGACY, SC_REBASE_EXCEPTION }; /* as it is; rebased; refused where they differ */
@@ -12,12 +13,7 @@ enum sc_rebase_mode { SC_REBASE_CORRECTED, SC_REBASE_LEGACY, SC_REBASE_EXCEPTION
 /* From an option; NULL: CORRECTED. INVALID_ARGUMENT for other words. */
 struct sc_error *sc_rebase_mode_read(const struct sc_option *o, uint8_t *ret);
 
-/* From these on both calendars agree: days, and microseconds, since 1970. */
-#define SC_REBASE_DAYS (-141427)
-#define SC_REBASE_US (INT64_C(-2208988800) * 1000000)
-
-/* Dates that the other calendar lacks become the next one that it has. The result may leave 32 bits; false: it leaves 64. */
-int64_t sc_rebase_days(int32_t days, bool to_hybrid);
+/* As sc_rebase_days. False: the result leaves 64 bits. */
 bool sc_rebase_us(const struct sc_zone *zone, bool to_hybrid, int64_t *us);
 
 #endif

@@ -382,6 +382,7 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
         return files_fact(s, a, &(struct sc_table){.format = parts[0], .path = parts[1], .external = true}, ret);
     if (what->is_path) {
         if (what->n_parts != 2 || !sc_format_find(parts[0])) return NULL;
+        if (!parts[1].n) return SC_ERR(EMPTY_LOCATION, {"location", "``"});
         struct sc_table files = {.format = parts[0], .path = parts[1], .external = true};
         SC_TRY(sc_storage_locate(a, s->env->storage, &files.path));
         return not_such_files(files_fact(s, a, &files, ret), parts[0]);

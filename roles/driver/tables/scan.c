@@ -133,5 +133,7 @@ static struct sc_error *visit(struct walk *w, const struct sc_logical *n, uint64
 struct sc_error *sc_run_plan_scans(struct sc_run *x, const struct sc_logical **plan) {
     struct walk w = {.x = x, .keeps_layout = true};
     SC_TRY(sc_opt_init(&w.opt, x->a, &x->env, *plan));
-    return visit(&w, *plan, SC_SCAN_NO_LIMIT, plan);
+    const struct sc_logical *root = *plan;
+    SC_TRY(visit(&w, root, SC_SCAN_NO_LIMIT, plan));
+    return *plan == root || (*plan)->n_out != root->n_out ? NULL : sc_opt_name_output(&w.opt, root, plan);
 }

@@ -18,6 +18,8 @@ static struct sc_error *evolved(struct sc_run *x, const struct sc_table *t, cons
     for (uint32_t i = 0; i < plan->n_out; i++) {
         v[i] = (struct sc_table_column){plan->out[i].name, plan->out[i].type, true, sc_run_comment(plan, i), {0},
                                         plan->out[i].name};
+        if (t->view_mode == SC_VIEW_EVOLUTION && v[i].comment.n)
+            continue;
         for (uint32_t k = 0; k < t->n_columns; k++)
             if (sc_str_ieq(t->columns[k].name, v[i].name) && t->columns[k].comment.n)
                 v[i].comment = t->columns[k].comment;

@@ -234,32 +234,6 @@ static struct sc_error *k_str_to_map(struct sc_call *c) {
     return NULL;
 }
 
-/* sentences: words of letters and digits, parted into sentences by . ! ? that stand before a blank or the end. */
-static struct sc_error *k_sentences(struct sc_call *c) {
-    SC_EACH(c, i) {
-        struct sc_build *to = sc_call_open(c, i), *words = &to->child[0];
-        struct sc_str s = sc_arg_str(c, 0, i);
-        uint32_t n = 0;
-        for (size_t k = 0; k <= s.n;) {
-            size_t begin = k;
-            while (k < s.n && ((s.p[k] & 0x80) || (s.p[k] >= '0' && s.p[k] <= '9') || (sc_upper(s.p[k]) >= 'A' && sc_upper(s.p[k]) <= 'Z') || s.p[k] == '_' ||
-                               (k > begin && k + 1 < s.n && strchr("'.", s.p[k]) && sc_upper(s.p[k + 1]) >= 'A' && sc_upper(s.p[k + 1]) <= 'Z')))
-                k++;
-            if (k > begin) {
-                sc_build_str(words, (struct sc_str){s.p + begin, k - begin});
-                n++;
-            }
-            bool end = k == s.n || (strchr(".!?", s.p[k]) && (k + 1 == s.n || (unsigned char)s.p[k + 1] <= ' '));
-            if (end && n) {
-                sc_build_close(to);
-                n = 0;
-            }
-            k++;
-        }
-    }
-    return NULL;
-}
-
 #define F(id, ...) {.fn = SC_F_##id, __VA_ARGS__}
 #define A SC_M(ARRAY)
 #define M SC_M(MAP)
@@ -268,6 +242,5 @@ static const struct sc_kernel sc_kernels_map_table[] = {
     {SC_F_MAP_KEYS, 0, {M}, A, k_part}, {SC_F_MAP_VALUES, 0, {M}, A, k_part}, {SC_F_MAP_ENTRIES, 0, {M}, A, k_entries},
     {SC_F_MAP_FROM_ARRAYS, 0, {A, A}, M, k_from_arrays}, {SC_F_MAP_FROM_ENTRIES, 0, {A}, M, k_from_entries}, {SC_F_MAP_CONCAT, SC_K_VARIADIC, {M}, M, k_concat},
     F(SPLIT, .run = k_split), F(REGEXP_EXTRACT_ALL, .run = k_extract_all), {SC_F_STR_TO_MAP, 0, {S, S, S}, M, k_str_to_map},
-    {SC_F_SENTENCES, 0, {S, S, S}, A, k_sentences},
 };
 SC_KERNELS(sc_kernels_map);

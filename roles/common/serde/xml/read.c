@@ -104,8 +104,13 @@ static enum sc_xml_got put_text(const struct sc_xml_options *o, const struct sc_
 static enum sc_xml_got put_map(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
     enum sc_xml_got got = SC_XML_WHOLE;
     for (const struct sc_xml_node *c = n->child; c; c = c->next) {
-        if (c->is_attribute) continue;
-        sc_build_str(&to->child[0], c->name);
+        struct sc_str key = c->name;
+        if (c->is_attribute) {
+            const char *name = sc_arena_printf(to->a, SC_STR_FMT SC_STR_FMT, SC_STR_ARG(o->attribute_prefix), SC_STR_ARG(key));
+            to->failed |= !name;
+            key = sc_str_c(name ? name : "");
+        }
+        sc_build_str(&to->child[0], key);
         if (put(o, c, zones, &to->child[1]) == SC_XML_PART) got = SC_XML_PART;
     }
     sc_build_close(to);
@@ -121,7 +126,11 @@ enum sc_xml_got sc_xml_read(const struct sc_xml_options *o, const struct sc_xml_
         struct sc_build *b = &to->child[f];
         if (b->type->id == SC_T_ARRAY) b = &b->child[0]; /* elements of one name make an array, closed below */
         else if (b->n > row) sc_build_cut(b, row);
-        if (put(o, c, zones, b) == SC_XML_PART) got = SC_XML_PART;
+        if (put(o, c, zones, b) != SC_XML_PART) continue;
+        got = SC_XML_PART;
+        if (b->n_child || c->is_attribute) continue;
+        if (b != &to->child[f] && b->n) sc_build_cut(b, b->n - 1); /* an array omits a malformed element */
+        break;                                                     /* and Spark reads none after it */
     }
     for (uint32_t f = 0; f < to->n_child; f++) {
         struct sc_build *b = &to->child[f];

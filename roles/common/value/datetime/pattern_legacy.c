@@ -33,6 +33,7 @@ bool pattern_legacy_letters(struct sc_str pattern) {
 }
 
 static void put_field(struct sc_pattern *p, char c, unsigned n) {
+    if (c == 'G') n = 1; /* eras have no long form */
     struct pattern_item i = {.kind = PK_NUMBER, .field = (uint8_t)field_of(c), .min = (uint8_t)SC_MIN(n, 19u), .max = 19, .sign = PS_NORMAL, .style = n >= 4 ? 4 : 3};
     if (strchr("GEa", c) || (strchr("ML", c) && n >= 3)) i.kind = PK_TEXT;
     if (strchr("yY", c) && n == 2) i.kind = PK_REDUCED;

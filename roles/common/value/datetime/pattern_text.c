@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/calendar.h"
+#include "julian.h"
 #include "pattern_item.h"
 #include "roles/common/value/text.h"
 
@@ -94,6 +95,7 @@ struct moment {
     const struct sc_zone *zone;
     struct sc_civil c;
     int32_t days;
+    bool is_julian; /* SimpleDateFormat takes the same year, month and day for a Julian date */
     uint32_t second, micros; /* of the day, of the second */
 };
 
@@ -137,7 +139,7 @@ static int64_t value_of(const struct moment *m, enum pattern_field f) {
     case PF_DAY: return m->c.day;
     case PF_DAY_OF_YEAR: return m->days - sc_days_of(m->c.year, 1, 1) + 1;
     case PF_QUARTER: return (m->c.month - 1) / 3 + 1;
-    case PF_WEEKDAY: return weekday_of(m->days);
+    case PF_WEEKDAY: return weekday_of(m->is_julian ? (int32_t)(sc_rebase_days(m->days, true) % 7) : m->days);
     case PF_ALIGNED: return (m->c.day - 1) % 7 + 1;
     case PF_AMPM: return hour / 12;
     case PF_CLOCK_HOUR_AMPM: return hour % 12 ? hour % 12 : 12;
@@ -189,7 +191,7 @@ static size_t put_hms(char *out, uint32_t s, bool colon, bool minutes, bool seco
 /* +HH, +HHmm, +HHMM, +HH:MM, +HHMMss, +HH:MM:ss: small letters only when they are not 0. */
 static size_t put_offset(char *out, const struct pattern_item *i, int32_t offset_s) {
     uint32_t s = (uint32_t)abs(offset_s);
-    bool seconds = i->style >= 5 && s % 60, minutes = i->style >= 3 || s / 60 % 60;
+    bool seconds = i->style >= 5 && s % 60, minutes = i->style >= 3 || (i->style && s / 60 % 60);
     if (s < 60 && !seconds) return put_str(out, i->text);
     out[0] = offset_s < 0 ? '-' : '+';
     return 1 + put_hms(out + 1, s, i->style == 4 || i->style == 6, minutes, seconds);
@@ -256,6 +258,7 @@ static size_t put_moment(const struct sc_pattern *p, struct moment *m, int64_t l
     int64_t us = sc_floor_mod(local_us, SC_DAY_US);
     m->days = (int32_t)sc_floor_div(local_us, SC_DAY_US);
     m->c = sc_civil_of(m->days);
+    m->is_julian = p->legacy && m->days < SC_REBASE_DAYS;
     m->second = (uint32_t)(us / 1000000);
     m->micros = (uint32_t)(us % 1000000);
     size_t n = 0;
@@ -266,7 +269,9 @@ static size_t put_moment(const struct sc_pattern *p, struct moment *m, int64_t l
 size_t sc_pattern_format(const struct sc_pattern *p, int64_t utc_us, char *out) {
     int64_t s = sc_floor_div(utc_us, 1000000);
     struct moment m = {.utc_s = s, .offset_s = sc_zone_at(p->zone, s).offset_s, .zone = p->zone};
-    return put_moment(p, &m, (int64_t)((uint64_t)utc_us + (uint64_t)((int64_t)m.offset_s * 1000000)), out);
+    const int64_t local_us = (int64_t)((uint64_t)utc_us + (uint64_t)((int64_t)m.offset_s * 1000000));
+    if (p->legacy && utc_us < SC_REBASE_US) m.offset_s = sc_zone_name_at(p->zone, 0).std_s; /* it knows no local mean time */
+    return put_moment(p, &m, local_us, out);
 }
 
 size_t sc_pattern_format_local(const struct sc_pattern *p, int64_t local_us, char *out) {

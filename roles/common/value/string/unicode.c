@@ -28,6 +28,7 @@ struct sc_case_map {
     UCaseMap *map;
     void (*close)(UCaseMap *map);
     UBool (*is[4])(UChar32 c); /* by enum sc_char_kind */
+    int8_t (*category)(UChar32 c);
     int32_t (*run)(const UCaseMap *map, char *dest, int32_t cap, const char *src, int32_t n, UErrorCode *status);
 };
 
@@ -46,7 +47,8 @@ struct sc_error *sc_case_map_open(enum sc_case kind, const char *locale, struct 
     m->run = (int32_t(*)(const UCaseMap *, char *, int32_t, const char *, int32_t, UErrorCode *))(uintptr_t)symbol(
         m, (const char *[]){"ucasemap_utf8ToLower_" MAJOR, "ucasemap_utf8ToUpper_" MAJOR, "ucasemap_utf8ToTitle_" MAJOR}[SC_MIN(kind, SC_CASE_TITLE)]);
     static const char *const kinds[] = {NULL, "u_isupper_" MAJOR, "u_islower_" MAJOR, "u_isdigit_" MAJOR};
-    bool ok = open && m->close && m->run;
+    m->category = (int8_t(*)(UChar32))(uintptr_t)symbol(m, "u_charType_" MAJOR);
+    bool ok = m->category && open && m->close && m->run;
     for (size_t i = 1; i < SC_COUNTOF(kinds); i++) ok = (m->is[i] = (UBool(*)(UChar32))(uintptr_t)symbol(m, kinds[i])) && ok;
     if (ok) m->map = open(locale ? locale : "", kind == SC_CASE_WORDS ? 0 : U_TITLECASE_WHOLE_STRING | U_TITLECASE_NO_BREAK_ADJUSTMENT, &status);
     if (m->map && U_SUCCESS(status)) {
@@ -130,3 +132,5 @@ enum sc_char_kind sc_char_kind(const struct sc_case_map *m, uint32_t code_point)
         if (m->is[kind]((UChar32)code_point)) return (enum sc_char_kind)kind;
     return SC_CHAR_OTHER;
 }
+
+uint32_t sc_char_category(const struct sc_case_map *m, uint32_t code_point) { return U_MASK(m->category((UChar32)code_point)); }

@@ -16,5 +16,6 @@ void sc_case_map_close(struct sc_case_map *m); /* NULL is fine */
 struct sc_error *sc_case_map(struct sc_case_map *m, struct sc_arena *a, struct sc_str s, char **ret, size_t *ret_n);
 
 enum sc_char_kind sc_char_kind(const struct sc_case_map *m, uint32_t code_point);
+uint32_t sc_char_category(const struct sc_case_map *m, uint32_t code_point); /* as one of ICU's U_GC_*_MASK */
 
 #endif

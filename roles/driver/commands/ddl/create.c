@@ -475,7 +475,8 @@ static struct sc_error *create_view_of_files(struct sc_run *x, const struct sc_a
 
 /* How it follows its tables. A metric view has the columns that it was created with. */
 static struct sc_error *view_mode(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
-    t->view_mode = c->view_mode;
+    /* A column list fixes the names, so only the types can evolve. */
+    t->view_mode = c->view_mode == SC_VIEW_EVOLUTION && c->n_columns ? SC_VIEW_TYPE_EVOLUTION : c->view_mode;
     if (c->is_metric) return NULL;
     if (sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) {
         if (!t->view_mode) t->view_mode = sc_conf_bool(&x->s->conf, SC_K_VIEW_COMPENSATION) ? SC_VIEW_COMPENSATION : SC_VIEW_BINDING;

@@ -187,6 +187,7 @@ struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_stat
     struct sc_ast_name own = {.n = 1, .parts = &n->parts[n->n - 1], .at = n->at};
     if (s->drop.temporary && sc_names_session(n->parts, n->n)) n = &own;
     name = n->parts[n->n - 1];
+    if (s->drop.temporary && !s->drop.if_exists) SC_TRY(sc_run_temporary_name("FUNCTION", n, &name));
     schema = SC_STR(SC_SESSION_SCOPE);
     if (!s->drop.temporary || n->n > 1 || !sc_is_marked(x->scope.schema)) SC_TRY(sc_run_split(x, n, &schema, &name));
     bool is_python = n->n == 1 && sc_python_registered_either(x->env.python, name);

@@ -86,12 +86,15 @@ const char *sc_run_view_mode(const struct sc_table *t) {
 static struct sc_error *view_details(struct sc_run *x, const struct sc_table *t) {
     struct sc_buf b = {0};
     struct sc_str names;
-    for (uint32_t i = 0; i < t->n_columns; i++) {
+    const struct sc_table_column *columns = t->columns;
+    uint32_t n = t->n_columns;
+    if (t->view_mode == SC_VIEW_EVOLUTION) SC_TRY(sc_run_table_columns(x, t, &columns, &n));
+    for (uint32_t i = 0; i < n; i++) {
         put(&b, i ? ", `" : "[`");
-        sc_put_bytes(&b, t->columns[i].source.p, t->columns[i].source.n);
+        sc_put_bytes(&b, columns[i].source.p, columns[i].source.n);
         put(&b, "`");
     }
-    put(&b, t->n_columns ? "]" : "[]");
+    put(&b, n ? "]" : "[]");
     SC_TRY(take(x, &b, &names));
     struct sc_str path = t->view_schema, schema;
     sc_path_next(&path, &schema);

@@ -304,6 +304,7 @@ struct sc_call {
     struct sc_typed *within; /* ORDER BY of WITHIN GROUP */
     uint32_t n_within;
     const struct sc_expr *e; /* the result */
+    const uint32_t *written; /* of struct(): which of ast->args each of args came from; a star gives several */
 };
 
 /* ---- analyze.c ---- */

@@ -164,7 +164,7 @@ static struct sc_error *set(struct sc_parser *p, struct sc_ast_alter *s) {
 static struct sc_error *rename_to(struct sc_parser *p, struct sc_ast_alter *s) {
     if (sc_p_take_kw(p, SC_KW_TO)) {
         s->action = SC_ALTER_RENAME;
-        return sc_p_name(p, &s->to);
+        return p->whole_names ? sc_p_dotted(p, &s->to) : sc_p_name(p, &s->to);
     }
     SC_TRY(sc_p_expect_kw(p, SC_KW_COLUMN));
     SC_TRY(sc_p_column_names(p, s));

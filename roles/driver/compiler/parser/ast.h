@@ -374,6 +374,7 @@ struct sc_ast_query {
      * sees its input's columns as well as its items, whose names come first. */
     const struct sc_ast_rel *body;
     uint8_t sort_scope;           /* enum sc_ast_sort_scope */
+    bool limit_all;               /* LIMIT ALL, which lifts the row limit of recursion */
     bool order_all;               /* ORDER BY ALL, unless there is a column `all`: then order[0] is it */
     uint32_t n_order;
     const struct sc_ast_sort *order;

@@ -14,6 +14,9 @@ static struct sc_error *columns(struct sc_parser *p, bool params, column_list *r
         if (params || (!sc_p_is(p, SC_TK_COMMA) && !sc_p_is(p, SC_TK_RPAREN))) SC_TRY(sc_p_type(p, &c.type));
         if (sc_p_take_kw2(p, SC_KW_NOT, SC_KW_NULL)) return sc_error_at(SC_ERR(FUNCTION_NOT_NULL, {"input", "NOT NULL"}), sc_p_place(p, from));
         if (sc_p_is_word(p, 0, "generated")) return sc_error_at(SC_ERR(FUNCTION_GENERATED_PARAMETER), sc_p_place(p, from));
+        if (sc_p_is_word(p, 0, "unique") || sc_p_is_word(p, 0, "check") || sc_p_words(p, "PRIMARY KEY") ||
+            sc_p_is_word(p, 0, "references") || sc_p_is_word(p, 0, "constraint"))
+            return sc_error_at(SC_ERR(FUNCTION_CONSTRAINED_PARAMETER), sc_p_place(p, from));
         if (params && sc_p_take_kw(p, SC_KW_DEFAULT)) {
             struct sc_ast_expr *e;
             SC_TRY(sc_p_expr(p, &e));

@@ -76,9 +76,10 @@ struct sc_error *sc_p_name_in(const struct sc_parser *p, struct sc_str text, str
 }
 
 /* The name in the token IDENTIFIER('a.b'). */
-static struct sc_error *named(struct sc_parser *p, struct sc_ast_name *ret) {
+static struct sc_error *named(struct sc_parser *p, bool is_whole, struct sc_ast_name *ret) {
     struct sc_str all = sc_p_text(p, sc_p_tok(p)), text = {0};
     struct sc_parser in;
+    if (p->whole_names && !is_whole) return sc_p_unexpected(p);
     sc_p_next(p);
     struct sc_error *e = within(p, sc_str_sub(all, strlen("IDENTIFIER"), all.n), &in);
     if (!e) e = sc_p_expect(&in, SC_TK_LPAREN);
@@ -93,7 +94,7 @@ struct sc_error *sc_p_ident(struct sc_parser *p, struct sc_str *ret) {
     uint32_t from = p->at;
     if (t->kind == SC_TK_NAMED) {
         struct sc_ast_name n;
-        SC_TRY(named(p, &n));
+        SC_TRY(named(p, false, &n));
         *ret = n.parts[0];
         if (n.n == 1) return NULL;
         return sc_error_at(SC_ERR(NAME_TOO_LONG, {"identifier", SC_F(SC_STR_FMT, SC_STR_ARG(sc_p_source(p, from)))}, {"limit", "1"}), sc_p_place(p, from));
@@ -125,7 +126,7 @@ struct sc_error *sc_p_push_part(struct sc_parser *p, struct sc_ast_name *n) {
 struct sc_error *sc_p_push_parts(struct sc_parser *p, struct sc_ast_name *n) {
     struct sc_ast_name more;
     if (!sc_p_is(p, SC_TK_NAMED)) return sc_p_push_part(p, n);
-    SC_TRY(named(p, &more));
+    SC_TRY(named(p, false, &more));
     for (uint32_t i = 0; i < more.n; i++) SC_TRY(append(p, n, more.parts[i], i < 32 && more.quoted >> i & 1));
     return NULL;
 }
@@ -148,6 +149,11 @@ struct sc_error *sc_p_dotted(struct sc_parser *p, struct sc_ast_name *ret) {
 struct sc_error *sc_p_name(struct sc_parser *p, struct sc_ast_name *ret) {
     uint32_t from = p->at;
     struct sc_ast_expr *e;
+    if (p->whole_names && sc_p_is(p, SC_TK_NAMED)) {
+        SC_TRY(named(p, true, ret));
+        ret->at = sc_p_place(p, from);
+        return NULL;
+    }
     if (!sc_p_is_kw(p, SC_KW_IDENTIFIER) || sc_p_ahead(p, 1)->kind != SC_TK_LPAREN) return sc_p_dotted(p, ret);
     p->at += 2;
     SC_TRY(sc_p_expr(p, &e));
@@ -219,6 +225,8 @@ static bool begins_clause(const struct sc_parser *p, bool of_table) {
         return next->kw == SC_KW_INTO || next->kw == SC_KW_OVERWRITE;
     case SC_KW_WITH:
         return next->kw == SC_KW_ROLLUP || next->kw == SC_KW_CUBE;
+    case SC_KW_GROUPING:
+        return next->kw == SC_KW_SETS;
     case SC_KW_LATERAL:
         return next->kw == SC_KW_VIEW;
     case SC_KW_TABLESAMPLE:
@@ -252,7 +260,9 @@ bool sc_p_is_alias(const struct sc_parser *p, bool of_table) {
 
 struct sc_error *sc_p_table_alias(struct sc_parser *p, struct sc_ast_alias *ret) {
     bool as = sc_p_is_kw(p, SC_KW_AS) && sc_p_is_name(p, sc_p_ahead(p, 1));
-    if (!as && !sc_p_is_alias(p, true)) return NULL;
+    /* In VALUES 1 AS (c), the word AS is the alias. */
+    bool is_named_as = sc_p_is_kw(p, SC_KW_AS) && sc_p_ahead(p, 1)->kind == SC_TK_LPAREN && !sc_p_begins_query(p, 1);
+    if (!as && !is_named_as && !sc_p_is_alias(p, true)) return NULL;
     if (as) sc_p_next(p);
     if (sc_kw_no_alias((enum sc_kw)sc_p_tok(p)->kw)) return sc_p_unexpected(p);
     SC_TRY(sc_p_ident(p, &ret->name));

@@ -30,6 +30,7 @@ static struct sc_parser parser_of(struct sc_arena *a, const struct sc_conf *conf
                           .joins_first = flag(conf, "spark.sql.ansi.enabled") && flag(conf, "spark.sql.ansi.relationPrecedence"),
                           .name_patterns = flag(conf, "spark.sql.parser.quotedRegexColumnNames"),
                           .legacy_setops = flag(conf, "spark.sql.legacy.setopsPrecedence.enabled"),
+                          .whole_names = flag(conf, "spark.sql.legacy.identifierClause"),
                           .bang_is_not = flag(conf, "spark.sql.legacy.bangEqualsNot"),
                           .legacy_day_time = flag(conf, "spark.sql.legacy.fromDayTimeString.enabled"),
                           .char_as_varchar = flag(conf, "spark.sql.charAsVarchar"),

@@ -31,6 +31,7 @@ struct sc_parser {
     bool bang_is_not;     /* spark.sql.legacy.bangEqualsNot: a ! IN (1), a IS ! NULL */
     bool open_ended;      /* spark.sql.legacy.parseQueryWithoutEof: the statement may end before the text */
     bool legacy_day_time; /* spark.sql.legacy.fromDayTimeString.enabled */
+    bool whole_names;     /* spark.sql.legacy.identifierClause: IDENTIFIER() names only tables, functions and the like */
     bool has_asof;        /* the text has an ASOF JOIN */
     bool in_items;        /* in a select list */
     const struct sc_conf *conf;

@@ -4,7 +4,8 @@
 /* A step's input as a relation of its FROM. What comes out of a step still has the names of its tables. */
 static struct sc_error *input(struct sc_parser *p, struct sc_ast_rel *left, struct sc_ast_rel **ret) {
     const struct sc_ast_select *s = left->kind == SC_R_SELECT ? left->select : NULL;
-    if (left->kind == SC_R_TABLE || (s && s->implied_star)) {
+    /* A relation has one sample, so a second one needs a query around it. */
+    if ((left->kind == SC_R_TABLE || (s && s->implied_star)) && !((s ? s->from : left)->sample && sc_p_begins_sample(p))) {
         *ret = s ? (struct sc_ast_rel *)(uintptr_t)s->from : left; /* made a moment ago */
         return NULL;
     }
@@ -118,17 +119,6 @@ static struct sc_error *where(struct sc_parser *p, struct sc_ast_rel *in, uint32
     return sc_p_height(p, &(*ret)->depth, e->depth);
 }
 
-/* The groups of GROUP BY, then the aggregates, are what comes out. */
-static struct sc_error *group_items(struct sc_parser *p, const struct sc_ast_group *v, uint32_t n, sc_expr_list *items) {
-    for (uint32_t i = 0; i < n; i++) {
-        bool known = false;
-        SC_TRY(group_items(p, v[i].parts, v[i].n_parts, items));
-        for (size_t k = 0; k < items->n && v[i].expr; k++) known |= sc_str_eq(sc_str_sub(p->text, items->v[k]->at.start, items->v[k]->at.stop), sc_str_sub(p->text, v[i].expr->at.start, v[i].expr->at.stop));
-        if (v[i].expr && !known) SC_TRY_ALLOC(sc_vec_push(p->a, items, v[i].expr));
-    }
-    return NULL;
-}
-
 static struct sc_error *aggregate(struct sc_parser *p, struct sc_ast_rel *in, uint32_t from, struct sc_ast_rel **ret) {
     struct sc_ast_select *s = SC_NEW(p->a, struct sc_ast_select);
     sc_expr_list items = {0}, aggs = {0};
@@ -147,7 +137,7 @@ static struct sc_error *aggregate(struct sc_parser *p, struct sc_ast_rel *in, ui
     for (uint32_t i = 0; i < s->n_groups; i++)
         if (s->group_all || s->groups[i].kind != SC_G_EXPR)
             return sc_error_at(SC_ERR(PIPE_AGGREGATE_CASE, {"case", s->group_all ? "GROUP BY ALL" : "GROUPING SETS, ROLLUP or CUBE"}), s->groups[i].at);
-    SC_TRY(group_items(p, s->groups, s->n_groups, &items));
+    for (uint32_t i = 0; i < s->n_groups; i++) SC_TRY_ALLOC(sc_vec_push(p->a, &items, s->groups[i].expr));
     s->n_pipe_groups = (uint32_t)items.n;
     for (size_t i = 0; i < aggs.n; i++) SC_TRY_ALLOC(sc_vec_push(p->a, &items, aggs.v[i]));
     s->items = items.v;
@@ -196,6 +186,7 @@ static struct sc_error *alias(struct sc_parser *p, struct sc_ast_rel *left, uint
     named->query = q;
     SC_TRY(sc_p_height(p, &named->depth, q->depth));
     SC_TRY(sc_p_ident(p, &named->alias.name));
+    SC_TRY(sc_p_no_dash(p, p->at - 1));
     return all_of(p, named, from, ret);
 }
 
@@ -213,10 +204,9 @@ static struct sc_error *step(struct sc_parser *p, struct sc_ast_rel *left, struc
     if (sc_p_take_kw(p, SC_KW_WHERE)) return where(p, in, from, ret);
     if (sc_p_take_kw(p, SC_KW_AGGREGATE)) return aggregate(p, in, from, ret);
     if (sc_p_begins_sample(p)) {
-        struct sc_ast_rel *copy = SC_NEW(p->a, struct sc_ast_rel); /* `in` may be a table with a sample of its own */
+        struct sc_ast_rel *copy = SC_NEW(p->a, struct sc_ast_rel);
         SC_TRY_ALLOC(copy);
         *copy = *in;
-        if (copy->sample) return sc_p_unexpected(p);
         SC_TRY(sc_p_sample(p, copy));
         return all_of(p, copy, from, ret);
     }

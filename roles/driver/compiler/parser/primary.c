@@ -151,7 +151,7 @@ static bool is_pattern(const struct sc_parser *p, const struct sc_ast_name *n) {
 static struct sc_error *name(struct sc_parser *p, struct sc_ast_expr **ret) {
     uint32_t from = p->at;
     struct sc_ast_name n = {0};
-    if (sc_p_is_kw(p, SC_KW_IDENTIFIER) && sc_p_ahead(p, 1)->kind == SC_TK_LPAREN) {
+    if ((sc_p_is_kw(p, SC_KW_IDENTIFIER) && sc_p_ahead(p, 1)->kind == SC_TK_LPAREN) || (p->whole_names && sc_p_is(p, SC_TK_NAMED))) {
         SC_TRY(sc_p_name(p, &n));
     } else {
         SC_TRY(sc_p_push_parts(p, &n));

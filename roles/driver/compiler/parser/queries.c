@@ -56,7 +56,7 @@ static struct sc_error *parenthesised(struct sc_parser *p, struct sc_ast_rel **r
     sc_p_next(p);
     SC_TRY(sc_p_query(p, &q));
     SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
-    if (!q->n_ctes && !q->n_order && !q->n_distribute && !q->limit && !q->offset) {
+    if (!q->n_ctes && !q->n_order && !q->n_distribute && !q->limit && !q->limit_all && !q->offset) {
         *ret = (struct sc_ast_rel *)(uintptr_t)q->body; /* the parentheses say nothing; made a moment ago: still ours to write */
         return NULL;
     }
@@ -243,13 +243,14 @@ struct sc_error *sc_p_organisation(struct sc_parser *p, struct sc_ast_query *q, 
     uint32_t first = sort_clause(p);
     SC_TRY(sorting(p, q));
     if (sort_clause(p) > first) return sc_error_at(SC_ERR(SORT_CLAUSES, {NULL, NULL}), sc_p_place(p, p->at));
-    if (sort_clause(p)) return sc_p_unexpected(p);
+    if (sort_clause(p)) return NULL; /* after a pipe operator, it belongs to the whole query */
     if (body->kind == SC_R_SELECT && !body->select->n_windows && sc_p_take_kw(p, SC_KW_WINDOW)) {
         struct sc_ast_select *s = (struct sc_ast_select *)(uintptr_t)body->select; /* made a moment ago */
         SC_TRY(sc_p_window_clause(p, &s->windows, &s->n_windows));
         for (uint32_t i = 0; i < s->n_windows; i++) SC_TRY(sc_p_window_height(p, &body->depth, s->windows[i]));
     }
-    if (sc_p_take_kw(p, SC_KW_LIMIT) && !sc_p_take_kw(p, SC_KW_ALL)) {
+    q->limit_all = sc_p_take_kw2(p, SC_KW_LIMIT, SC_KW_ALL);
+    if (!q->limit_all && sc_p_take_kw(p, SC_KW_LIMIT)) {
         SC_TRY(sc_p_expr(p, &e));
         q->limit = e;
         SC_TRY(sc_p_height(p, &q->depth, e->depth));

@@ -50,7 +50,7 @@ struct sc_error *sc_p_assign(struct sc_parser *p, struct sc_ast_statement *s) {
         do {
             struct sc_ast_name n;
             struct sc_ast_expr *e;
-            SC_TRY(sc_p_name(p, &n));
+            SC_TRY(p->whole_names ? sc_p_dotted(p, &n) : sc_p_name(p, &n));
             SC_TRY(sc_p_expect(p, SC_TK_EQ));
             SC_TRY(sc_p_expr(p, &e));
             if (!sc_vec_push(p->a, &v, n) || !sc_vec_push(p->a, &values, e)) return sc_error_no_memory();

@@ -99,7 +99,7 @@ struct sc_error *sc_p_show(struct sc_parser *p, struct sc_ast_statement *s) {
         s->show.what = SC_O_COLLATION;
         return pattern(p, s);
     }
-    if (sc_p_take_kw(p, SC_KW_FUNCTIONS)) {
+    if (p->v[from + 1].kind != SC_TK_NAMED && sc_p_take_kw(p, SC_KW_FUNCTIONS)) {
         if (sc_str_ieqc(scope, "system")) s->show.functions = SC_SHOW_SYSTEM;
         else if (sc_str_ieqc(scope, "user")) s->show.functions = SC_SHOW_USER;
         if (s->show.functions || sc_str_ieqc(scope, "all")) return show_functions(p, s);

@@ -146,7 +146,7 @@ static struct sc_error *set(struct sc_parser *p, struct sc_ast_statement *s) {
         uint32_t from = p->at;
         sc_p_next(p);
         struct sc_error *e = sc_p_assign(p, s);
-        if (!e || e->cls != SC_E_PARSE_SYNTAX) return e;
+        if (!e || e->cls != SC_E_PARSE_SYNTAX || sc_p_is(p, SC_TK_NAMED)) return e;
         sc_error_free(e);
         return sc_error_at(SC_ERR(SET_SYNTAX), sc_p_place(p, from));
     }

@@ -1,5 +1,6 @@
 /* Expressions of the syntax tree, resolved and typed. */
 #include "expression.h"
+#include "roles/common/column/collation.h"
 #include "roles/common/expr/nullability.h"
 #include "roles/common/column/json.h"
 #include "roles/common/expr/parameters.h"
@@ -308,7 +309,13 @@ struct sc_error *sc_an_in(struct sc_frame *f, const struct sc_ast_expr *x, struc
     for (uint32_t i = 0; i < x->n_args; i++) {
         args[i] = v[i].e;
         SC_TRY(sc_an_key(an, &args[i]));
-        if (i && (constant &= sc_an_is_constant(args[i]))) SC_TRY(sc_an_fold(an, args[i], &args[i]));
+        if (!i || !(constant &= sc_an_is_constant(args[i]))) continue;
+        const struct sc_expr *folded;
+        struct sc_error *e = sc_an_fold(an, args[i], &folded);
+        if (e && !sc_an_is_constant(args[0])) return e;
+        if (!e) args[i] = folded;
+        constant = !e; /* a constant that matches an earlier element never meets the error */
+        sc_error_free(e);
     }
     if (!constant) return in_as_or(an, args, x->n_args, &ret->e);
     SC_TRY_ALLOC(ret->e = sc_expr_in(an->a, args, x->n_args));
@@ -322,6 +329,10 @@ static struct sc_error *literal(struct sc_frame *f, const struct sc_ast_expr *x,
     ret->e = t ? sc_expr_literal(f->an->a, t, x->value) : NULL;
     SC_TRY_ALLOC(ret->e);
     ret->label = sc_an_literal_label(f->an, ret->e);
+    if (t == x->type || x->value.null) return NULL;
+    const char *collation = sc_collation_name(f->an->a, t->collation);
+    SC_TRY_ALLOC(collation);
+    SC_TRY_ALLOC(ret->shown = sc_label_of(f->an->a, "'@' collate $", ret->label, collation));
     return NULL;
 }
 

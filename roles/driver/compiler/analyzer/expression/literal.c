@@ -14,6 +14,18 @@ struct sc_error *sc_an_zone(struct sc_an *an) {
 
 static int64_t local_now(const struct sc_an *an) { return sc_zone_to_local(an->zone, an->env->now_us); }
 
+/* Spark accepts a time zone after 'today' and its kin, and does not apply it. */
+static struct sc_str without_zone(const struct sc_an *an, struct sc_str s) {
+    size_t n = 0;
+    while (n < s.n && sc_lower(s.p[n]) >= 'a' && sc_lower(s.p[n]) <= 'z') n++;
+    if (!n || n == s.n) return s;
+    const struct sc_zone *zone;
+    struct sc_error *e = sc_zone_load(an->a, sc_str_trim(sc_str_sub(s, n, s.n)), &zone);
+    if (!e) s.n = n;
+    sc_error_free(e);
+    return s;
+}
+
 /* 'now', 'today' … : the wall clock that they mean, in microseconds. */
 static bool special_time(const struct sc_an *an, struct sc_str s, int64_t *ret_local_us) {
     static const struct {
@@ -26,6 +38,7 @@ static bool special_time(const struct sc_an *an, struct sc_str s, int64_t *ret_l
         *ret_local_us = now;
         return true;
     }
+    s = without_zone(an, s);
     if (sc_str_ieqc(s, "epoch")) {
         *ret_local_us = 0;
         return true;

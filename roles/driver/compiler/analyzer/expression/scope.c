@@ -124,6 +124,11 @@ static bool same_item(const struct sc_frame *f, const struct sc_item *x, const s
     return (passed || f->clause == SC_CL_GROUP) && sc_expr_eq(x->x.e, y->x.e);
 }
 
+/* Is it one of several columns of a generator? An alias of the same name hides those. */
+static bool has_sibling(const struct sc_frame *f, const struct sc_item *t) {
+    return t->list && ((t > f->items && t[-1].list == t->list) || (t + 1 < f->items + f->n_items && t[1].list == t->list));
+}
+
 /* An alias, or unless `written` a generated name. With several different ones of that name: an error, or no match when `lenient`. */
 static struct sc_error *in_items(struct sc_frame *f, const struct sc_ast_expr *x, bool lenient, bool written, struct sc_typed *ret, bool *found) {
     const struct sc_item *hit = NULL;
@@ -133,6 +138,11 @@ static struct sc_error *in_items(struct sc_frame *f, const struct sc_ast_expr *x
         const struct sc_item *t = &f->items[i];
         bool generated = !t->aliased && t->x.e->kind != SC_X_COLUMN;
         if (!sc_an_name_eq(f->an, t->name, x->name.parts[0]) || (generated && written) || (t->list && f->clause == SC_CL_GROUP)) continue;
+        if (hit && f->clause == SC_CL_GROUP) break;
+        if (hit && f->clause == SC_CL_SELECT && has_sibling(f, hit) != has_sibling(f, t)) {
+            hit = has_sibling(f, hit) ? t : hit;
+            continue;
+        }
         if (hit && !same_item(f, hit, t)) {
             if (lenient) return NULL;
             return ambiguous(f->an, x, sc_an_quote(f->an, &hit->name, 1), sc_an_quote(f->an, &t->name, 1));
@@ -201,7 +211,12 @@ static struct sc_error *in_block(struct sc_frame *f, const struct sc_ast_expr *x
         f->from = f->grouped;
         struct sc_error *e = sc_an_in_from(f, x, ret, found);
         f->from = from;
-        SC_TRY(unless_unclear(f, e, found));
+        if (e && f->clause == SC_CL_HAVING && (e->cls == SC_E_FIELD_NOT_FOUND || e->cls == SC_E_INVALID_EXTRACT_BASE)) {
+            sc_error_free(e); /* an alias may have the field; otherwise the error comes again below */
+            *found = false;
+        } else {
+            SC_TRY(unless_unclear(f, e, found));
+        }
     }
     if (after && !*found && f->clause == SC_CL_HAVING) SC_TRY(in_items(f, x, false, false, ret, found));
     if (!*found) {
@@ -214,7 +229,7 @@ static struct sc_error *in_block(struct sc_frame *f, const struct sc_ast_expr *x
     if (!*found && x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "grouping__id")) { /* Hive's name for grouping_id() */
         const struct sc_expr *e = sc_expr_call(f->an->a, SC_F_GROUPING_ID, sc_an_grouping_id_type(f->an), NULL, 0);
         SC_TRY_ALLOC(e);
-        *ret = (struct sc_typed){.e = e, .label = sc_label_text(f->an->a, x->name.parts[0]), .at = x->at};
+        *ret = (struct sc_typed){.e = e, .label = sc_label_text(f->an->a, SC_STR("grouping_id()")), .at = x->at, .shown = sc_label_text(f->an->a, x->name.parts[0])};
         f->has_aggregate = *found = true;
     }
     if (*found) return NULL;

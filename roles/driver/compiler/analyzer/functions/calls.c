@@ -1,5 +1,6 @@
 /* Calls: which function a name means, its arguments and their number, aggregates. */
 #include "functions.h"
+#include "roles/common/conf/spark3.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/relation/relation.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
@@ -65,6 +66,7 @@ static struct sc_error *resolve_args(struct sc_call *c) {
     size_t cap = (size_t)x->n_args;
     struct sc_str *names = SC_NEW_N(c->f->an->a, struct sc_str, cap);
     uint32_t n_names = 0;
+    SC_VEC(uint32_t) written = {0};
     c->args = SC_NEW_N(c->f->an->a, struct sc_typed, cap);
     if (!c->args || !names) return sc_error_no_memory();
     for (uint32_t i = 0; i < x->n_args; i++) {
@@ -87,7 +89,9 @@ static struct sc_error *resolve_args(struct sc_call *c) {
             SC_TRY(sc_an_expr(c->f, arg, &c->args[c->n]));
             c->n++;
         }
+        while (c->fn == SC_F_STRUCT && written.n < c->n) SC_TRY_ALLOC(sc_vec_push(c->f->an->a, &written, i));
     }
+    c->written = written.v;
     return n_names ? sc_an_place_named(c, names, c->n - n_names) : sc_an_check_parameters(c);
 }
 
@@ -232,6 +236,8 @@ bool sc_an_is_builtin(struct sc_str name) {
 
 static struct sc_error *no_function(struct sc_an *an, const struct sc_ast_expr *x) {
     if (x->name.n == 1 && sc_an_gives_table(x->name.parts[0])) return sc_error_at(SC_ERR(NOT_A_SCALAR_FUNCTION, {"functionName", sc_an_quote(an, x->name.parts, 1)}), x->at);
+    if (x->name.n > 3)
+        return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, x->name.parts, x->name.n - 1)}), x->at);
     return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", sc_an_quote(an, x->name.parts, x->name.n)},
                               {"searchPath", "[`system`.`builtin`, `system`.`session`]"}), x->at);
 }
@@ -344,7 +350,9 @@ struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, str
     bool builtin = x->name.n == 1 || sc_str_ieqc(x->name.parts[x->name.n - 2], "builtin"), known = builtin && find_function(name, &c);
     if (known && c.fn == SC_F_MEASURE) return sc_an_measure(f, x, ret);
     if (x->more && x->more->native) return sc_an_native_call(f, x, ret);
-    const struct sc_python_function *python = !known || (x->more && x->more->python) ? sc_an_find_python(f, x, false) : NULL;
+    /* In Spark 3.5, a registered function hides a built-in one from SQL text, but not from the DataFrame API. */
+    const bool may_be_hidden = x->name.at.set && x->form == SC_FORM_CALL && sc_conf_is_spark3(f->an->env->conf);
+    const struct sc_python_function *python = !known || may_be_hidden || (x->more && x->more->python) ? sc_an_find_python(f, x, false) : NULL;
     if (python) return sc_error_at(sc_an_python_call(f, x, python, ret), x->at);
     known &= c.fn != SC_F_PYTHON && c.fn != SC_F_NATIVE;
     if (!known) {

@@ -134,13 +134,14 @@ struct sc_error *sc_an_struct_call(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     struct sc_str *names = SC_NEW_N(an->a, struct sc_str, c->n);
     SC_TRY_ALLOC(names);
-    bool starred = c->n != c->ast->n_args; /* the columns of a *: each has its own name as its label */
-    for (uint32_t i = 0; i < c->n; i++) names[i] = starred ? sc_label_str(an->a, c->args[i].label) : name_of(an, c->ast->args[i], i);
-    for (uint32_t i = 0; !starred && i < c->n; i++) /* struct(1 AS a) */
-        if (c->ast->args[i]->kind == SC_A_ALIAS)
+    for (uint32_t i = 0; i < c->n; i++) {
+        const uint32_t at = c->written ? c->written[i] : i;
+        const struct sc_ast_expr *x = c->ast->args[at];
+        names[i] = x->kind == SC_A_STAR ? sc_label_str(an->a, c->args[i].label) : name_of(an, x, at);
+        if (x->kind == SC_A_ALIAS) /* struct(1 AS a) */
             SC_TRY_ALLOC(c->args[i].label = sc_label_join(an->a, (struct sc_label_part[]){{.sub = c->args[i].label}, {.text = SC_STR(" AS ")}, {.text = names[i]}}, 3));
+    }
     SC_TRY_ALLOC(c->label = sc_label_call(c));
-    if (c->ast->n_args == 1 && c->ast->args[0]->kind == SC_A_STAR && c->n == 1) names[0] = sc_label_str(an->a, c->args[0].label);
     return sc_an_make_struct(c, names);
 }
 
@@ -258,6 +259,10 @@ struct sc_error *sc_an_field_of(struct sc_frame *f, const struct sc_ast_expr *x,
 struct sc_error *sc_an_subscript(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     struct sc_typed index;
     SC_TRY(sc_an_expr(f, x->args[0], ret));
+    if (f->clause == SC_CL_ORDER && x->args[0]->kind == SC_A_COLUMN && x->args[0]->name.n && ret->e->type->id < SC_T_ARRAY) {
+        bool found; /* an alias without elements does not hide the input's column */
+        SC_TRY(sc_an_in_from(f, x->args[0], ret, &found));
+    }
     SC_TRY(sc_an_expr(f, x->args[1], &index));
     const struct sc_type *t = ret->e->type;
     const struct sc_expr *i = index.e;

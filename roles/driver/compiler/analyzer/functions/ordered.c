@@ -254,7 +254,7 @@ struct sc_error *sc_an_plain_mode(struct sc_call *c) {
     if (c->n == 2) SC_TRY(check_deterministic(c));
     bool smallest = c->n == 2 && c->args[1].e->value->i;
     c->n = 1;
-    SC_TRY_ALLOC(c->label = sc_label_call(c));
+    SC_TRY_ALLOC(c->label = smallest ? sc_label_of(an->a, "mode() WITHIN GROUP (ORDER BY @ DESC)", c->args[0].label) : sc_label_call(c));
     SC_TRY(sc_an_key(an, &key));
     if ((!smallest && key == c->args[0].e) || !sc_co_is_orderable(c->args[0].e->type)) return sc_an_typing(c);
     uint8_t *order = SC_NEW(an->a, uint8_t);
@@ -262,9 +262,5 @@ struct sc_error *sc_an_plain_mode(struct sc_call *c) {
     c->within = c->args;
     c->n_within = 1;
     c->n = 0;
-    if (smallest) {
-        SC_TRY_ALLOC(c->label = sc_label_text(an->a, SC_STR("mode()")));
-        SC_TRY_ALLOC(c->label = label(c, order, true));
-    }
     return mode(c, order);
 }

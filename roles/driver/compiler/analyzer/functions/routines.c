@@ -194,6 +194,19 @@ static struct sc_error *check_lambdas(const struct sc_frame *f, const struct sc_
     return NULL;
 }
 
+/* (SELECT (SELECT x)) is x. Only a subquery of the first level sees the parameters. */
+static const struct sc_ast_expr *innermost(const struct sc_ast_expr *x) {
+    while (x->kind == SC_A_SUBQUERY && x->query->body->kind == SC_R_SELECT) {
+        const struct sc_ast_query *q = x->query;
+        const struct sc_ast_select *s = q->body->select;
+        const bool has_clauses = q->n_ctes || q->n_order || q->n_distribute || q->limit || q->offset || s->from || s->where ||
+                                 s->has_group || s->having || s->qualify;
+        if (has_clauses || s->n_items != 1 || (s->items[0]->kind != SC_A_SUBQUERY && s->items[0]->kind != SC_A_COLUMN)) break;
+        x = s->items[0];
+    }
+    return x;
+}
+
 struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
     struct sc_an *an = f->an;
     const struct sc_routine *r = sc_an_find_routine(an, &f->around, &x->name);
@@ -212,7 +225,7 @@ struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr
     SC_TRY(sc_an_routine_body(an, r, &s));
     struct sc_an_mode was;
     struct sc_error *e = sc_an_enter_settings(an, r->settings, &was);
-    if (!e) e = sc_an_expr(&in, s->query->body->select->items[0], ret);
+    if (!e) e = sc_an_expr(&in, innermost(s->query->body->select->items[0]), ret);
     if (!e && r->returns) e = sc_an_explicit_cast(&in, ret, r->returns, an->types.ansi ? SC_ANSI : SC_LEGACY, ret->label);
     sc_an_leave_settings(an, &was);
     if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, s->text.p, s->text.n);

@@ -136,7 +136,8 @@ struct sc_error *sc_an_group_by(struct sc_grouping *g, const struct sc_typed *gr
         g->n_groups++;
     }
     /* GROUPING SETS (()) gives one row, also of none; in Spark 3.5 it does not. */
-    if (!g->sets || (!n && g->sets->n == 1 && !sc_conf_is_spark3(g->an->env->conf))) return NULL;
+    if (!g->sets || (!n && g->sets->n == 1 && !sc_conf_is_spark3(g->an->env->conf) &&
+                     sc_an_setting(g->an, "spark.sql.analyzer.lowerEmptyGroupingSetToGlobalAggregate.enabled", true))) return NULL;
     g->n_sets_groups = g->n_groups++;
     const struct sc_attr set = sc_an_attr(g->an, SC_STR("spark_grouping_id"), sc_type_of(SC_T_LONG), false);
     const struct sc_expr *e = sc_an_column(g->an, &set);

@@ -71,11 +71,11 @@ static struct sc_error *using_keys(struct sc_an *an, const struct sc_ast_rel *j,
     SC_TRY_ALLOC(keys);
     for (uint32_t i = 0; i < cap; i++) {
         struct sc_str name = j->join.natural ? l->cols[i].attr.name : j->join.using[i];
-        bool there = !j->join.natural;
-        for (uint32_t k = 0; k < r->n && !there; k++)
-            there = !r->cols[k].hidden && (by_spelling ? sc_str_eq(r->cols[k].attr.name, name) : sc_an_name_eq(an, r->cols[k].attr.name, name));
-        for (uint32_t k = 0; k < n && j->join.natural; k++) there &= !sc_an_name_eq(an, keys[k].name, name); /* once, though the left side has it twice */
-        if (!there || (j->join.natural && l->cols[i].hidden)) continue;
+        int64_t unpaired = !j->join.natural; /* a name counts as often as both sides have it */
+        for (uint32_t k = 0; k < r->n && j->join.natural; k++)
+            unpaired += !r->cols[k].hidden && (by_spelling ? sc_str_eq(r->cols[k].attr.name, name) : sc_an_name_eq(an, r->cols[k].attr.name, name));
+        for (uint32_t k = 0; k < n && j->join.natural; k++) unpaired -= sc_an_name_eq(an, keys[k].name, name);
+        if (unpaired <= 0 || (j->join.natural && l->cols[i].hidden)) continue;
         keys[n].name = name;
         SC_TRY(find_key(an, l, name, "left", j->at, &keys[n].l));
         SC_TRY(find_key(an, r, name, "right", j->at, &keys[n].r));
@@ -84,6 +84,12 @@ static struct sc_error *using_keys(struct sc_an *an, const struct sc_ast_rel *j,
     *ret = keys;
     *ret_n = n;
     return NULL;
+}
+
+static bool has_one_row_at_most(const struct sc_logical *l) {
+    while (l->op == SC_L_PROJECT || l->op == SC_L_FILTER) l = l->children[0];
+    return (l->op == SC_L_VALUES && l->values.n_rows <= 1) || (l->op == SC_L_AGGREGATE && !l->exprs.n_groups) ||
+           (l->op == SC_L_LIMIT && l->limit.limit <= 1);
 }
 
 static struct sc_typed column(struct sc_an *an, const struct sc_column *c, struct sc_error_place at) {
@@ -220,7 +226,7 @@ struct sc_error *sc_an_join(struct sc_an *an, const struct sc_around *around, co
     }
     uint32_t volatiles = an->n_volatile;
     SC_TRY(sc_an_relation(an, &beside, r->join.right, &right));
-    if (r->join.right->lateral && an->n_volatile > volatiles) return sc_error_at(SC_ERR(LATERAL_RANDOM, {"treeNode", "LATERAL"}), r->join.right->at);
+    if (r->join.right->lateral && an->n_volatile > volatiles && !has_one_row_at_most(left.plan)) return sc_error_at(SC_ERR(LATERAL_RANDOM, {"treeNode", "LATERAL"}), r->join.right->at);
     SC_TRY(check_side(type != SC_JOIN_INNER && type != SC_JOIN_RIGHT, refs, around, r->at));
     if (type != SC_JOIN_INNER && type != SC_JOIN_RIGHT) SC_TRY(sc_an_no_rounds(an, right.plan, r->at));
     if (type == SC_JOIN_RIGHT || type == SC_JOIN_FULL) SC_TRY(sc_an_no_rounds(an, left.plan, r->at));

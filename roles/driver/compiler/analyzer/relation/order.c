@@ -128,6 +128,7 @@ static struct sc_error *count(struct sc_an *an, const struct sc_around *around, 
 
 struct sc_error *sc_an_limit(struct sc_an *an, const struct sc_around *around, const struct sc_ast_query *q, const struct sc_logical **plan) {
     uint64_t limit = UINT64_MAX, offset = 0;
+    if (an->n_rounds && (q->limit || q->limit_all)) SC_TRY(sc_an_lift_row_limit(an, q->limit_all, plan));
     if (!q->limit && !q->offset) return NULL;
     if (q->limit) SC_TRY(count(an, around, *plan, q->limit, "limit", &limit));
     if (q->offset) SC_TRY(count(an, around, *plan, q->offset, "offset", &offset));

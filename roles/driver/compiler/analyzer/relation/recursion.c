@@ -108,6 +108,28 @@ static struct sc_error *limits(struct sc_an *an, const struct sc_cte_scope *c, s
     return NULL;
 }
 
+struct sc_error *sc_an_lift_row_limit(struct sc_an *an, bool is_all, const struct sc_logical **plan) {
+    const struct sc_logical *l = *plan;
+    const bool passes = l->op == SC_L_PROJECT || l->op == SC_L_UNION || (is_all && (l->op == SC_L_FILTER || l->op == SC_L_JOIN));
+    if (!passes && l->op != SC_L_RECURSE) return NULL;
+    struct sc_logical *copy = SC_NEW(an->a, struct sc_logical);
+    const struct sc_logical **children = SC_NEW_N(an->a, const struct sc_logical *, l->n_children);
+    if (!copy || !children) return sc_error_no_memory();
+    *copy = *l;
+    if (!passes) {
+        copy->recurse.rows = -1;
+        *plan = copy;
+        return NULL;
+    }
+    copy->children = children;
+    for (uint32_t i = 0; i < l->n_children; i++) {
+        children[i] = l->children[i];
+        SC_TRY(sc_an_lift_row_limit(an, is_all, &children[i]));
+        if (children[i] != l->children[i]) *plan = copy;
+    }
+    return NULL;
+}
+
 struct sc_error *sc_an_recursive(struct sc_an *an, const struct sc_cte_scope *c, struct sc_error_place at, struct sc_source *ret) {
     const struct sc_ast_query *q = c->cte->query;
     struct sc_an_round *round = c->round;
@@ -117,6 +139,8 @@ struct sc_error *sc_an_recursive(struct sc_an *an, const struct sc_cte_scope *c,
     if (round->number) return sc_error_at(SC_ERR(RECURSIVE_REFERENCE, {NULL, NULL}), at); /* in the part that is to begin it */
     if (q->body->kind != SC_R_SETOP || q->body->setop.op != SC_SET_UNION || q->n_order || q->n_distribute || q->limit || q->offset)
         return sc_error_at(SC_ERR(RECURSIVE_CTE, {NULL, NULL}), c->cte->at);
+    for (uint32_t i = 0; !q->body->setop.all && i < q->n_ctes; i++)
+        if (sc_an_mentions(an, q->ctes[i].query, c->cte->alias.name)) return sc_error_at(SC_ERR(RECURSIVE_CTE, {NULL, NULL}), c->cte->at);
     if (!q->body->setop.all) return sc_error_at(SC_ERR(RECURSIVE_UNION, {NULL, NULL}), c->cte->at);
     if (!is_well_formed(an, c)) return sc_error_at(SC_ERR(RECURSIVE_CTE, {NULL, NULL}), c->cte->at);
     round->number = ++an->n_rounds;
@@ -145,7 +169,8 @@ struct sc_error *sc_an_recursive(struct sc_an *an, const struct sc_cte_scope *c,
                                   {"invalidNumColumns", SC_F("%u", parts[1].n)}), c->cte->at);
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_type *t = parts[1].plan->out[i].type;
-        if (!sc_co_same_shape(&an->types, types[i], t) && !sc_up_casts(t, types[i])) return sc_error_at(SC_ERR(RECURSIVE_TYPE, {"left", sc_an_type(an, types[i])}, {"right", sc_an_type(an, t)}), c->cte->at);
+        const bool is_parsed = an->types.ansi && sc_type_is_string(t) && types[i]->id < SC_T_ARRAY;
+        if (!is_parsed && !sc_co_same_shape(&an->types, types[i], t) && !sc_up_casts(t, types[i])) return sc_error_at(SC_ERR(RECURSIVE_TYPE, {"left", sc_an_type(an, types[i])}, {"right", sc_an_type(an, t)}), c->cte->at);
     }
     SC_TRY(sc_an_cast_columns(an, &in, &parts[1], types, c->cte->at));
     struct sc_logical *l = sc_an_node(an, SC_L_RECURSE, (const struct sc_logical *const[]){parts[0].plan, parts[1].plan}, 2, out, n);

@@ -278,6 +278,8 @@ struct sc_error *sc_an_note_named(struct sc_an *an, const void *definition);
 /* Its expansion, or a reference to a shared subplan. It must not refer to outer columns. */
 struct sc_error *sc_an_use(struct sc_an *an, const struct sc_an_use *use, struct sc_source *ret);
 bool sc_an_has_round(const struct sc_logical *plan); /* recursion.c: it reads the previous iteration */
+/* Exempts the recursive queries below a LIMIT, or a LIMIT ALL, from spark.sql.cteRecursionRowLimit. */
+struct sc_error *sc_an_lift_row_limit(struct sc_an *an, bool is_all, const struct sc_logical **plan);
 
 /* streaming.c */
 struct sc_error *sc_an_streaming(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r,

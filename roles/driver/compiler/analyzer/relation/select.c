@@ -225,6 +225,11 @@ static struct sc_error *qualify(struct block *b) {
     return f.has_aggregate && !b->aggregated ? sc_error_at(SC_ERR(QUALIFY_AGGREGATE, {"aggregateExpr", sc_an_sql(b->an, b->qualify.label)}), at) : NULL;
 }
 
+static bool visit_not_grouping(const struct sc_expr *e, void *ctx) {
+    (void)ctx;
+    return e->kind != SC_X_CALL || (e->fn != SC_F_GROUPING && e->fn != SC_F_GROUPING_ID);
+}
+
 /* |> EXTEND and SET compute row by row, |> AGGREGATE must aggregate. */
 static struct sc_error *check_pipe(struct block *b) {
     static const char *const clauses[] = {[SC_PIPE_EXTEND] = "EXTEND", [SC_PIPE_SET] = "SET"};
@@ -232,6 +237,7 @@ static struct sc_error *check_pipe(struct block *b) {
     for (size_t i = aggregates ? b->s->n_pipe_groups : 0; i < b->items.n && b->s->pipe && b->s->pipe != SC_PIPE_SELECT; i++) {
         const struct sc_typed *x = &b->items.v[i].x;
         if (aggregates && sc_an_has_window(x->e)) return sc_error_at(SC_ERR(PIPE_AGGREGATE_CASE, {"case", "window functions"}), x->at);
+        if (aggregates && !sc_expr_walk(x->e, visit_not_grouping, NULL)) return sc_error_at(SC_ERR(PIPE_AGGREGATE_CASE, {"case", "grouping() or grouping_id()"}), x->at);
         if (sc_an_has_aggregate(x->e) == aggregates) continue;
         const char *sql = sc_an_sql(b->an, x->label);
         if (aggregates) return sc_error_at(SC_ERR(PIPE_NO_AGGREGATE, {"expr", sql}), x->at);
@@ -286,14 +292,20 @@ static struct sc_error *distinct_only(const struct block *b, struct sc_source *r
 
 /* Does e have an aggregate or a column that the select list has not? */
 static bool takes_more(const struct block *b, const struct sc_expr *e) {
-    if (e->kind == SC_X_AGG || e->kind == SC_X_COLUMN) {
-        for (size_t i = 0; i < b->items.n; i++)
-            if (sc_expr_eq(b->items.v[i].x.e, e)) return false;
-        return true;
-    }
+    for (size_t i = 0; i < b->items.n; i++)
+        if (sc_expr_eq(b->items.v[i].x.e, e)) return false;
+    if (e->kind == SC_X_AGG || e->kind == SC_X_COLUMN) return true;
     for (uint32_t i = 0; i < e->n_args; i++)
         if (takes_more(b, e->args[i])) return true;
     return false;
+}
+
+static bool reads_only(const struct sc_source *s, const struct sc_expr *e) {
+    for (uint32_t i = 0; e->kind == SC_X_COLUMN && i < s->n; i++)
+        if (s->cols[i].attr.id == e->col) return true;
+    for (uint32_t i = 0; i < e->n_args; i++)
+        if (!reads_only(s, e->args[i])) return false;
+    return e->kind != SC_X_COLUMN;
 }
 
 /* When HAVING takes more than the select list has, Spark's ORDER BY no longer sees what lies below: neither aggregates nor their columns.
@@ -302,10 +314,8 @@ static struct sc_error *check_behind_having(const struct block *b) {
     bool more = b->s->distinct || (b->having.e && takes_more(b, b->having.e));
     for (uint32_t i = 0; more && i < b->n_keys; i++) {
         const struct sc_typed *x = &b->keys[i].x;
-        uint32_t kinds = 0;
         if (i >= b->q->n_order || b->q->order[i].expr->kind == SC_A_COLUMN || b->q->order[i].expr->kind == SC_A_LITERAL || !sc_an_has_aggregate(x->e)) continue;
-        sc_expr_walk(x->e, sc_an_visit_kind, &kinds);
-        if (!(kinds & 1u << SC_X_COLUMN)) return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, x->label)}), x->at);
+        if (b->s->distinct ? reads_only(&(struct sc_source){0}, x->e) : reads_only(&b->grouped, x->e)) return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, x->label)}), x->at);
         return sc_error_at(SC_ERR(COLUMN_NOT_FOUND, {"objectName", sc_an_sql(b->an, x->label)}, {"proposal", "the select list's columns"}), x->at);
     }
     return NULL;
@@ -434,6 +444,10 @@ static struct sc_error *aggregate(struct block *b) {
     if (!b->aggregated) return NULL;
     SC_TRY(sc_an_no_rounds(b->an, b->plan, b->items.n ? b->items.v[0].x.at : (struct sc_error_place){0}));
     SC_TRY(sc_an_group_by(&g, b->groups, b->n_groups));
+    if (b->made.n > 1) {
+        const char *both = sc_arena_printf(b->an->a, "%s, %s", sc_an_sql(b->an, b->made.v[0].label), sc_an_sql(b->an, b->made.v[1].label));
+        return sc_error_at(SC_ERR(GENERATOR_SEVERAL, {"num", SC_F("%zu", b->made.n)}, {"generators", both}), b->made.v[1].at);
+    }
     for (size_t i = 0; i < b->items.n; i++) {
         struct sc_error *e = sc_an_regroup(&g, &b->items.v[i].x);
         if (e && (e->cls == SC_E_NO_GROUP_BY || e->cls == SC_E_SCALAR_SUBQUERY_UNGROUPED) && b->s->group_all && !b->n_groups) { /* a + sum(b): is a a group? */
@@ -441,10 +455,6 @@ static struct sc_error *aggregate(struct block *b) {
             return sc_error_at(SC_ERR(UNRESOLVED_ALL_IN_GROUP_BY, {NULL, NULL}), b->items.v[i].x.at);
         }
         if (e) return e;
-    }
-    if (b->made.n > 1) {
-        const char *both = sc_arena_printf(b->an->a, "%s, %s", sc_an_sql(b->an, b->made.v[0].label), sc_an_sql(b->an, b->made.v[1].label));
-        return sc_error_at(SC_ERR(GENERATOR_SEVERAL, {"num", SC_F("%zu", b->made.n)}, {"generators", both}), b->made.v[1].at);
     }
     if (b->made.n) {
         struct sc_typed list = {.e = b->made.v[0].list, .label = b->made.v[0].label, .at = b->made.v[0].at};

@@ -231,13 +231,23 @@ static bool is_listed(const char *word) {
     return true;
 }
 
-/* Spark 4.2 calls none of them reserved, whatever spark.sql.ansi.enforceReservedKeywords says. */
+/* Spark reserves these too; the parser accepts them as names all the same. */
+static bool is_reserved_by_spark(const char *word) {
+    return !strcmp(word, "COLLATIONS") || !strcmp(word, "CURRENT_PATH") || !strcmp(word, "CURRENT_SCHEMA");
+}
+
 static struct sc_error *sql_keywords(struct sc_an *an, const struct sc_ast_expr *x, struct sc_source *ret) {
     static const char *const words[] = {
 #define SC_KW(word, reserved, no_alias) #word,
 #include "roles/driver/compiler/parser/keywords.def"
 #undef SC_KW
     };
+    static const bool is_reserved[] = {
+#define SC_KW(word, reserved, no_alias) reserved,
+#include "roles/driver/compiler/parser/keywords.def"
+#undef SC_KW
+    };
+    const bool is_enforced = sc_an_setting(an, "spark.sql.ansi.enforceReservedKeywords", false);
     if (x->n_args)
         return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", "`sql_keywords`"}, {"expectedNum", "0"}, {"actualNum", SC_F("%u", x->n_args)}), x->at);
     struct sc_attr out[] = {sc_an_attr(an, SC_STR("keyword"), sc_type_of(SC_T_STRING), false), sc_an_attr(an, SC_STR("reserved"), sc_type_of(SC_T_BOOLEAN), false)};
@@ -249,6 +259,7 @@ static struct sc_error *sql_keywords(struct sc_an *an, const struct sc_ast_expr 
     for (size_t i = 0; i < SC_COUNTOF(words); i++) {
         if (!is_listed(words[i])) continue;
         cells[2 * n].s = sc_str_c(words[i]);
+        cells[2 * n + 1].i = is_enforced && (is_reserved[i] || is_reserved_by_spark(words[i]));
         rows[n] = &cells[2 * n];
         n++;
     }

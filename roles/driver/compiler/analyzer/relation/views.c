@@ -31,7 +31,10 @@ static uint32_t source_of(const struct sc_an *an, const struct sc_fact *f, uint3
     for (uint32_t k = 0; k < i; k++) before += sc_an_name_eq(an, f->promise[k].source, f->promise[i].source);
     for (uint32_t k = 0; k < s->n; k++)
         if (sc_an_name_eq(an, s->cols[k].attr.name, f->promise[i].source) && before-- == 0) return k;
-    return UINT32_MAX;
+    /* The generated name of an expression may have been another in the release that stored the view. */
+    if (s->n != f->n_view_columns) return UINT32_MAX;
+    const struct sc_attr *now = &s->cols[i].attr;
+    return now->unnamed || (now->type->collation && sc_str_starts(now->name, SC_STR("'"))) ? i : UINT32_MAX;
 }
 
 static struct sc_error *as_promised(struct sc_an *an, const struct sc_fact *f, uint32_t i, const struct sc_expr *e, const struct sc_expr **ret) {

@@ -215,7 +215,7 @@ static const struct sc_type *with_string(struct sc_lattice *l, const struct sc_t
     bool sx = sc_type_is_string(x), sy = sc_type_is_string(y);
     if (sx == sy || l->strings_apart) return NULL;
     const struct sc_type *o = sx ? y : x;
-    if (l->ansi) return sc_co_string_next_to(l, o);
+    if (l->ansi) return o->id == SC_T_VARIANT ? o : sc_co_string_next_to(l, o);
     return sc_co_is_atomic(o) && o->id != SC_T_BINARY && o->id != SC_T_BOOLEAN ? of(SC_T_STRING) : NULL;
 }
 

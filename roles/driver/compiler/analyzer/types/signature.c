@@ -212,6 +212,8 @@ static struct sc_error *share_as_double(struct sc_call *c) {
 struct sc_error *sc_an_by_signature(struct sc_call *c) {
     const char *sig;
     if (c->fn == SC_F_PERCENTILE && c->n > 1) SC_TRY(share_as_double(c));
+    if (c->fn == SC_F_TIME_BUCKET && c->n == 3 && c->args[1].e->type->id == SC_T_VOID && c->args[2].e->type->id == SC_T_TIMESTAMP_NTZ)
+        SC_TRY(sc_an_cast(c->f, &c->args[1], c->args[2].e->type));
     SC_TRY(signature(c, &sig));
     struct sc_sig_arg arg;
     if (!sc_sig_counts(sig, c->n)) {

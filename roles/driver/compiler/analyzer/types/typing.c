@@ -172,6 +172,10 @@ static struct sc_error *compare(struct sc_call *c) {
     bool decimal = (l->id == SC_T_DECIMAL && (r->id == SC_T_DECIMAL || sc_type_is_integral(r))) || (r->id == SC_T_DECIMAL && sc_type_is_integral(l));
     if (decimal) {
         SC_TRY(meet_decimal(c));
+        const struct sc_type *common = sc_co_decimal_wider(&c->f->an->types, type(c, 0), type(c, 1));
+        SC_TRY_ALLOC(common);
+        for (uint32_t i = 0; i < 2; i++) /* beyond 38 digits, Spark rounds the side with more places */
+            if (type(c, i)->scale > common->scale) SC_TRY(sc_an_cast(c->f, &c->args[i], common));
         return sc_an_build(c, of(SC_T_BOOLEAN));
     }
     bool nested = l->id == r->id && l->id >= SC_T_ARRAY && l->id <= SC_T_STRUCT; /* no text or decimal in them is brought to the other side's type */
