@@ -80,9 +80,11 @@ struct sc_error *sc_agg_pick(const struct sc_agg_fn *f, const struct sc_vec *col
     struct contest c = {rows, f->position, f->agg->fn == SC_F_LAST, &columns[merges ? ORDINAL_COLUMN : own + 1]};
     if (f->n_cols > PREFIX_COLUMN)
         c.prefixes = &columns[merges ? PREFIX_COLUMN : own];
-    if (!merges && sc_agg_ignores_nulls(f->agg) && sc_agg_has_nulls(columns))
+    const bool skips_nulls = !merges && sc_agg_ignores_nulls(f->agg) && sc_agg_has_nulls(columns);
+    if (skips_nulls)
         c.required = columns;
-    const bool is_plain = !c.prefixes && !c.required && c.ordinals->form == SC_FLAT && !sc_agg_has_nulls(c.ordinals);
+    const bool is_plain =
+        f->n_cols <= PREFIX_COLUMN && !skips_nulls && c.ordinals->form == SC_FLAT && !sc_agg_has_nulls(c.ordinals);
     const uint32_t n_winners = is_plain ? compete_by_ordinal(c, picked) : compete(c, picked);
     uint32_t n = 0;
     for (uint32_t k = 0; k < n_winners; k++) { /* a row that a later one has beaten would only fill the heap */
