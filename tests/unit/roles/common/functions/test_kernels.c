@@ -10,6 +10,7 @@
 #include "roles/common/expr/function.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/expr/signature.h"
+#include "roles/common/functions/misc/partition.h"
 #include "tests/support/vectors.h"
 
 #define ROWS 70u /* more than a word of validity */
@@ -297,11 +298,39 @@ static char pick_type(struct sc_str types, int round) {
     return c;
 }
 
+/* Flat BIGINT columns without nulls have a path of their own, which must give the same bytes. */
+static void sort_keys_do_not_depend_on_form_nulls_and_selection(void **s) {
+    (void)s;
+    struct sc_rand r;
+    sc_rand_seed(&r, 1);
+    for (unsigned round = 0; round < 48; round++) {
+        struct sc_arena a = {0};
+        struct sc_vec cols[2];
+        char orders[2];
+        const struct sc_expr *args[3];
+        for (uint32_t i = 0; i < 2; i++) {
+            const struct sc_type *t = type_of(i && round & 8 ? 's' : 'l');
+            orders[i] = (char)('0' + (sc_rand_below(&r, 16) & (SC_KEY_DESCENDING | SC_KEY_NULLS_LAST | SC_KEY_REQUIRED)));
+            cols[i] = sc_test_vec(&a, &r, t, ROWS, round & 4 ? (enum sc_form)sc_rand_below(&r, 3) : SC_FLAT, round & 1 ? 25 : 0);
+            args[i + 1] = sc_expr_column(&a, i, t, true, SC_STR("key"));
+        }
+        args[0] = sc_expr_literal(&a, type_of('s'), (struct sc_value){.s = {orders, 2}});
+        uint32_t n_sel;
+        uint32_t *sel = sc_test_sel(&a, &r, ROWS, 30, &n_sel);
+        struct sc_batch b = {.rows = ROWS, .n_cols = 2, .cols = cols, .sel = round & 2 ? sel : NULL, .n_sel = n_sel};
+        check(&a, sc_expr_call(&a, SC_F_SORT_KEY, type_of('o'), args, 3), &b);
+        release(cols, 2);
+        sc_arena_free(&a);
+    }
+}
+
 static void functions_with_signatures_do_not_depend_on_form_nulls_and_selection(void **s) {
     (void)s;
     for (unsigned fn = 0; fn < SC_FN_TOTAL; fn++) {
         const struct sc_fn_info *info = sc_fn_info((enum sc_fn)fn);
         if (fn == SC_F_JAVA_CALL) continue; /* its first arguments must name a method: tests/sql/own */
+        if (fn == SC_F_SORT_KEY) continue; /* its first argument is constant: see above */
+        if (fn == SC_F_ROW_POSITION) continue; /* it counts rows: tests/python/test_aggregate_order.py */
         if (fn == SC_F_RANGE_PARTITION_ID) continue; /* its bounds are constant arrays: tests/python/test_ranges.py */
         if (!info->sig || info->cls != SC_FC_SCALAR || info->typing == SC_TY_TOP_K || info->typing == SC_TY_GEO || fn == SC_F_REPEAT || fn == SC_F_SPACE) continue; /* of sketches: tests/sql/own; the last two would fill the memory */
         for (const char *sig = info->sig, *next; sig; sig = next) {
@@ -403,6 +432,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(functions_do_not_depend_on_form_nulls_and_selection),
         cmocka_unit_test(functions_with_signatures_do_not_depend_on_form_nulls_and_selection),
+        cmocka_unit_test(sort_keys_do_not_depend_on_form_nulls_and_selection),
         cmocka_unit_test(every_scalar_function_has_a_kernel),
         cmocka_unit_test(casts_do_not_depend_on_form_nulls_and_selection),
         cmocka_unit_test(in_lists_agree_with_comparisons),
