@@ -80,7 +80,7 @@ bool sc_opt_is_false(const struct sc_expr *e); /* or null: as a condition both d
 const struct sc_expr *sc_opt_attr(struct sc_arena *a, const struct sc_attr *t); /* a column expression */
 const struct sc_expr *sc_opt_null(struct sc_arena *a, const struct sc_type *t);
 const struct sc_expr *sc_opt_case(struct sc_arena *a, const struct sc_expr *when, const struct sc_expr *then, const struct sc_expr *otherwise);
-/* first(value) by a position, which is SC_POSITION_ARGS expressions. NULL when memory is exhausted. */
+/* first(value) by a position, which is SC_POSITION_ARGS expressions. NULL if out of memory. */
 struct sc_expr *sc_opt_first_by_position(struct sc_arena *a, const struct sc_expr *value, const struct sc_expr *const *position);
 bool sc_opt_may_be_key(const struct sc_expr *e); /* an equality without a literal side or a subquery */
 /* Is e an equality of something over `left` only and something over `right` only? Then its sides in that order; else left is NULL. */
