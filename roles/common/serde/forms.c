@@ -5,6 +5,7 @@
 #include "numbers.h"
 #include "print.h"
 #include "roles/common/value/datetime/pattern_locale.h"
+#include "roles/common/value/other_digits.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/value_text.h"
 
@@ -101,15 +102,20 @@ struct sc_error *sc_forms_corrupt(struct sc_arena *a, const struct sc_forms *f, 
 
 /* ---- from text ---- */
 
+__attribute__((noinline)) static bool parse_other_digits(struct sc_str s, int64_t *ret) {
+    char ascii[SC_ASCII_NUMBER_MAX];
+    return sc_to_ascii_digits(&s, ascii) && sc_forms_int(s, ret);
+}
+
 bool sc_forms_int(struct sc_str s, int64_t *ret) {
     size_t i = s.n && (s.p[0] == '-' || s.p[0] == '+');
     uint64_t v = 0;
     if (s.n - i > 19)
         while (i + 1 < s.n && s.p[i] == '0') i++; /* zeros in front */
-    if (i == s.n || s.n - i > 19) return false;
+    if (i == s.n || s.n - i > 19) return i < s.n && s.p[s.n - 1] & 0x80 && parse_other_digits(s, ret);
     for (; i < s.n; i++) {
         unsigned d = (unsigned char)s.p[i] - (unsigned)'0';
-        if (d > 9) return false;
+        if (d > 9) return s.p[i] & 0x80 && parse_other_digits(s, ret);
         v = v * 10 + d;
     }
     bool minus = s.p[0] == '-';

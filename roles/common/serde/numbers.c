@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "forms.h"
+#include "roles/common/value/other_digits.h"
 #include "roles/common/value/text.h"
 
 #define PHONE_DIGITS_MIN 7u
@@ -72,6 +73,8 @@ bool sc_number_prefix(struct sc_str s, double *ret) {
     char plain[SC_NUMBER_TEXT_MAX];
     size_t n = 0;
     size_t i = 0;
+    char ascii[SC_ASCII_NUMBER_MAX];
+    (void)sc_to_ascii_digits(&s, ascii);
     if (s.n >= sizeof plain)
         return false;
     if (s.n && s.p[0] == '-')
@@ -90,7 +93,10 @@ bool sc_number_prefix(struct sc_str s, double *ret) {
     return sc_parse_f64((struct sc_str){plain, n + end - i}, ret);
 }
 
-bool sc_number_decimal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *ret_scale) {
+static bool measure(struct sc_str s, int64_t *ret_digits, int64_t *ret_scale) {
+    char ascii[SC_ASCII_NUMBER_MAX];
+    if (s.n && s.p[s.n - 1] & 0x80)
+        (void)sc_to_ascii_digits(&s, ascii);
     size_t first = sign_bytes(s);
     size_t point = skip_digits(s, first);
     bool has_point = point < s.n && s.p[point] == '.';
@@ -104,12 +110,35 @@ bool sc_number_decimal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *re
     int64_t digits = 0;
     for (size_t i = first; i < end; i++)
         digits += s.p[i] != '.' && (digits || s.p[i] != '0');
-    digits = SC_MAX(digits, (int64_t)1);
+    *ret_digits = SC_MAX(digits, (int64_t)1);
+    *ret_scale = scale;
+    return true;
+}
+
+static bool to_decimal_size(int64_t digits, int64_t scale, uint8_t *ret_precision, uint8_t *ret_scale) {
     if (scale < 0 || scale > digits || digits > SC_DECIMAL_MAX)
         return false;
     *ret_precision = (uint8_t)digits;
     *ret_scale = (uint8_t)scale;
     return true;
+}
+
+bool sc_number_decimal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *ret_scale) {
+    int64_t digits;
+    int64_t scale;
+    return measure(s, &digits, &scale) && to_decimal_size(digits, scale, ret_precision, ret_scale);
+}
+
+bool sc_number_literal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *ret_scale) {
+    int64_t digits;
+    int64_t scale;
+    return measure(s, &digits, &scale) && to_decimal_size(SC_MAX(digits, scale), scale, ret_precision, ret_scale);
+}
+
+bool sc_number_exceeds_decimals(struct sc_str s) {
+    int64_t digits;
+    int64_t scale;
+    return measure(sc_str_trim(s), &digits, &scale) && digits - SC_DECIMAL_MAX > scale;
 }
 
 uint8_t sc_number_integer_digits(struct sc_str s) {

@@ -16,6 +16,10 @@ bool sc_number_delocalize(const struct sc_number_symbols *symbols, struct sc_str
 bool sc_number_prefix(struct sc_str s, double *ret);
 /* The precision and scale of a number as a BigDecimal. False if no DECIMAL type has them, as for 1e3 and 0.05. */
 bool sc_number_decimal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *ret_scale);
+/* The same with leading zeros of the fraction counted, so that 0.05 has DECIMAL(2, 2). */
+bool sc_number_literal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *ret_scale);
+/* Has it more than 38 digits before the point? */
+bool sc_number_exceeds_decimals(struct sc_str s);
 /* The precision of a number whose scale as a BigDecimal is 0, such as 12, 12. or 1.5e1; otherwise 0. */
 uint8_t sc_number_integer_digits(struct sc_str s);
 /* Is it an identifier that would lose characters as a number: 01234, +4930123, 12D, 45E0172, or 39 digits? */

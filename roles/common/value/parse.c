@@ -5,6 +5,7 @@
 
 #include "base/calendar.h"
 #include "decimal.h"
+#include "other_digits.h"
 #include "text.h"
 #include "roles/common/value/datetime/zone.h"
 
@@ -182,6 +183,11 @@ bool sc_parse_f64(struct sc_str text, double *ret) {
     return true;
 }
 
+__attribute__((noinline)) static bool parse_other_digits(struct sc_str text, unsigned precision, unsigned scale, sc_i128 *ret, bool *ret_overflow) {
+    char ascii[SC_ASCII_NUMBER_MAX];
+    return sc_to_ascii_digits(&text, ascii) && sc_parse_decimal(text, precision, scale, ret, ret_overflow);
+}
+
 bool sc_parse_decimal(struct sc_str text, unsigned precision, unsigned scale, sc_i128 *ret, bool *ret_overflow) {
     struct scan s = scan_of(text);
     bool minus = take_sign(&s);
@@ -199,6 +205,7 @@ bool sc_parse_decimal(struct sc_str text, unsigned precision, unsigned scale, sc
         *ret = (minus ? -(int64_t)few : (int64_t)few) * sc_pow10[scale - (digits - before)];
         return true;
     }
+    if (!done(&s) && *s.p & 0x80) return parse_other_digits(text, precision, scale, ret, ret_overflow);
     const char *to = s.p;
     uint64_t e = 0;
     if (!digits) return false;

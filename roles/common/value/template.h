@@ -12,8 +12,7 @@ struct sc_template {
     uint8_t groups, digits, places;    /* digits before the point, and behind it */
     bool zeros;                        /* the first group begins with 0: as many digits as there are */
     bool point, dollar;
-    char sign;                         /* 'S', 'M' (MI), 'P' (PR), or 0 */
-    bool sign_first;
+    char opening, closing;             /* the signs before and after the digits: 'S', 'M' (MI), 'P' (PR, only after them), or 0 */
 };
 
 /* INVALID_FORMAT and its kin when it is none. Refers to s. */

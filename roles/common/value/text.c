@@ -174,8 +174,9 @@ static size_t put_clock(char *out, int64_t seconds) {
 }
 
 size_t sc_text_timestamp(char *out, int64_t micros, const struct sc_zone *zone) {
-    int64_t local = sc_zone_to_local(zone, micros), us = sc_floor_mod(local, SC_DAY_US);
-    size_t n = sc_text_date(out, (int32_t)sc_floor_div(local, SC_DAY_US));
+    const int64_t offset = (int64_t)((uint64_t)sc_zone_to_local(zone, micros) - (uint64_t)micros);
+    const int64_t clock = sc_floor_mod(micros, SC_DAY_US) + offset, us = sc_floor_mod(clock, SC_DAY_US); /* the whole sum can overflow */
+    size_t n = sc_text_date(out, (int32_t)(sc_floor_div(micros, SC_DAY_US) + sc_floor_div(clock, SC_DAY_US)));
     out[n++] = ' ';
     n += put_clock(out + n, us / 1000000);
     return n + put_fraction(out + n, (uint64_t)(us % 1000000), 6);

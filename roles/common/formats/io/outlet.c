@@ -40,23 +40,13 @@ struct sc_error *sc_outlet_open(struct sc_outlet *x, const struct sc_writer_env 
     return sc_packer_open(how, &x->packer);
 }
 
-static struct sc_error *repair_text(struct sc_outlet *x) {
-    const struct sc_str text = {(const char *)x->text.p, x->text.n};
-    struct sc_buf valid = {0};
-    if (!x->repair || sc_utf8_is_valid(text))
-        return NULL;
-    sc_utf8_repair(&valid, text);
-    sc_buf_free(&x->text);
-    x->text = valid;
-    return valid.failed ? sc_error_no_memory() : NULL;
-}
-
 struct sc_error *sc_outlet_flush(struct sc_outlet *x, bool last) {
     if (x->text.failed) return sc_error_no_memory();
     if (x->text.n < FLUSH_BYTES && !last) return NULL;
     struct sc_buf *from = &x->text;
     SC_TRY(sc_cancel_check(x->env->cancel));
-    SC_TRY(repair_text(x));
+    if (x->repair) sc_utf8_repair_buffer(&x->text);
+    if (x->text.failed) return sc_error_no_memory();
     if (x->encoding.n) {
         x->recoded.n = 0;
         SC_TRY(sc_recode_put(x->encoding, !x->begun, (struct sc_str){(const char *)from->p, from->n}, &x->recoded));

@@ -1,6 +1,7 @@
 /* Casts to and from strings. */
 #include "cast_error.h"
 #include "roles/common/value/decimal.h"
+#include "roles/common/serde/numbers.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/value_text.h"
@@ -89,13 +90,28 @@ static bool parse_value(const struct sc_call *c, struct sc_str s, uint32_t i, bo
     }
 }
 
+/* Is it a year-month interval but for the size of its numbers? */
+static bool has_fields_of(const struct sc_type *t, struct sc_str s) {
+    s = sc_str_trim(s);
+    size_t at = s.n && (s.p[0] == '-' || s.p[0] == '+');
+    for (unsigned field = t->from; field <= t->to; field++) {
+        if (field > t->from && (at == s.n || s.p[at++] != '-')) return false;
+        const size_t first = at;
+        while (at < s.n && s.p[at] >= '0' && s.p[at] <= '9') at++;
+        if (at == first) return false;
+    }
+    return at == s.n;
+}
+
 static struct sc_error *refuse(struct sc_call *c, uint32_t i, struct sc_str s, bool overflow) {
     const struct sc_type *t = c->e->type;
+    if (overflow && sc_number_exceeds_decimals(s)) return sc_call_fail(c, i, SC_ERR(NUMERIC_UNSUPPORTED_RANGE, {"value", SC_F(SC_STR_FMT, SC_STR_ARG(s))}));
     if (overflow)
         return sc_call_fail(c, i, SC_ERR(NUMERIC_OUT_OF_RANGE, {"value", SC_F(SC_STR_FMT, SC_STR_ARG(s))}, {"precision", SC_F("%u", t->precision)},
                                          {"scale", SC_F("%u", t->scale)}, {"config", "\"spark.sql.ansi.enabled\""}));
     if (t->id != SC_T_INTERVAL_YM && t->id != SC_T_INTERVAL_DT) return sc_call_fail(c, i, sc_cast_invalid(c, s));
-    struct sc_error *e = t->id == SC_T_INTERVAL_YM
+    struct sc_error *e = t->id == SC_T_INTERVAL_YM && has_fields_of(t, s) ? SC_ERR(INTERVAL_YM_RANGE, {"interval", "year-month"}, {"input", SC_F(SC_STR_FMT, SC_STR_ARG(s))})
+        : t->id == SC_T_INTERVAL_YM
         ? SC_ERR(INTERVAL_YM_FORMAT, {"intervalStr", "year-month"}, {"input", SC_F(SC_STR_FMT, SC_STR_ARG(s))}, {"supportedFormat", "1-2 or INTERVAL '1-2' YEAR TO MONTH"})
         : SC_ERR(INTERVAL_DT_FORMAT, {"intervalStr", "day-time"}, {"input", SC_F(SC_STR_FMT, SC_STR_ARG(s))}, {"supportedFormat", "1 02:03:04 or INTERVAL '1 02:03:04' DAY TO SECOND"});
     return c->e->mode == SC_LEGACY ? e : sc_call_fail(c, i, e); /* no setting makes it null */

@@ -2,6 +2,7 @@
 #include "roles/common/value/string/chars.h"
 #include "roles/common/column/short_string.h"
 #include "roles/common/expr/eval/nested.h"
+#include "roles/common/value/string/collator.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/common/value/string/utf8.h"
 
@@ -172,9 +173,10 @@ static struct sc_error *k_split(struct sc_call *c) {
         }
         SC_TRY(regex_at(c, 1, i, 0, &r));
         struct sc_str s = sc_arg_str(c, 0, i);
-        if (c->e->legacy && !sc_arg_str(c, 1, i).n && SC_ARG(c, int32_t, 2, i) > 0)
+        const bool is_empty = !sc_arg_str(c, 1, i).n || (c->e->args[0]->type->collation == SC_COLL_LCASE && sc_str_eqc(sc_arg_str(c, 1, i), "(?iu)"));
+        if (c->e->legacy && is_empty && SC_ARG(c, int32_t, 2, i) > 0)
             s = sc_substring(s, 1, SC_ARG(c, int32_t, 2, i), false);
-        SC_TRY(split(c, s, r, !sc_arg_str(c, 1, i).n, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i)));
+        SC_TRY(split(c, s, r, is_empty, SC_ARG(c, int32_t, 2, i), sc_call_open(c, i)));
     }
     return NULL;
 }
@@ -234,6 +236,54 @@ static struct sc_error *k_str_to_map(struct sc_call *c) {
     return NULL;
 }
 
+struct collated_local {
+    struct sc_local base;
+    struct sc_collator *collator;
+};
+static void free_collated(struct sc_local *l) {
+    sc_collator_close(((struct collated_local *)l)->collator);
+    free(l);
+}
+
+/* Cuts what precedes the first delimiter off *rest, whose .p is NULL if there was no delimiter. */
+static struct sc_error *cut_part(struct sc_collator *collator, struct sc_str delimiter, struct sc_str *rest, struct sc_str *ret) {
+    size_t at = 0, n = 0;
+    bool found = false;
+    if (delimiter.n) SC_TRY(sc_collator_find(collator, *rest, delimiter, 0, &found, &at, &n));
+    *ret = found && n ? sc_str_sub(*rest, 0, at) : *rest;
+    *rest = found && n ? sc_str_sub(*rest, at + n, rest->n) : (struct sc_str){0};
+    return NULL;
+}
+
+/* Under a collation the delimiters are strings, not patterns. */
+static struct sc_error *k_collated_str_to_map(struct sc_call *c) {
+    if (!*c->local) {
+        SC_TRY_ALLOC(*c->local = calloc(1, sizeof(struct collated_local)));
+        (*c->local)->free = free_collated;
+    }
+    struct collated_local *l = (struct collated_local *)*c->local;
+    if (!l->collator) SC_TRY(sc_collator_open(c->e->args[0]->type->collation, &l->collator));
+    SC_EACH(c, i) {
+        struct sc_build *to = sc_call_open(c, i);
+        struct sc_str rest = sc_arg_str(c, 0, i), pair, key;
+        SC_TRY(sc_utf8_repair_string(c->heap, &rest));
+        while (rest.p) {
+            SC_TRY(cut_part(l->collator, sc_arg_str(c, 1, i), &rest, &pair));
+            SC_TRY(cut_part(l->collator, sc_arg_str(c, 2, i), &pair, &key));
+            sc_build_str(&to[0], key);
+            if (pair.p) sc_build_str(&to[1], pair);
+            else sc_build_null(&to[1]);
+        }
+        SC_TRY(sc_call_check_keys(c));
+    }
+    return NULL;
+}
+
+static sc_kernel_fn choose_str_to_map(const struct sc_expr *e, uint8_t *flags) {
+    (void)flags;
+    return (e->args[0]->type->collation & SC_COLL_BASE) >= SC_COLL_LCASE ? k_collated_str_to_map : k_str_to_map;
+}
+
 #define F(id, ...) {.fn = SC_F_##id, __VA_ARGS__}
 #define A SC_M(ARRAY)
 #define M SC_M(MAP)
@@ -241,6 +291,6 @@ static struct sc_error *k_str_to_map(struct sc_call *c) {
 static const struct sc_kernel sc_kernels_map_table[] = {
     {SC_F_MAP_KEYS, 0, {M}, A, k_part}, {SC_F_MAP_VALUES, 0, {M}, A, k_part}, {SC_F_MAP_ENTRIES, 0, {M}, A, k_entries},
     {SC_F_MAP_FROM_ARRAYS, 0, {A, A}, M, k_from_arrays}, {SC_F_MAP_FROM_ENTRIES, 0, {A}, M, k_from_entries}, {SC_F_MAP_CONCAT, SC_K_VARIADIC, {M}, M, k_concat},
-    F(SPLIT, .run = k_split), F(REGEXP_EXTRACT_ALL, .run = k_extract_all), {SC_F_STR_TO_MAP, 0, {S, S, S}, M, k_str_to_map},
+    F(SPLIT, .run = k_split), F(REGEXP_EXTRACT_ALL, .run = k_extract_all), {SC_F_STR_TO_MAP, 0, {S, S, S}, M, .choose = choose_str_to_map},
 };
 SC_KERNELS(sc_kernels_map);

@@ -90,7 +90,8 @@ static struct sc_error *k_move(struct sc_call *c) {
     bool is_date = c->e->args[from]->type->id == SC_T_DATE, to_date = c->e->type->id == SC_T_DATE;
     SC_EACH(c, i) {
         struct sc_interval v;
-        bool ok = interval_at(c, interval, i, c->e->fn == SC_F_SUB, &v);
+        const bool is_valid = interval_at(c, interval, i, c->e->fn == SC_F_SUB, &v);
+        bool ok = is_valid;
         if (ok && to_date && v.micros && c->e->mode != SC_LEGACY) return sc_error_at(SC_ERR(INTERVAL_MICROS_TO_DATE, {NULL, NULL}), c->e->at);
         if (ok && to_date && !v.micros) {
             ok = sc_move_date(SC_ARG(c, int32_t, from, i), v, &((int32_t *)c->out)[i]);
@@ -100,7 +101,7 @@ static struct sc_error *k_move(struct sc_call *c) {
             if (to_date) ((int32_t *)c->out)[i] = (int32_t)sc_floor_div(sc_zone_to_local(c->state, t), SC_DAY_US);
             else ((int64_t *)c->out)[i] = t;
         }
-        if (!ok) SC_TRY(sc_call_fail(c, i, beyond(c)));
+        if (!ok) SC_TRY(sc_call_fail(c, i, !is_valid ? SC_ERR(INTERVAL_ARITHMETIC) : to_date ? sc_call_overflow(c, "integer overflow", NULL) : beyond(c)));
     }
     return NULL;
 }

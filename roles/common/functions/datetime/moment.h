@@ -21,6 +21,7 @@ static inline bool sc_move_timestamp(int64_t t, struct sc_interval v, const stru
             return false;
         t = (int64_t)((uint64_t)local - offset); /* in an hour that comes twice, the offset stays */
         if (sc_zone_to_local(zone, t) != local) t = sc_zone_to_utc(zone, local);
+        if ((t < 0) != (local < 0) && (day > 1 || day < -2)) return false; /* the offset has wrapped it around */
     }
     return !__builtin_add_overflow(t, v.micros, ret);
 }

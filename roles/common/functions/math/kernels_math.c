@@ -6,6 +6,7 @@
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/digits.h"
 #include "roles/common/value/saturate.h"
+#include "roles/common/value/text.h"
 
 /* NULL: the row becomes null, in every mode. */
 static struct sc_error *to_null(const struct sc_call *c, uint32_t i) {
@@ -89,12 +90,18 @@ static bool round_decimal(sc_i128 v, int from, int places, int to, unsigned prec
 /* Decimal places to round to. No number has as many as 400, before or after the point. */
 static int places_at(const struct sc_call *c, uint32_t i) { return c->n_args > 1 ? SC_MIN(SC_MAX(SC_ARG(c, int32_t, 1, i), -400), 400) : 0; }
 
+static struct sc_error *rounded_too_far(sc_i128 v, const struct sc_type *from, const struct sc_type *to) {
+    char text[SC_TEXT_MAX + 1];
+    text[sc_text_decimal(text, v, from->scale)] = 0;
+    return SC_ERR(NUMERIC_ROUNDED_OUT_OF_RANGE, {"originalValue", text}, {"precision", SC_F("%u", to->precision)}, {"scale", SC_F("%u", to->scale)});
+}
+
 static struct sc_error *k_round_decimal(struct sc_call *c) {
     const struct sc_type *from = c->e->args[0]->type, *to = c->e->type;
     SC_EACH(c, i) {
         sc_i128 v = c->args[0].phys == SC_P_I64 ? SC_ARG(c, int64_t, 0, i) : SC_ARG(c, sc_i128, 0, i), r = 0;
         if (!round_decimal(v, from->scale, places_at(c, i), to->scale, to->precision, way_of(c->e), &r))
-            SC_TRY(sc_call_fail(c, i, sc_call_overflow(c, "Overflow", NULL)));
+            SC_TRY(sc_call_fail(c, i, rounded_too_far(v, from, to)));
         else if (c->e->phys == SC_P_I64)
             ((int64_t *)c->out)[i] = (int64_t)r;
         else

@@ -32,6 +32,13 @@ static float sum_products(const float *x, const float *y, uint32_t n) {
     return sum;
 }
 
+/* For vectors whose sums overflow a float. */
+static double wide_sum_products(const float *x, const float *y, uint32_t n) {
+    double sum = 0;
+    for (uint32_t i = 0; i < n; i++) sum += (double)x[i] * (double)y[i];
+    return sum;
+}
+
 static float root(float x) { return (float)sqrt((double)x); }
 
 static struct sc_error *distance(struct sc_call *c, const float *x, const float *y, uint32_t n, float *ret) {
@@ -39,12 +46,13 @@ static struct sc_error *distance(struct sc_call *c, const float *x, const float 
     SC_TRY_ALLOC(d);
     for (uint32_t i = 0; i < n; i++) d[i] = x[i] - y[i];
     *ret = root(sum_products(d, d, n));
+    if (isinf(*ret)) *ret = (float)sqrt(wide_sum_products(d, d, n));
     return NULL;
 }
 
 static float norm(const float *x, uint32_t n, double degree) {
     float sum = 0, most = 0;
-    if (degree == 2) return root(sum_products(x, x, n));
+    if (degree == 2) return isinf(sum = sum_products(x, x, n)) ? (float)sqrt(wide_sum_products(x, x, n)) : root(sum);
     for (uint32_t i = 0; i < n; i++) {
         float v = fabsf(x[i]);
         sum += v;
@@ -87,7 +95,8 @@ static struct sc_error *k_normalize(struct sc_call *c) { /* null when the norm i
             continue;
         }
         struct sc_build *to = sc_call_open(c, i);
-        for (uint32_t k = 0; k < l.n; k++) SC_BUILD_PUT(to, float, x[k] / by);
+        const double wide = isinf(by) && degree == 2 ? sqrt(wide_sum_products(x, x, l.n)) : (double)by;
+        for (uint32_t k = 0; k < l.n; k++) SC_BUILD_PUT(to, float, (float)((double)x[k] / wide));
     }
     return NULL;
 }
@@ -110,6 +119,12 @@ static struct sc_error *k_pair(struct sc_call *c) { /* inner product, distance, 
             *to = sum_products(x, y, l.n);
             if (c->e->fn == SC_F_VECTOR_PRODUCT) continue;
             float lengths = root(sum_products(x, x, l.n) * sum_products(y, y, l.n));
+            if (!isfinite(lengths)) {
+                const double wide = sqrt(wide_sum_products(x, x, l.n) * wide_sum_products(y, y, l.n));
+                if (wide == 0) sc_call_null(c, i);
+                else *to = (float)(wide_sum_products(x, y, l.n) / wide);
+                continue;
+            }
             if (lengths == 0) sc_call_null(c, i);
             else *to /= lengths;
         }

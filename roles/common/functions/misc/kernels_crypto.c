@@ -144,9 +144,9 @@ static struct sc_error *aes_row(struct sc_call *c, uint32_t i, struct sc_buf *b)
     enum sc_aes_mode mode = SC_AES_GCM;
     struct sc_crypto *lib;
     unsigned char random[16];
-    SC_TRY(aes_mode(c, sc_arg_str(c, 2, i), sc_arg_str(c, 3, i), &mode));
     if (key.n != 16 && key.n != 24 && key.n != 32)
         return sc_error_at(SC_ERR(AES_KEY_LENGTH, {"parameter", "`key`"}, {"functionName", function_name(c)}, {"actualLength", SC_F("%zu", key.n)}), c->e->at);
+    SC_TRY(aes_mode(c, sc_arg_str(c, 2, i), sc_arg_str(c, 3, i), &mode));
     size_t want = mode == SC_AES_GCM ? 12 : mode == SC_AES_CBC ? 16 : 0;
     if (iv.n && !want) return sc_error_at(SC_ERR(AES_MODE_IV, {"mode", "ECB"}, {"functionName", function_name(c)}), c->e->at);
     if (aad.n && mode != SC_AES_GCM)

@@ -1,6 +1,7 @@
 /* CSV in strings: a record to a struct and back, and its type. */
 #include "roles/common/serde/csv/values.h"
 #include "roles/common/serde/csv/write.h"
+#include "roles/common/value/string/utf8.h"
 #include "texts.h"
 
 static struct sc_error *read_options(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, bool writing, const void **ret) {
@@ -96,6 +97,7 @@ static struct sc_error *k_from_csv(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_str s = sc_texts_arg(c, 0, i);
         bool found;
+        SC_TRY(sc_utf8_repair_string(c->heap, &s));
         SC_TRY(scan_text(c, l, s, &found));
         r.at[i] = r.values.n;
         bool good = found && put_record(l, &r.values);
@@ -115,6 +117,7 @@ static struct sc_error *k_to_csv(struct sc_call *c) {
     SC_EACH(c, i) {
         l->out.n = 0;
         SC_TRY(sc_csv_put(c->state, &l->text, &l->out, c->args[0].child, c->args[0].n_child, c->args[0].form == SC_CONST ? 0 : i));
+        sc_utf8_repair_buffer(&l->out);
         if (l->out.failed || !sc_call_text(c, i, (const char *)l->out.p, l->out.n)) return sc_error_no_memory();
     }
     return NULL;

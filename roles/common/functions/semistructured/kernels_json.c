@@ -3,6 +3,7 @@
 #include "roles/common/serde/json/lookup.h"
 #include "roles/common/serde/json/read.h"
 #include "roles/common/serde/json/write.h"
+#include "roles/common/value/string/utf8.h"
 #include "texts.h"
 
 /* ---- tools ---- */
@@ -105,8 +106,9 @@ static struct sc_error *k_from_json(struct sc_call *c) {
     sc_json_forget_builder(&l->reader);
     SC_EACH(c, i) {
         enum sc_json_got got;
-        struct sc_str s = with_slack(c, sc_texts_arg(c, 0, i));
-        SC_TRY_ALLOC(s.p);
+        struct sc_str s = sc_texts_arg(c, 0, i);
+        SC_TRY(sc_utf8_repair_string(c->heap, &s));
+        SC_TRY_ALLOC((s = with_slack(c, s)).p);
         r.at[i] = r.values.n;
         if (is_struct && put_as_line(&l->reader, s, &r.values)) continue;
         SC_TRY(sc_json_read(&l->reader, s, &r.values, &got));
@@ -114,7 +116,8 @@ static struct sc_error *k_from_json(struct sc_call *c) {
             sc_build_cut(&r.values, r.at[i]);
             got = SC_JSON_BROKEN;
         }
-        if ((got == SC_JSON_PART || got == SC_JSON_BROKEN) && o->forms.mode == SC_FAILFAST) return sc_texts_malformed(c, s);
+        if ((got == SC_JSON_PART || got == SC_JSON_BROKEN) && o->forms.mode == SC_FAILFAST)
+            return is_struct && sc_str_starts(sc_str_trim(s), SC_STR("[")) ? sc_error_at(SC_ERR(JSON_ARRAY_AS_STRUCT), c->e->at) : sc_texts_malformed(c, s);
         if (got == SC_JSON_BROKEN && is_struct) sc_texts_put_malformed(&r.values, o->forms.corrupt, s);
         else if (got == SC_JSON_PART && is_struct) sc_texts_mark(&r.values, o->forms.corrupt, s);
         if (r.values.n == r.at[i]) r.at[i] = SC_NO_ROW;
@@ -128,6 +131,7 @@ static struct sc_error *k_to_json(struct sc_call *c) {
     SC_EACH(c, i) {
         l->out.n = 0;
         sc_json_put(c->state, &l->out, &c->args[0], i);
+        sc_utf8_repair_buffer(&l->out);
         if (l->out.failed || !sc_call_text(c, i, (const char *)l->out.p, l->out.n)) return sc_error_no_memory();
     }
     return NULL;
@@ -179,6 +183,7 @@ static struct sc_error *k_get_json_object(struct sc_call *c) {
             SC_TRY(index_text(c, l, sc_texts_arg(c, 0, i), &j, &ok));
             m->found = ok && sc_json_path_get(&j, &m->path, c->heap, &m->out);
         }
+        if (l->is_path && m->found) sc_utf8_repair_buffer(&m->out);
         if (m->out.failed) return sc_error_no_memory();
         if (!l->is_path || !m->found) sc_call_null(c, i);
         else if (!sc_call_text(c, i, (const char *)m->out.p, m->out.n)) return sc_error_no_memory();
@@ -228,6 +233,7 @@ static struct sc_error *k_get_json_objects(struct sc_call *c) {
                 continue;
             }
             struct sc_str s = {m->out.n ? (const char *)m->out.p : "", m->out.n};
+            SC_TRY(sc_utf8_repair_string(c->heap, &s));
             if (s.n > SC_STRV_INLINE) SC_TRY_ALLOC((s = sc_arena_str(c->heap, s)).p);
             sc_build_str(&fields[f], s);
         }
@@ -315,6 +321,7 @@ static struct sc_error *k_json_tuple(struct sc_call *c) {
                 if (!sc_arg_is_null(c, k + 1, i) && sc_str_eq(sc_texts_arg(c, k + 1, i), s)) values[k] = value;
         }
         for (uint32_t k = 0; k < n; k++) {
+            SC_TRY(sc_utf8_repair_string(c->heap, &values[k]));
             if (ok && !j.broken && values[k].p) sc_build_str(&row->child[k], values[k]);
             else sc_build_null(&row->child[k]);
         }

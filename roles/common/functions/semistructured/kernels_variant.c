@@ -64,7 +64,7 @@ static struct sc_error *parse(struct sc_call *c, struct local *l, struct sc_str 
     struct json_token t = json_next(&j);
     sc_variant_begin(&l->build, c->heap);
     if (!j.broken) SC_TRY(sc_variant_from_json(&l->build, &j, &t));
-    *ok = !j.broken; /* what follows does not count, as in from_json */
+    *ok = !j.broken && !(t.kind == JK_NUMBER && j.pos < j.n && !json_is_blank(j.p[j.pos])); /* what follows does not count, but for "1,2" */
     l->out.n = 0;
     return *ok ? sc_variant_pack(&l->build, &l->out) : NULL;
 }

@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "roles/common/serde/print.h"
+#include "roles/common/value/string/utf8.h"
 #include "texts.h"
 #include "roles/common/serde/xml/read.h"
 #include "roles/common/serde/xml/variant.h"
@@ -58,6 +59,7 @@ static struct sc_error *k_from_xml(struct sc_call *c) {
         const struct sc_xml_node *root;
         struct sc_str s = sc_arena_str(c->heap, sc_texts_arg(c, 0, i));
         SC_TRY_ALLOC(s.p);
+        SC_TRY(sc_utf8_repair_string(c->heap, &s));
         SC_TRY(sc_xml_tree(l->xml, c->heap, s, &root));
         r.at[i] = r.values.n;
         bool variant = c->e->type->id == SC_T_VARIANT;
@@ -81,6 +83,7 @@ static struct sc_error *k_to_xml(struct sc_call *c) {
     SC_EACH(c, i) {
         l->out.n = 0;
         sc_xml_put(c->state, &l->out, &names, c->args[0].child, c->args[0].form == SC_CONST ? 0 : i, 0);
+        sc_utf8_repair_buffer(&l->out);
         if (l->out.failed || !sc_call_text(c, i, (const char *)l->out.p, l->out.n)) return sc_error_no_memory();
     }
     return NULL;
@@ -93,11 +96,12 @@ static struct sc_error *k_schema_of_xml(struct sc_call *c) {
         const struct sc_xml_node *root;
         struct sc_str s = sc_texts_arg(c, 0, i);
         SC_TRY(sc_xml_tree(l->xml, c->heap, s, &root));
-        if (!root) return sc_texts_malformed(c, s);
-        const struct sc_type *t = sc_xml_infer(c->state, c->heap, root, &l->zones);
+        const struct sc_xml_options *o = c->state;
+        if (!root && o->forms.mode == SC_FAILFAST) return sc_texts_malformed(c, s);
+        const struct sc_type *t = root ? sc_xml_infer(o, c->heap, root, &l->zones) : sc_type_of(SC_T_STRING);
         t = t ? sc_xml_settle(c->heap, t) : NULL;
-        const struct sc_field value = {((const struct sc_xml_options *)c->state)->value_tag, t, true};
-        const struct sc_type row = {.id = SC_T_STRUCT, .n_fields = sc_str_trim(root->text).n > 0, .fields = &value};
+        const struct sc_field value = {root ? o->value_tag : o->forms.corrupt, t, true};
+        const struct sc_type row = {.id = SC_T_STRUCT, .n_fields = !root || sc_str_trim(root->text).n > 0, .fields = &value};
         if (t && t->id != SC_T_STRUCT) t = &row; /* text alone */
         const char *text = t ? sc_type_sql(c->heap, t) : NULL;
         if (!text || !sc_call_text(c, i, text, strlen(text))) return sc_error_no_memory();

@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/expr/eval/kernel.h"
+#include "roles/common/value/string/utf8.h"
 
 enum charset { ASCII, LATIN1, UTF8, UTF16BE, UTF16LE, UTF16, UTF32, CHARSETS };
 static const char *const charsets[CHARSETS] = {"US-ASCII", "ISO-8859-1", "UTF-8", "UTF-16BE", "UTF-16LE", "UTF-16", "UTF-32"};
@@ -73,14 +74,13 @@ static void put_unit(struct sc_buf *b, uint32_t unit, bool little) {
 static struct sc_error *encode(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i), name = sc_arg_str(c, 1, i);
     enum charset set = charset_of(name);
+    SC_TRY(sc_utf8_repair_string(c->heap, &s));
     if (set == CHARSETS) return is_on(c, 2, i) ? by_iconv(c, name, s, true, is_on(c, 3, i), b) : unknown(c, name);
+    if (set == UTF8) return sc_put_bytes(b, s.p, s.n), NULL;
     if (set == UTF16 && s.n) put_unit(b, 0xfeff, false);
     while (s.n) {
-        const char *p = s.p;
         uint32_t x = sc_next_char(&s);
-        if (set == UTF8) {
-            sc_put_bytes(b, p, (size_t)(s.p - p));
-        } else if (set <= LATIN1) {
+        if (set <= LATIN1) {
             bool fits = x < (set == ASCII ? 0x80u : 0x100u);
             if (!fits && !is_on(c, 3, i)) return malformed(c, name);
             sc_put_u8(b, (uint8_t)(fits ? x : '?'));

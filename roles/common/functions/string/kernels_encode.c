@@ -122,6 +122,12 @@ static struct sc_error *unbase32(struct sc_call *c, uint32_t i, struct sc_buf *b
 }
 SC_TEXTS(k_unbase32, unbase32)
 
+/* Whitespace after the padding, or a whole group of padding. to_binary accepts them, since 0.3.0 did. */
+static bool has_excess_tail(struct sc_str s) {
+    const char *pad = s.n ? memchr(s.p, '=', s.n) : NULL;
+    return pad && (s.p + s.n - pad > 2 || s.p[s.n - 1] != '=');
+}
+
 /* to_binary: text in one of these forms. */
 static struct sc_error *to_binary(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i), format = c->n_args > 1 ? sc_arg_str(c, 1, i) : SC_STR("hex");
@@ -129,9 +135,9 @@ static struct sc_error *to_binary(struct sc_call *c, uint32_t i, struct sc_buf *
     if (hexadecimal)
         ok = read_hex(s, b);
     else if (sc_str_ieqc(format, "base64"))
-        ok = read_base64(s, true, b);
+        ok = read_base64(s, true, b) && (c->e->fn == SC_F_TO_BINARY || !has_excess_tail(s));
     else if ((ok = sc_str_ieqc(format, "utf-8") || sc_str_ieqc(format, "utf8")))
-        sc_put_bytes(b, s.p, s.n);
+        sc_utf8_repair(b, s);
     if (ok) return NULL;
     if (c->e->fn == SC_F_TO_BINARY) return sc_error_at(bad_input(s, "\"BINARY\"", hexadecimal ? "HEX" : "BASE64"), c->e->at);
     sc_call_null(c, i);
@@ -157,6 +163,7 @@ static bool is_alnum(char x) { return digit_of(x) < 36; }
 
 static struct sc_error *url_encode(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
+    SC_TRY(sc_utf8_repair_string(c->heap, &s));
     for (size_t k = 0; k < s.n; k++) {
         char x = s.p[k];
         if (is_alnum(x) || (x && strchr(".-*_", x)))
@@ -185,11 +192,7 @@ static struct sc_error *url_decode(struct sc_call *c, uint32_t i, struct sc_buf 
         sc_put_u8(b, (uint8_t)(digit_of(s.p[k + 1]) << 4 | digit_of(s.p[k + 2])));
         k += 2;
     }
-    s = (struct sc_str){(const char *)b->p, b->n};
-    if (sc_utf8_is_valid(s)) return NULL;
-    SC_TRY_ALLOC((s = sc_arena_str(c->heap, s)).p);
-    b->n = 0;
-    sc_utf8_repair(b, s);
+    sc_utf8_repair_buffer(b);
     return NULL;
 }
 SC_TEXTS(k_url_decode, url_decode)
@@ -205,6 +208,17 @@ static struct sc_str cut(struct sc_str *s, const char *at_any) { /* up to the fi
     struct sc_str part = {s->p, n};
     *s = sc_str_sub(*s, n, s->n);
     return part;
+}
+
+/* Beyond ASCII. Java refuses them; where that is an error they are accepted, as in 0.3.0. */
+static bool has_separator_or_control(struct sc_str s) {
+    for (size_t k = 0; k < s.n; k++) {
+        struct sc_str rest = sc_str_sub(s, k, s.n);
+        if ((unsigned char)s.p[k] < 0xc2) continue;
+        const uint32_t x = sc_next_char(&rest);
+        if (x <= 0xa0 || x == 0x1680 || (x >= 0x2000 && x <= 0x200a) || x == 0x2028 || x == 0x2029 || x == 0x202f || x == 0x205f || x == 0x3000) return true;
+    }
+    return false;
 }
 
 static bool is_uri_text(struct sc_str s) {
@@ -283,8 +297,9 @@ static struct sc_str parameter(struct sc_str query, struct sc_str key) {
 static struct sc_error *parse_url(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i), part = sc_arg_str(c, 1, i), r = {0};
     struct uri u;
-    if (!read_uri(s, &u)) {
-        if (c->e->fn == SC_F_PARSE_URL) return sc_call_fail(c, i, SC_ERR(INVALID_URL, {"url", SC_F(SC_STR_FMT, SC_STR_ARG(s))}));
+    const bool has_stray_key = c->n_args > 2 && !sc_str_eqc(part, "QUERY"), raises = c->raises && c->e->fn == SC_F_PARSE_URL;
+    if (has_stray_key || !read_uri(s, &u) || (!raises && has_separator_or_control(s))) {
+        if (raises && !has_stray_key) return sc_call_fail(c, i, SC_ERR(INVALID_URL, {"url", SC_F(SC_STR_FMT, SC_STR_ARG(s))}));
         sc_call_null(c, i);
         return NULL;
     }
@@ -295,7 +310,7 @@ static struct sc_error *parse_url(struct sc_call *c, uint32_t i, struct sc_buf *
                  {"AUTHORITY", u.authority}, {"USERINFO", u.user}};
     for (size_t k = 0; k < SC_COUNTOF(parts); k++)
         if (sc_str_eqc(part, parts[k].name)) r = parts[k].value;
-    if (c->n_args > 2) r = sc_str_eqc(part, "QUERY") && u.query.p ? parameter(u.query, sc_arg_str(c, 2, i)) : (struct sc_str){0};
+    if (c->n_args > 2) r = u.query.p ? parameter(u.query, sc_arg_str(c, 2, i)) : (struct sc_str){0};
     if (!r.p) {
         sc_call_null(c, i);
         return NULL;

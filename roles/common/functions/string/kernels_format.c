@@ -1,5 +1,6 @@
 /* Text by templates: format_string as java.util.Formatter, format_number as java.text.DecimalFormat, to_char and to_number by the patterns of
  * Spark (0 9 . D , G $ S MI PR). */
+#include <float.h>
 #include <math.h>
 
 #include "base/buf.h"
@@ -7,6 +8,8 @@
 #include "roles/common/serde/print.h"
 #include "roles/common/value/digits.h"
 #include "roles/common/value/string/chars.h"
+#include "roles/common/value/string/unicode.h"
+#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/template.h"
@@ -81,6 +84,32 @@ static void put_text(struct sc_buf *b, const struct spec *s, struct sc_str text)
     if (s->left) put_n(b, ' ', fill);
 }
 
+struct case_local {
+    struct sc_local base;
+    struct sc_case_map *map;
+};
+static void free_case(struct sc_local *l) {
+    sc_case_map_close(((struct case_local *)l)->map);
+    free(l);
+}
+
+static struct sc_error *put_string(struct sc_call *c, struct sc_buf *b, const struct spec *s, struct sc_str text) {
+    SC_TRY(sc_utf8_repair_string(c->heap, &text));
+    if (s->upper && sc_chars(text) != text.n) {
+        char *upper;
+        if (!*c->local) {
+            SC_TRY_ALLOC(*c->local = calloc(1, sizeof(struct case_local)));
+            (*c->local)->free = free_case;
+        }
+        struct case_local *l = (struct case_local *)*c->local;
+        if (!l->map) SC_TRY(sc_case_map_open(SC_CASE_UPPER, NULL, &l->map));
+        SC_TRY(sc_case_map(l->map, c->heap, text, &upper, &text.n));
+        text.p = upper;
+    }
+    put_text(b, s, text);
+    return NULL;
+}
+
 static double real_at(const struct sc_vec *v, uint32_t row) {
     const void *p = sc_vec_values(v);
     uint32_t at = sc_vec_index(v, row);
@@ -105,6 +134,17 @@ static void real_text(char out[static NUMBER_BYTES], const struct sc_vec *v, uin
     }
     *out = 0;
     if (is_scientific) snprintf(out, 16, "e%+03d", exponent);
+}
+
+/* %a, which has at least one digit after the point, and no plus in its exponent. */
+static void hexadecimal_text(char out[static NUMBER_BYTES], double x, int precision) {
+    char text[NUMBER_BYTES];
+    const int shift = precision >= 0 && fpclassify(x) == FP_SUBNORMAL ? DBL_MANT_DIG : 0; /* rounding normalizes it */
+    snprintf(text, sizeof text, "%#.*a", precision ? SC_MIN(precision, 300) : 1, ldexp(x, shift));
+    char *first = strchr(text, 'x') + 1, *exponent = strchr(text, 'p');
+    const bool has_carry = *first == '2'; /* all other digits are 0 then */
+    if (has_carry) *first = '1';
+    snprintf(out, NUMBER_BYTES, "%.*s%sp%ld", (int)(exponent - text), text, exponent[-1] == '.' ? "0" : "", strtol(exponent + 1, NULL, 10) + has_carry - shift);
 }
 
 /* Spark prints the address of an array, map or struct. Here it is the value, with timestamps in UTC. */
@@ -135,7 +175,7 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
     switch (kind) {
     case 's':
         if (v->phys == SC_P_STR)
-            put_text(b, s, sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]));
+            return put_string(c, b, s, sc_strv_str(&((const struct sc_strv *)sc_vec_values(v))[sc_vec_index(v, row)]));
         else if (v->phys == SC_P_LIST || v->phys == SC_P_STRUCT)
             return put_nested(b, s, v, row);
         else
@@ -161,12 +201,14 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
         put_number(b, s, text);
         return NULL;
     }
+    case 'a':
     case 'f':
     case 'e':
     case 'g':
         if (!real) break;
         if (!isfinite(real_at(v, row))) return put_not_finite(b, *s, real_at(v, row)), NULL;
-        real_text(text, v, row, kind, precision);
+        if (kind == 'a') hexadecimal_text(text, real_at(v, row), s->precision);
+        else real_text(text, v, row, kind, precision);
         put_number(b, s, text);
         return NULL;
     default: return bad_format(c, shown, "the conversion is unknown");

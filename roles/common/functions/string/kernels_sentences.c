@@ -4,6 +4,7 @@
 #include "roles/common/expr/eval/nested.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/unicode.h"
+#include "roles/common/value/string/utf8.h"
 
 enum {
     LETTER = 1 << 0,
@@ -170,7 +171,9 @@ static struct sc_error *k_sentences(struct sc_call *c) {
         SC_TRY(sc_case_map_open(SC_CASE_LOWER, NULL, &l->unicode));
     SC_EACH(c, i) {
         struct sc_build *to = sc_call_open(c, i);
-        for (struct scanner s = {l->unicode, sc_arg_str(c, 0, i)}; s.rest.n;) {
+        struct scanner s = {l->unicode, sc_arg_str(c, 0, i)};
+        SC_TRY(sc_utf8_repair_string(c->heap, &s.rest));
+        while (s.rest.n) {
             struct scanner sentence = s;
             skip_sentence(&s);
             sentence.rest.n -= s.rest.n;

@@ -7,6 +7,7 @@
 #include "roles/common/value/string/find.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/string/unicode.h"
+#include "roles/common/value/string/utf8.h"
 
 static void put(struct sc_call *c, uint32_t i, struct sc_str s) { ((struct sc_strv *)c->out)[i] = sc_strv_make(s.p, (uint32_t)s.n); }
 static bool is_binary(const struct sc_call *c) { return c->e->args[0]->type->id == SC_T_BINARY; }
@@ -17,7 +18,7 @@ static void put_text(struct sc_buf *b, struct sc_str s) { sc_put_bytes(b, s.p, s
 static struct sc_error *k_ascii(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_str s = sc_arg_str(c, 0, i);
-        ((int32_t *)c->out)[i] = s.n ? (int32_t)sc_next_char(&s) : 0;
+        ((int32_t *)c->out)[i] = !s.n ? 0 : s.p[0] & 0x80 && sc_utf8_step(s.p, s.p + s.n) < 0 ? 0xfffd : (int32_t)sc_next_char(&s);
     }
     return NULL;
 }
@@ -93,6 +94,7 @@ static struct sc_error *k_split_part(struct sc_call *c) {
         }
         const char *p = n > 0 ? s.p : NULL;
         for (; p && n > 0; n--) part = next_part(&p, s.p + s.n, delim);
+        if (delim.n) SC_TRY(sc_utf8_repair_string(c->heap, &part));
         put(c, i, n ? SC_STR("") : part);
     }
     return NULL;
@@ -242,6 +244,7 @@ static struct sc_error *quote(struct sc_call *c, uint32_t i, struct sc_buf *b) {
         sc_put_u8(b, (uint8_t)s.p[k]);
     }
     sc_put_u8(b, '\'');
+    sc_utf8_repair_buffer(b);
     return NULL;
 }
 SC_TEXTS(k_quote, quote)
@@ -249,18 +252,20 @@ SC_TEXTS(k_quote, quote)
 /* ---- character by character ---- */
 
 static struct sc_error *translate(struct sc_call *c, uint32_t i, struct sc_buf *b) {
-    for (struct sc_str s = sc_arg_str(c, 0, i); s.n;) {
+    struct sc_str s = sc_arg_str(c, 0, i);
+    SC_TRY(sc_utf8_repair_string(c->heap, &s));
+    while (s.n) {
         const char *p = s.p;
         uint32_t x = sc_next_char(&s), y = 0;
         bool found = false;
         for (struct sc_str from = sc_arg_str(c, 1, i), to = sc_arg_str(c, 2, i); from.n && !found;) {
             found = sc_next_char(&from) == x;
-            y = to.n ? sc_next_char(&to) : 0;
+            y = to.n ? sc_next_char(&to) : UINT32_MAX;
         }
         char text[4];
         if (!found)
             sc_put_bytes(b, p, (size_t)(s.p - p));
-        else if (y)
+        else if (y != UINT32_MAX)
             sc_put_bytes(b, text, sc_put_char(text, y));
     }
     return NULL;
@@ -322,7 +327,9 @@ static struct sc_error *mask(struct sc_call *c, uint32_t i, struct sc_buf *b) {
         sc_call_null(c, i);
         return NULL;
     }
-    for (struct sc_str s = sc_arg_str(c, 0, i); s.n;) {
+    struct sc_str s = sc_arg_str(c, 0, i);
+    SC_TRY(sc_utf8_repair_string(c->heap, &s));
+    while (s.n) {
         const char *p = s.p;
         uint32_t x = sc_next_char(&s);
         unsigned kind = x >= 'A' && x <= 'Z' ? SC_CHAR_UPPER : x >= 'a' && x <= 'z' ? SC_CHAR_LOWER : x >= '0' && x <= '9' ? SC_CHAR_DIGIT : SC_CHAR_OTHER;

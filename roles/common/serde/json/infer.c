@@ -2,6 +2,7 @@
 
 #include "../numbers.h"
 #include "base/name_index.h"
+#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "strict.h"
 
@@ -100,17 +101,8 @@ static void add_number(struct ctx *c, struct sc_json_node *n, const struct json_
         widen(n, LONG, 0, 0);
         return;
     }
-    unsigned digits = 0, scale = 0;
-    bool point = false, plain = !t->word;
-    for (size_t i = t->text.p[0] == '-'; i < t->text.n && plain; i++) {
-        char d = t->text.p[i];
-        plain = d == '.' || (d >= '0' && d <= '9');
-        digits += d != '.' && (digits || d != '0');
-        scale += point;
-        point |= d == '.';
-    }
-    digits = SC_MAX(digits, SC_MAX(scale, 1u));
-    if (plain && (t->integral || o->prefers_decimal) && digits <= SC_DECIMAL_MAX) widen(n, DECIMAL, digits, scale);
+    uint8_t digits, scale;
+    if (!t->word && (t->integral || o->prefers_decimal) && sc_number_literal_size(t->text, &digits, &scale)) widen(n, DECIMAL, digits, scale);
     else widen(n, DOUBLE, 0, 0);
 }
 
@@ -307,7 +299,7 @@ struct sc_error *sc_json_infer_merge(struct sc_json_infer *x, const struct sc_ty
     return c.no_memory ? sc_error_no_memory() : NULL;
 }
 
-static int by_name(const void *a, const void *b) { return sc_str_cmp(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
+static int by_name(const void *a, const void *b) { return sc_utf16_compare(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
 
 /* NULL with *gone: the place has no type worth a column. */
 static const struct sc_type *type_of(const struct sc_json_infer *x, struct sc_arena *a, const struct sc_json_node *n, bool loose, bool *gone) {

@@ -62,6 +62,7 @@ struct walk {
     struct sc_arena *a;
     struct sc_buf *out;
     bool comma; /* a value was written at this level */
+    bool is_buffered; /* below a wildcard whose matches Spark collects in a Java string */
 };
 
 static bool walk(struct walk *w, const struct json_token *t, enum style style, uint32_t step);
@@ -81,7 +82,7 @@ static bool put_match(struct walk *w, const struct json_token *t, enum style sty
     }
     if (t->kind != JK_ARRAY || style != FLAT) {
         open_value(w);
-        sc_json_copy(w->j, t, w->a, w->out);
+        (w->is_buffered ? sc_json_copy_unescaped : sc_json_copy)(w->j, t, w->a, w->out);
         return true;
     }
     while (json_more(w->j, ']', &first)) {
@@ -117,6 +118,8 @@ static bool walk_each(struct walk *w, enum style style, uint32_t step) {
     size_t open = w->out->n;
     sc_put_u8(w->out, '[');
     w->comma = false;
+    bool unwrap = !twice && style != QUOTED;
+    w->is_buffered |= unwrap;
     while (json_more(w->j, ']', &first)) {
         struct json_token t = json_next(w->j);
         if (w->j->broken) return false;
@@ -124,7 +127,6 @@ static bool walk_each(struct walk *w, enum style style, uint32_t step) {
     }
     w->comma = true;
     if (w->out->failed) return false;
-    bool unwrap = !twice && style != QUOTED;
     if (found == 1 && unwrap) {
         memmove(w->out->p + open, w->out->p + open + 1, w->out->n - open - 1);
         w->out->n--;

@@ -261,13 +261,13 @@ static void put_copied_string(struct sc_buf *out, struct sc_str s) {
 }
 
 /* Recursion is as deep as the text's brackets, which json_next bounds. */
-void sc_json_copy(struct json *j, const struct json_token *t, struct sc_arena *a, struct sc_buf *out) {
+static void copy(struct json *j, const struct json_token *t, struct sc_arena *a, void (*put_string)(struct sc_buf *out, struct sc_str s), struct sc_buf *out) {
     struct json_token next, name;
     char number[SC_TEXT_MAX];
     double d;
     if (t->kind == JK_STRING) {
         struct sc_str s = json_text(j, t, a);
-        if (s.p) put_copied_string(out, s);
+        if (s.p) put_string(out, s);
         else out->failed |= !j->broken;
     } else if (t->kind == JK_NUMBER && !t->integral && json_number(t, &d)) {
         bool quoted = t->word || d > DBL_MAX || d < -DBL_MAX; /* too great for a double: a word too */
@@ -285,13 +285,16 @@ void sc_json_copy(struct json *j, const struct json_token *t, struct sc_arena *a
             if (begun) sc_put_u8(out, ',');
             begun = true;
             if (object) {
-                sc_json_copy(j, &name, a, out);
+                copy(j, &name, a, put_string, out);
                 sc_put_u8(out, ':');
             }
             next = json_next(j);
             if (j->broken) return;
-            sc_json_copy(j, &next, a, out);
+            copy(j, &next, a, put_string, out);
         }
         sc_put_u8(out, object ? '}' : ']');
     }
 }
+
+void sc_json_copy(struct json *j, const struct json_token *t, struct sc_arena *a, struct sc_buf *out) { copy(j, t, a, put_copied_string, out); }
+void sc_json_copy_unescaped(struct json *j, const struct json_token *t, struct sc_arena *a, struct sc_buf *out) { copy(j, t, a, sc_json_put_string, out); }

@@ -12,6 +12,8 @@ void sc_json_put_record(const struct sc_json_options *o, struct sc_buf *out, con
 /* The value of which `t` was taken, written anew without blanks, as Spark gives JSON for a string: 1.50 becomes 1.5. `a`: for names and
  * strings with escapes. Ends early when the text is broken. */
 void sc_json_copy(struct json *j, const struct json_token *t, struct sc_arena *a, struct sc_buf *out);
+/* The same, but characters beyond U+FFFF are not escaped. */
+void sc_json_copy_unescaped(struct json *j, const struct json_token *t, struct sc_arena *a, struct sc_buf *out);
 /* In double quotes. */
 void sc_json_put_string(struct sc_buf *out, struct sc_str s);
 

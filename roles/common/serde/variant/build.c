@@ -1,6 +1,7 @@
 #include "build.h"
 
 #include "roles/common/value/decimal.h"
+#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 
 #define BYTES_MAX ((size_t)128 << 20)
@@ -137,13 +138,13 @@ struct sc_error *sc_variant_next(struct sc_variant_build *b, struct sc_variant_i
 
 static unsigned width_of(uint32_t v) { return v < 1u << 8 ? 1 : v < 1u << 16 ? 2 : v < 1u << 24 ? 3 : 4; }
 
-/* Items by name; the order is what the format wants, their bytes stay where they are. */
+/* Items by name, in Spark's order, which its binary search relies on; their bytes stay where they are. */
 static void sort_items(const struct sc_variant_build *b, struct sc_variant_item *v, uint32_t n, struct sc_variant_item *room) {
     if (n < 2) return;
     uint32_t half = n / 2, i = 0, j = half, k = 0;
     sort_items(b, v, half, room);
     sort_items(b, v + half, n - half, room);
-    while (i < half && j < n) room[k++] = sc_str_cmp(b->names[v[j].id], b->names[v[i].id]) < 0 ? v[j++] : v[i++];
+    while (i < half && j < n) room[k++] = sc_utf16_compare(b->names[v[j].id], b->names[v[i].id]) < 0 ? v[j++] : v[i++];
     while (i < half) room[k++] = v[i++];
     memcpy(v, room, k * sizeof *v);
 }

@@ -5,6 +5,7 @@
 #include "roles/common/column/short_string.h"
 #include "base/calendar.h"
 #include "roles/common/value/decimal.h"
+#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "text.h"
 
@@ -215,6 +216,7 @@ static struct sc_error *put_nested(struct sc_variant_build *b, const struct sc_v
     for (uint32_t i = 0; i < of.n; i++) {
         struct sc_str name = list ? (struct sc_str){0} : t->fields[i].name;
         if (map) name = sc_strv_str(&((const struct sc_strv *)sc_vec_values(&v->child[0]))[sc_vec_index(&v->child[0], of.off + i)]);
+        if (map) SC_TRY(sc_utf8_repair_string(b->a, &name));
         SC_TRY(sc_variant_next(b, &l, map || !list ? &name : NULL));
         SC_TRY(list ? sc_variant_put(b, &v->child[map], of.off + i) : sc_variant_put(b, &v->child[i], v->form == SC_CONST ? 0 : row));
     }
@@ -243,7 +245,10 @@ struct sc_error *sc_variant_put(struct sc_variant_build *b, const struct sc_vec 
     case SC_T_BINARY: sc_variant_bytes(b, SC_V_BINARY, s); break;
     case SC_T_STRING:
     case SC_T_CHAR:
-    case SC_T_VARCHAR: sc_variant_bytes(b, SC_V_STRING, s); break;
+    case SC_T_VARCHAR:
+        SC_TRY(sc_utf8_repair_string(b->a, &s));
+        sc_variant_bytes(b, SC_V_STRING, s);
+        break;
     case SC_T_VARIANT:
         if (!sc_variant_open(s, &inner)) return SC_ERR(MALFORMED_VARIANT, {NULL, NULL});
         return sc_variant_copy(b, &inner);

@@ -2,6 +2,7 @@
 
 #include "../json/strict.h"
 #include "base/vec.h"
+#include "roles/common/value/string/utf8.h"
 
 #define TEXT_BYTES_MAX ((size_t)256 << 10)
 #define GROWTH_MAX 6u /* bytes of a value for one of its text: "1," becomes two and an offset */
@@ -156,7 +157,7 @@ JSON_INLINE bool enter(struct sc_variant_parser *p, struct name *name) {
 }
 
 static int compare_members(const void *a, const void *b) {
-    return sc_str_cmp(((const struct member *)a)->name->text, ((const struct member *)b)->name->text);
+    return sc_utf16_compare(((const struct member *)a)->name->text, ((const struct member *)b)->name->text);
 }
 
 /* Makes s->sorted that of these items. False when a name occurs twice. */

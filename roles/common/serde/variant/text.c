@@ -4,6 +4,7 @@
 
 #include "base/calendar.h"
 #include "../json/write.h"
+#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
 
@@ -141,6 +142,8 @@ static const struct sc_type *nested(struct sc_arena *a, enum sc_type_id id, uint
     return t;
 }
 
+static int by_name(const void *a, const void *b) { return sc_utf16_compare(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
+
 static const struct sc_type *type_at(struct sc_arena *a, const struct sc_variant *v, uint32_t depth) {
     static const uint8_t ids[] = {[SC_V_NULL] = SC_T_VOID, [SC_V_BOOL] = SC_T_BOOLEAN, [SC_V_LONG] = SC_T_LONG, [SC_V_FLOAT] = SC_T_FLOAT, [SC_V_DOUBLE] = SC_T_DOUBLE,
                                   [SC_V_DATE] = SC_T_DATE, [SC_V_TIMESTAMP] = SC_T_TIMESTAMP, [SC_V_NTZ] = SC_T_TIMESTAMP_NTZ, [SC_V_TIME] = SC_T_TIME,
@@ -160,6 +163,8 @@ static const struct sc_type *type_at(struct sc_arena *a, const struct sc_variant
         if (x.kind == SC_V_OBJECT) f[i] = (struct sc_field){name, t, true};
         else if (!(item = sc_variant_type_merge(a, item, t))) return NULL;
     }
+    for (uint32_t i = 1; f && x.kind == SC_V_OBJECT && i < x.n; i++)
+        if (by_name(&f[i - 1], &f[i]) > 0) qsort(f, x.n, sizeof *f, by_name); /* other writers sort by UTF-8 */
     if (x.kind == SC_V_OBJECT) return nested(a, SC_T_STRUCT, x.n, f);
     if (f) f[0] = (struct sc_field){SC_STR("element"), item, true};
     return nested(a, SC_T_ARRAY, 1, f);
@@ -180,7 +185,7 @@ static const struct sc_type *merge_objects(struct sc_arena *a, const struct sc_t
     struct sc_field *f = SC_NEW_N(a, struct sc_field, (size_t)x->n_fields + y->n_fields);
     uint32_t n = 0, i = 0, j = 0;
     while (f && (i < x->n_fields || j < y->n_fields)) {
-        int c = i == x->n_fields ? 1 : j == y->n_fields ? -1 : sc_str_cmp(x->fields[i].name, y->fields[j].name);
+        int c = i == x->n_fields ? 1 : j == y->n_fields ? -1 : sc_utf16_compare(x->fields[i].name, y->fields[j].name);
         f[n] = c <= 0 ? x->fields[i] : y->fields[j];
         if (!c) f[n].type = sc_variant_type_merge(a, x->fields[i].type, y->fields[j].type);
         if (!f[n].type) return NULL;

@@ -109,6 +109,16 @@ bool sc_variant_item(const struct sc_variant *v, const struct sc_variant_value *
     return item_of(v, x, i, name, ret);
 }
 
+/* Spark sorts fields by UTF-16, and the format's specification by UTF-8. These agree on a name without a character from U+E000 on. */
+static bool scan_for_field(const struct sc_variant *v, const struct sc_variant_value *x, struct sc_str name, struct sc_variant *ret) {
+    bool is_ambiguous = false;
+    struct sc_str s = {0};
+    for (size_t i = 0; i < name.n; i++) is_ambiguous |= (unsigned char)name.p[i] >= 0xee;
+    for (uint32_t i = 0; is_ambiguous && i < x->n && item_of(v, x, i, &s, ret); i++)
+        if (sc_str_eq(s, name)) return true;
+    return false;
+}
+
 /* Fields lie in the order of their names. */
 static inline bool field_of(const struct sc_variant *v, const struct sc_variant_value *x, struct sc_str name, struct sc_variant *ret) {
     uint32_t lo = 0, hi = x->n;
@@ -121,7 +131,7 @@ static inline bool field_of(const struct sc_variant *v, const struct sc_variant_
         if (c < 0) lo = mid + 1;
         else hi = mid;
     }
-    return false;
+    return scan_for_field(v, x, name, ret);
 }
 
 bool sc_variant_field(const struct sc_variant *v, const struct sc_variant_value *x, struct sc_str name, struct sc_variant *ret) {

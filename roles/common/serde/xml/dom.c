@@ -125,9 +125,17 @@ static bool take_nodes(struct sc_arena *a, const xmlNodeSet *set, struct sc_xml 
     return ret->nodes != NULL;
 }
 
+/* libxml2 reads such a string as a number, although XPath 1.0 does not. */
+static bool has_exponent(struct sc_xml *x, xmlXPathObject *o) {
+    xmlChar *s = o->type == XPATH_NODESET || o->type == XPATH_STRING ? x->to_string(o) : NULL;
+    const bool found = s && strpbrk((const char *)s, "eE");
+    if (s) (*x->free)(s);
+    return found;
+}
+
 static bool take_result(struct sc_xml *x, struct sc_arena *a, xmlXPathObject *o, enum sc_xpath_kind want, struct sc_xpath_result *ret) {
     if (want == SC_XPATH_NODES) return take_nodes(a, o->type == XPATH_NODESET ? o->nodesetval : NULL, x, ret);
-    if (want == SC_XPATH_NUMBER) ret->number = x->to_number(o);
+    if (want == SC_XPATH_NUMBER) ret->number = has_exponent(x, o) ? __builtin_nan("") : x->to_number(o);
     if (want == SC_XPATH_BOOLEAN) ret->boolean = x->to_boolean(o) != 0;
     if (want != SC_XPATH_STRING) return true;
     xmlChar *s = x->to_string(o);

@@ -11,6 +11,8 @@ struct sc_xml_options {
     struct sc_str attribute_prefix, value_tag, row_tag, root_tag, item_name, declaration, encoding, null_value, indent;
     bool has_null_value, exclude_attributes, keep_blanks, infer_strings;
     bool variant_strings; /* the leaves of variants stay strings */
+    bool prefer_date;
+    bool has_strict_dates; /* only yyyy-MM-dd, not all that a cast takes */
     double sampling;
 };
 

@@ -5,6 +5,7 @@
 #include "../numbers.h"
 #include "../print.h"
 #include "base/name_index.h"
+#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "variant.h"
 
@@ -46,6 +47,9 @@ static bool parse_scalar(const struct sc_xml_options *o, const struct sc_type *t
     double d;
     if (t->id == SC_T_BOOLEAN && (sc_str_eqc(s, "0") || sc_str_eqc(s, "1")))
         s = s.p[0] == '1' ? SC_STR("true") : SC_STR("false");
+    const bool has_signed_year = s.n > 10 && (s.p[0] == '+' || s.p[0] == '-') && s.p[s.n - 3] == '-' && s.p[s.n - 6] == '-';
+    if (t->id == SC_T_DATE && o->has_strict_dates && !has_signed_year)
+        return sc_forms_plain_date(s, to);
     if (t->id != SC_T_FLOAT && t->id != SC_T_DOUBLE)
         return sc_forms_value(&o->forms, t, s, zones, to);
     bool negative = s.n && s.p[0] == '-';
@@ -171,7 +175,7 @@ static const struct sc_type *scalar_type(const struct sc_xml_options *o, struct 
     if (sc_forms_int(s, &i)) return sc_type_of(SC_T_LONG);
     if (((s.p[0] >= '0' && s.p[0] <= '9') || strchr("+-.", s.p[0])) && strchr("0123456789.", s.p[s.n - 1]) && sc_parse_f64(s, &d)) return sc_type_of(SC_T_DOUBLE);
     if (sc_str_ieqc(s, "true") || sc_str_ieqc(s, "false")) return sc_type_of(SC_T_BOOLEAN);
-    if (s.n == 10 && s.p[4] == '-' && s.p[7] == '-' && sc_forms_parse(&o->forms, sc_type_of(SC_T_DATE), s, zones, &day)) return sc_type_of(SC_T_DATE);
+    if (o->prefer_date && s.n == 10 && s.p[4] == '-' && s.p[7] == '-' && sc_forms_parse(&o->forms, sc_type_of(SC_T_DATE), s, zones, &day)) return sc_type_of(SC_T_DATE);
     if (s.n >= 8 && s.p[0] <= '9' && sc_forms_parse(&o->forms, sc_type_of(SC_T_TIMESTAMP), s, zones, &i)) return sc_type_of(SC_T_TIMESTAMP);
     return sc_type_of(SC_T_STRING);
 }
@@ -188,7 +192,7 @@ static const struct sc_type *array_of(struct sc_arena *a, const struct sc_type *
     return nested(a, SC_T_ARRAY, 1, f);
 }
 
-static int by_name(const void *a, const void *b) { return sc_str_cmp(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
+static int by_name(const void *a, const void *b) { return sc_utf16_compare(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
 
 /* Adds a field, or makes one of that name an array of both. */
 static bool add_field(const struct sc_xml_options *o, struct sc_arena *a, struct sc_field *f, uint32_t *n, struct sc_hash_index *index, struct sc_str name,
@@ -226,7 +230,7 @@ static const struct sc_type *merge_structs(const struct sc_xml_options *o, struc
     struct sc_field *f = SC_NEW_N(a, struct sc_field, (size_t)x->n_fields + y->n_fields);
     uint32_t n = 0, i = 0, j = 0;
     while (f && (i < x->n_fields || j < y->n_fields)) {
-        int c = i == x->n_fields ? 1 : j == y->n_fields ? -1 : sc_str_cmp(x->fields[i].name, y->fields[j].name);
+        int c = i == x->n_fields ? 1 : j == y->n_fields ? -1 : sc_utf16_compare(x->fields[i].name, y->fields[j].name);
         f[n] = c <= 0 ? x->fields[i] : y->fields[j];
         if (!c && !(f[n].type = sc_xml_merge(o, a, x->fields[i].type, y->fields[j].type))) return NULL;
         i += c <= 0;

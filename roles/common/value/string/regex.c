@@ -10,6 +10,7 @@
 #include <pcre2.h>
 
 #include "sonames.h"
+#include "utf8.h"
 
 /* PCRE2 gives up early: the other matcher memoizes, and so answers much that is exponential here. */
 #define PCRE_STEPS_BASE 200000u
@@ -74,7 +75,7 @@ static int abandon_match(pcre2_callout_block *block, void *data) {
 
 static struct sc_error *parse(struct sc_regex *r, struct sc_str pattern, const char *function) {
     struct sc_buf valid = {0};
-    sc_put_valid(&valid, pattern.n ? pattern : SC_STR(""));
+    sc_utf8_repair(&valid, pattern.n ? pattern : SC_STR(""));
     struct sc_str text = {(const char *)valid.p, valid.n};
     struct sc_error *e = valid.failed ? sc_error_no_memory() : sc_rx_parse(&r->tree, text, function);
     sc_buf_free(&valid);
@@ -178,15 +179,6 @@ static bool is_valid(struct sc_str s, bool *ret_beyond_bmp) {
     return true;
 }
 
-static struct sc_error *make_valid(struct sc_arena *a, struct sc_str *s) {
-    struct sc_buf valid = {0};
-    sc_put_valid(&valid, *s);
-    *s = valid.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)valid.p, valid.n});
-    sc_buf_free(&valid);
-    SC_TRY_ALLOC(s->p);
-    return NULL;
-}
-
 struct sc_error *sc_regex_start(struct sc_regex *r, struct sc_arena *a, struct sc_str *s) {
     if (s->n >= INT32_MAX)
         return sc_error_no_memory();
@@ -195,7 +187,7 @@ struct sc_error *sc_regex_start(struct sc_regex *r, struct sc_arena *a, struct s
     bool plain = is_plain(*s);
     bool beyond_bmp = false;
     if (!plain && !is_valid(*s, &beyond_bmp)) {
-        SC_TRY(make_valid(a, s));
+        SC_TRY(sc_utf8_repair_string(a, s));
         beyond_bmp = true;
     }
     r->program = beyond_bmp && r->tree.pcre_differs_beyond_bmp ? NULL : program_for(r, plain);

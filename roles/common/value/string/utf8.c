@@ -176,3 +176,23 @@ void sc_utf8_repair(struct sc_buf *out, struct sc_str s) {
     if (from < s.n)
         sc_put_bytes(out, s.p + from, s.n - from);
 }
+
+void sc_utf8_repair_buffer(struct sc_buf *b) {
+    const struct sc_str text = {(const char *)b->p, b->n};
+    if (b->failed || sc_utf8_is_valid(text))
+        return;
+    struct sc_buf valid = {.limit = b->limit};
+    sc_utf8_repair(&valid, text);
+    sc_buf_free(b);
+    *b = valid;
+}
+
+struct sc_error *sc_utf8_repair_string(struct sc_arena *a, struct sc_str *s) {
+    if (sc_utf8_is_valid(*s))
+        return NULL;
+    struct sc_buf valid = {0};
+    sc_utf8_repair(&valid, *s);
+    *s = valid.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)valid.p, valid.n});
+    sc_buf_free(&valid);
+    return s->p ? NULL : sc_error_no_memory();
+}

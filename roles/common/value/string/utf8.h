@@ -3,6 +3,7 @@
 #define SC_VALUE_UTF8_H
 
 #include "base/buf.h"
+#include "base/error.h"
 
 #define SC_UTF8_REPLACEMENT "\xef\xbf\xbd"
 
@@ -13,5 +14,21 @@ int sc_utf8_step(const char *p, const char *end);
 size_t sc_utf8_incomplete_tail(struct sc_str s);
 /* Appends s with U+FFFD for each invalid sequence. */
 void sc_utf8_repair(struct sc_buf *out, struct sc_str s);
+/* The same for the contents of `b`, which may set b->failed. */
+void sc_utf8_repair_buffer(struct sc_buf *b);
+/* If *s is invalid, replaces it by a repaired copy in `a`. Fails only if out of memory. */
+struct sc_error *sc_utf8_repair_string(struct sc_arena *a, struct sc_str *s);
+
+/* Compares as Java's strings do, by UTF-16 units: supplementary characters precede U+E000 to U+FFFF. */
+static inline int sc_utf16_compare(struct sc_str a, struct sc_str b) {
+    size_t i = 0;
+    while (i < a.n && i < b.n && a.p[i] == b.p[i])
+        i++;
+    if (i == a.n || i == b.n)
+        return (a.n > b.n) - (a.n < b.n);
+    const int x = (unsigned char)a.p[i];
+    const int y = (unsigned char)b.p[i];
+    return (x == 0xee || x == 0xef ? x + 0x100 : x) - (y == 0xee || y == 0xef ? y + 0x100 : y);
+}
 
 #endif

@@ -4,6 +4,7 @@
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/column/json.h"
 #include "roles/common/expr/cast.h"
+#include "roles/common/serde/csv/options.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/serde/json/options.h"
 #include "roles/common/serde/xml/options.h"
@@ -59,6 +60,15 @@ static struct sc_error *add_setting(struct sc_call *c, uint32_t at, const char *
     return !value || (usual && sc_str_ieqc(sc_str_c(value), usual)) ? NULL : sc_an_add_option(c, at, key, value);
 }
 
+/* The settings that decide which strings are dates and timestamps. */
+static struct sc_error *add_time_settings(struct sc_call *c, uint32_t at) {
+    const bool json = c->fn == SC_F_FROM_JSON, csv = c->fn == SC_F_FROM_CSV;
+    const char *key = json ? "spark.sql.legacy.json.enableDateTimeParsingFallback" : "spark.sql.legacy.csv.enableDateTimeParsingFallback";
+    const char *fallback = (json || csv) && c->f->an->env->conf ? sc_conf_get(c->f->an->env->conf, key) : NULL;
+    if (fallback) SC_TRY(sc_an_add_option(c, at, "enableDateTimeParsingFallback", fallback));
+    return add_setting(c, at, SC_FORMS_POLICY, "CORRECTED");
+}
+
 static bool has_text_keys(const struct sc_type *t) {
     bool all = t->id != SC_T_MAP || sc_type_is_string(t->fields[0].type);
     for (uint32_t i = 0; i < t->n_fields && all; i++) all = has_text_keys(t->fields[i].type);
@@ -99,7 +109,7 @@ static struct sc_error *from_text(struct sc_call *c) {
     SC_TRY(sc_error_at(check_schema(c, t), c->ast->at));
     if (t->id == SC_T_MAP) c->label = sc_label_text(an->a, SC_STR("entries"));
     SC_TRY(check_options(c, 2, true));
-    SC_TRY(add_setting(c, 2, SC_FORMS_POLICY, "CORRECTED"));
+    SC_TRY(add_time_settings(c, 2));
     const char *corrupt = an->env->conf ? sc_conf_get(an->env->conf, "spark.sql.columnNameOfCorruptRecord") : NULL;
     if (corrupt) SC_TRY(sc_an_add_option(c, 2, "columnNameOfCorruptRecord", corrupt));
     if (c->fn == SC_F_FROM_JSON) SC_TRY(add_setting(c, 2, SC_JSON_ALLOW_EMPTY, "false"));
@@ -122,6 +132,7 @@ static struct sc_error *to_text(struct sc_call *c) {
         return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", "first"}, {"requiredType", "\"STRUCT\""},
                                   {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, t)}), c->ast->at);
     SC_TRY(add_setting(c, 1, SC_FORMS_POLICY, "CORRECTED"));
+    if (c->fn == SC_F_TO_CSV) SC_TRY(add_setting(c, 1, SC_CSV_QUOTE_NULLS, "false"));
     if (c->fn != SC_F_TO_JSON) SC_TRY(add_setting(c, 1, SC_PRINT_STYLE, NULL));
     if (c->fn == SC_F_TO_JSON && !sc_an_setting(c->f->an, "spark.sql.jsonGenerator.ignoreNullFields", true)) SC_TRY(sc_an_add_option(c, 1, "ignoreNullFields", "false"));
     return sc_an_build(c, sc_type_of(SC_T_STRING));
@@ -143,6 +154,7 @@ static struct sc_error *schema_of(struct sc_call *c) {
                                   {"inputExpr", sc_an_sql(an, c->args[0].label)}), c->ast->at);
     if (e->value->null) return sc_error_at(SC_ERR(UNEXPECTED_NULL, {"sqlExpr", sc_an_sql(an, c->label)}, {"exprName", name}), c->ast->at);
     SC_TRY(check_options(c, 1, false));
+    SC_TRY(add_time_settings(c, 1));
     return sc_an_build(c, sc_type_of(SC_T_STRING));
 }
 
@@ -186,7 +198,7 @@ struct sc_error *sc_an_text_rows(struct sc_call *c) {
     for (uint32_t i = 0; tuple && i < n; i++) {
         const char *name = sc_arena_printf(an->a, "c%u", i);
         SC_TRY_ALLOC(name);
-        f[i] = (struct sc_field){sc_str_c(name), text, true};
+        f[i] = (struct sc_field){sc_str_c(name), type(c, 0)->id == SC_T_STRING ? type(c, 0) : text, true};
     }
     if (!tuple) {
         f[0] = (struct sc_field){SC_STR("pos"), sc_type_of(SC_T_INT), false};

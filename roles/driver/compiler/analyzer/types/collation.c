@@ -101,7 +101,8 @@ static bool searches(enum sc_fn fn) {
 /* Give back text of another kind than they were given. */
 static bool makes_text(enum sc_fn fn) {
     static const char *const all[] = {"base64", "chr", "char", "soundex", "decode", "format_number", "md5", "sha", "sha1", "sha2", "typeof", "to_char", "date_format",
-                                      "collation", "crc32", "aes_decrypt", "url_encode", "url_decode", "parse_url", "from_unixtime", "quote", "to_json", "get_json_object"};
+                                      "collation", "crc32", "aes_decrypt", "url_encode", "url_decode", "parse_url", "from_unixtime", "quote", "to_json", "get_json_object",
+                                      "bin", "dayname", "monthname", "to_base32", "try_parse_url", "try_url_decode", "xpath_string"};
     for (size_t i = 0; i < SC_COUNTOF(all); i++)
         if (strcmp(sc_fn_info(fn)->name, all[i]) == 0) return true;
     return false;
@@ -117,7 +118,7 @@ static bool takes_pattern(enum sc_fn fn) {
 
 /* Each string for itself: what stands beside the first one is no text of its kind. */
 static bool keeps_apart(enum sc_fn fn) {
-    return fn == SC_F_LEFT || fn == SC_F_RIGHT || fn == SC_F_SENTENCES || fn == SC_F_FORMAT_STRING || fn == SC_F_NAMED_STRUCT || fn == SC_F_PARSE_URL || (takes_pattern(fn) && fn != SC_F_REGEXP_REPLACE);
+    return fn == SC_F_LEFT || fn == SC_F_RIGHT || fn == SC_F_SUBSTRING || fn == SC_F_SENTENCES || fn == SC_F_FORMAT_STRING || fn == SC_F_NAMED_STRUCT || fn == SC_F_PARSE_URL || (takes_pattern(fn) && fn != SC_F_REGEXP_REPLACE);
 }
 
 static struct sc_error *any_case(struct sc_an *an, const struct sc_expr **regex) {
@@ -190,7 +191,6 @@ struct sc_error *sc_an_collate_call(struct sc_call *c, bool known) {
     if (!searches(c->fn) && sc_fn_info(c->fn)->typing != SC_TY_COMPARE) return NULL;
     if (c->collation == SC_COLL_NONE)
         return sc_error_at(c->fn == SC_F_SPLIT_PART || c->fn == SC_F_STR_TO_MAP ? SC_ERR(COLLATION_UNDECIDED) : SC_ERR(COLLATION_UNDECIDED_IN, {"expr", sc_an_sql(an, label)}), c->ast->at);
-    for (uint32_t i = 1; i < c->n && c->fn == SC_F_STR_TO_MAP && c->collation == SC_COLL_LCASE; i++) SC_TRY(any_case(an, &c->args[i].e));
     if (!searches(c->fn) || !(c->collation & SC_COLL_AI) || c->collation & SC_COLL_CI) return NULL;
     return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, label)}, {"paramIndex", "first"}, {"requiredType", "\"STRING\""},
                               {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, c->args[0].e->type)}), c->ast->at);
