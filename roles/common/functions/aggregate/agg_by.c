@@ -37,7 +37,7 @@ static uint32_t winner(const struct sc_agg_fn *f, void *const *states, const str
         uint32_t row = sel ? sel[*at] : *at;
         if (sc_vec_is_null(order, row)) continue;
         b->n = 0;
-        sc_pack(b, order, row, false);
+        sc_pack(b, order, row, true);
         if (b->failed || !wins(f, &best, (struct sc_str){(const char *)b->p, b->n})) continue;
         struct sc_buf spare = *by;
         *by = *b;

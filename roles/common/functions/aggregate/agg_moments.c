@@ -235,7 +235,7 @@ static struct sc_error *finish_span(const struct sc_agg_fn *f, void *const *stat
         int64_t v = s->sum, half = s->n / 2;
         bool lost = s->overflow || (months && v != (int32_t)v); /* a mean is that of a sum which must fit, too */
         if (mean && s->n && !lost) v = (int64_t)(((sc_i128)v + (v < 0 ? -half : half)) / s->n);
-        if (lost && f->agg->mode != SC_TRY) return sc_error_at(SC_ERR(INTERVAL_ARITHMETIC, {NULL, NULL}), f->agg->at);
+        if (lost && f->agg->mode != SC_TRY) return sc_error_at(SC_ERR(INTERVAL_ARITHMETIC_TRY, {"functionName", mean ? "`try_avg`" : "`try_sum`"}), f->agg->at);
         if (lost || !s->n) sc_bit_clear(out->valid, i);
         if (months)
             ((int32_t *)out->data)[i] = (int32_t)v;

@@ -19,9 +19,36 @@ static struct sc_error *keep(struct sc_agg_heap *heap, struct sc_str v, struct s
     return NULL;
 }
 
+/* Might the first byte that differs be that of -0.0 and 0.0, or of a NaN whose sign is set? */
+static bool may_differ_by_sign(struct sc_str a, struct sc_str b) {
+    size_t i = 0;
+    while (i < a.n && i < b.n && a.p[i] == b.p[i]) i++;
+    if (i == a.n || i == b.n) return false;
+    const unsigned low = SC_MIN((unsigned char)a.p[i], (unsigned char)b.p[i]), high = SC_MAX((unsigned char)a.p[i], (unsigned char)b.p[i]);
+    return (low == 0x7f && high == 0x80) || (!low && i && a.p[i - 1] == 2);
+}
+
+static struct sc_error *compare_values(const struct sc_type *t, struct sc_str a, struct sc_str b, int *ret) {
+    struct sc_arena arena = {0};
+    struct sc_build both;
+    struct sc_vec v;
+    struct sc_error *e = sc_build_init(&both, &arena, t);
+    if (!e) {
+        sc_unpack(&both, a);
+        sc_unpack(&both, b);
+        e = sc_build_end(&both, &v);
+    }
+    const int order = e ? 0 : sc_vec_compare(&v, 0, &v, 1);
+    if (order) *ret = order; /* the bytes decide a tie, so that the order of the rows does not */
+    sc_arena_free(&arena);
+    return e;
+}
+
 static struct sc_error *offer(const struct sc_agg_fn *f, struct packed *s, struct sc_str v, struct sc_agg_heap *heap) {
     if (s->has) {
+        const struct sc_type *t = f->agg->type;
         int order = sc_str_cmp(v, sc_strv_str(&s->s));
+        if (may_differ_by_sign(v, sc_strv_str(&s->s)) && (sc_type_has(t, SC_T_DOUBLE) || sc_type_has(t, SC_T_FLOAT))) SC_TRY(compare_values(t, v, sc_strv_str(&s->s), &order));
         if (f->agg->fn == SC_F_MAX ? order <= 0 : order >= 0) return NULL;
     }
     s->has = true;

@@ -86,8 +86,12 @@ static struct sc_error *percentiles(const struct sc_agg_fn *f, const union sc_sk
 
 /* ---- Histograms of a fixed number of bins, after Ben-Haim and Tom-Tov, "A streaming parallel decision tree algorithm" (2010) ---- */
 
+#define RANDOM_FACTOR UINT64_C(0x5deece66d)
+#define RANDOM_SEED 31183
+
 struct bins {
     uint32_t n, most;
+    uint64_t random;
     struct bin {
         double x, y;
     } v[]; /* most + 1 */
@@ -98,25 +102,49 @@ static struct sc_error *bins_begin(const struct sc_agg_fn *f, union sc_sketch *s
     struct bins *b = most > 0 && most < 1 << 20 ? sc_agg_room(heap, sizeof *b + ((size_t)most + 1) * sizeof b->v[0]) : NULL;
     SC_TRY_ALLOC(s->any = b);
     b->most = (uint32_t)most;
+    b->random = RANDOM_SEED ^ RANDOM_FACTOR;
     return NULL;
+}
+
+static double next_random(struct bins *all) { /* as java.util.Random */
+    uint64_t bits = 0;
+    for (unsigned n = 26; n <= 27; n++) {
+        all->random = (all->random * RANDOM_FACTOR + 11) & ((UINT64_C(1) << 48) - 1);
+        bits = bits << n | all->random >> (48 - n);
+    }
+    return (double)bits * 0x1p-53;
+}
+
+/* The two nearest become one. Spark draws lots among equally near pairs, from a fixed seed. */
+static void bins_shrink(struct bins *all) {
+    struct bin *b = all->v;
+    uint32_t k = 0, ties = 1;
+    for (uint32_t j = 1; j + 1 < all->n; j++) {
+        const double gap = b[j + 1].x - b[j].x, least = b[k + 1].x - b[k].x;
+        if (gap < least) ties = 1;
+        if (gap < least || (gap == least && next_random(all) <= 1.0 / ++ties)) k = j;
+    }
+    const double y = b[k].y + b[k + 1].y;
+    b[k] = (struct bin){b[k].x * (b[k].y / y) + b[k + 1].x / y * b[k + 1].y, y};
+    memmove(b + k + 1, b + k + 2, (--all->n - k - 1) * sizeof *b);
 }
 
 static void bins_put(struct bins *all, struct bin new) {
     struct bin *b = all->v;
-    uint32_t at = 0, k = 0;
-    while (at < all->n && b[at].x < new.x) at++;
+    uint32_t at = 0;
+    for (uint32_t low = 0, high = all->n; low < high;) { /* a NaN ends the search where it is */
+        at = (low + high) / 2;
+        if (b[at].x > new.x) high = at;
+        else if (b[at].x < new.x) low = ++at;
+        else break;
+    }
     if (at < all->n && b[at].x == new.x) {
         b[at].y += new.y;
         return;
     }
     memmove(b + at + 1, b + at, (all->n - at) * sizeof *b);
     b[at] = new;
-    if (++all->n <= all->most) return;
-    for (uint32_t j = 1; j + 1 < all->n; j++) /* the two nearest become one */
-        if (b[j + 1].x - b[j].x < b[k + 1].x - b[k].x) k = j;
-    double y = b[k].y + b[k + 1].y;
-    b[k] = (struct bin){(b[k].x * b[k].y + b[k + 1].x * b[k + 1].y) / y, y};
-    memmove(b + k + 1, b + k + 2, (--all->n - k - 1) * sizeof *b);
+    if (++all->n > all->most) bins_shrink(all);
 }
 
 static struct sc_error *bins_add(const struct sc_agg_fn *f, union sc_sketch *s, const struct sc_vec *args, uint32_t row, struct sc_agg_heap *heap) {
@@ -127,11 +155,17 @@ static struct sc_error *bins_add(const struct sc_agg_fn *f, union sc_sketch *s, 
 
 static struct sc_error *bins_merge(const struct sc_agg_fn *f, union sc_sketch *s, struct sc_str other, struct sc_agg_heap *heap) {
     (void)heap;
+    struct bins *all = s->any;
     struct bin b;
     if (other.n % sizeof b) return sc_agg_damaged(f);
+    if (!all->n && other.n && other.n / sizeof b <= all->most) {
+        memcpy(all->v, other.p, other.n);
+        all->n = (uint32_t)(other.n / sizeof b);
+        return NULL;
+    }
     for (size_t at = 0; at < other.n; at += sizeof b) {
         memcpy(&b, other.p + at, sizeof b);
-        bins_put(s->any, b);
+        bins_put(all, b);
     }
     return NULL;
 }

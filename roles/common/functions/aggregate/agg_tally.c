@@ -197,14 +197,17 @@ static struct sc_error *order_sets(const struct sc_agg_fn *f, void *const *state
     uint32_t *rows = SC_NEW_N(f->heap, uint32_t, sets->child_rows);
     struct ranked *set = SC_NEW_N(f->heap, struct ranked, largest);
     if (!rows || !set) return sc_error_no_memory();
+    struct sc_buf scratch = {0};
     for (uint32_t i = 0; i < n; i++) {
         const struct tally *t = states[i];
         uint32_t k = 0;
-        for (const struct entry *e = t->first; e; e = e->next, k++) set[k] = (struct ranked){sc_scala_set_rank(sc_scala_hash(&arrived, row + k), t->n), e, row + k};
+        for (const struct entry *e = t->first; e; e = e->next, k++) set[k] = (struct ranked){sc_scala_set_rank(sc_scala_hash(&arrived, row + k, &scratch), t->n), e, row + k};
         sort_by_rank(set, t->n);
         for (k = 0; k < t->n; k++) rows[row++] = set[k].row;
     }
-    return sc_vec_take(f->heap, &arrived, rows, row, &sets->child[0]);
+    const bool failed = scratch.failed;
+    sc_buf_free(&scratch);
+    return failed ? sc_error_no_memory() : sc_vec_take(f->heap, &arrived, rows, row, &sets->child[0]);
 }
 
 static int by_first_position(const void *a, const void *b) {
@@ -235,8 +238,11 @@ static struct sc_error *put_mode(const struct sc_agg_fn *f, const struct tally *
     put_all(f, t, &all);
     SC_TRY(sc_build_end(&all, &v));
     uint32_t *places = hashes + t->n;
-    for (uint32_t k = 0; k < t->n; k++) hashes[k] = sc_java_hash(&v, k);
-    if (!sc_spark_map_places(f->heap, hashes, t->n, places)) return sc_error_no_memory();
+    struct sc_buf scratch = {0};
+    for (uint32_t k = 0; k < t->n; k++) hashes[k] = sc_java_hash(&v, k, &scratch);
+    const bool failed = scratch.failed;
+    sc_buf_free(&scratch);
+    if (failed || !sc_spark_map_places(f->heap, hashes, t->n, places)) return sc_error_no_memory();
     for (const struct entry *e = t->first; e; e = e->next, i++) {
         if (e->times < most->times) continue;
         bool before = !within ? places[i] < places[best] : (sc_str_cmp(bytes_of(e), bytes_of(most)) < 0) != (within->order[0] & 1);

@@ -1,7 +1,10 @@
 #include "spark_map.h"
 
 #include "roles/common/functions/misc/hash.h"
+#include "roles/common/value/decimal.h"
+#include "roles/common/value/digits.h"
 #include "roles/common/value/murmur.h"
+#include "unsafe_row.h"
 
 #define FIRST_SIZE 64u
 #define FREE UINT32_MAX
@@ -14,16 +17,42 @@ static uint32_t of_double(double x) {
     return of_long(bits);
 }
 
-/* Scala's BigDecimal: equal numbers of other types have equal hashes. */
-static uint32_t of_decimal(sc_i128 v, unsigned scale) {
-    sc_i128 ten = 1;
-    while (scale--) ten *= 10;
-    if (v % ten) return of_double((double)v / (double)ten);
-    v /= ten;
-    return v >= INT32_MIN && v <= INT32_MAX ? (uint32_t)(int32_t)v : of_long((uint64_t)v);
+static uint32_t of_big_integer(sc_i128 v) {
+    const sc_u128 magnitude = v < 0 ? -(sc_u128)v : (sc_u128)v;
+    uint32_t h = 0;
+    for (int shift = 96; shift >= 0; shift -= 32) h = 31 * h + (uint32_t)(magnitude >> shift);
+    return v < 0 ? 0 - h : h;
 }
 
-uint32_t sc_java_hash(const struct sc_vec *v, uint32_t row) {
+/* Is the double that is nearest to it printed with the same digits? */
+static bool is_double(sc_i128 v, unsigned scale, double nearest) {
+    if (v > -sc_pow10[15] && v < sc_pow10[15]) return true;
+    const struct sc_digits x = sc_digits_of_decimal(v, scale), y = sc_digits_of_double(nearest);
+    return x.n == y.n && x.point == y.point && !memcmp(x.d, y.d, (size_t)x.n);
+}
+
+/* Scala's BigDecimal: equal numbers of other types have equal hashes. */
+static uint32_t of_decimal(sc_i128 v, unsigned scale) {
+    if (v == (int64_t)v) /* narrow divisions are much faster */
+        for (int64_t narrow = (int64_t)v; scale && narrow % 10 == 0; scale--) v = narrow /= 10;
+    for (; v != (int64_t)v && scale && v % 10 == 0; scale--) v /= 10;
+    if (scale && v % 10 == 0) return of_decimal(v, scale);
+    if (!scale) return v == (int32_t)v ? (uint32_t)v : v == (int64_t)v ? of_long((uint64_t)v) : of_big_integer(v);
+    const double nearest = sc_decimal_to_f64(v, scale);
+    const float narrow = (float)nearest;
+    uint32_t bits;
+    if (!is_double(v, scale, nearest)) return of_big_integer(v) ^ sc_murmur_rotate(scale * 0xcc9e2d51u, 15) * 0x1b873593u;
+    memcpy(&bits, &narrow, sizeof bits);
+    return (double)narrow == nearest ? bits : of_double(nearest);
+}
+
+static uint32_t of_unsafe(const struct sc_vec *v, uint32_t row, struct sc_buf *scratch) {
+    scratch->n = 0;
+    sc_put_unsafe(scratch, v, row);
+    return scratch->failed ? 0 : sc_hash_murmur(scratch->p, scratch->n, 42);
+}
+
+uint32_t sc_java_hash(const struct sc_vec *v, uint32_t row, struct sc_buf *scratch) {
     const void *p = sc_vec_values(v);
     uint32_t i = sc_vec_index(v, row);
     uint32_t bits;
@@ -40,6 +69,8 @@ uint32_t sc_java_hash(const struct sc_vec *v, uint32_t row) {
         struct sc_str s = sc_strv_str(&((const struct sc_strv *)p)[i]);
         return sc_hash_murmur(s.p, s.n, 42);
     }
+    case SC_P_LIST:
+    case SC_P_STRUCT: return of_unsafe(v, row, scratch);
     default: return (uint32_t)sc_hash_xx(v, row, 42); /* not Java's: any order will do */
     }
 }
@@ -74,9 +105,10 @@ bool sc_spark_map_places(struct sc_arena *a, const uint32_t *hashes, uint32_t n,
 }
 
 /* A long hashes like the int that equals it, and floating-point numbers are kept as their bits. */
-uint32_t sc_scala_hash(const struct sc_vec *v, uint32_t row) {
+uint32_t sc_scala_hash(const struct sc_vec *v, uint32_t row, struct sc_buf *scratch) {
     int64_t x;
-    if (v->type->id == SC_T_DECIMAL || (v->phys != SC_P_I64 && v->phys != SC_P_F64)) return sc_java_hash(v, row);
+    if (v->type->id == SC_T_BINARY) return of_unsafe(v, row, scratch);
+    if (v->type->id == SC_T_DECIMAL || (v->phys != SC_P_I64 && v->phys != SC_P_F64)) return sc_java_hash(v, row, scratch);
     memcpy(&x, (const int64_t *)sc_vec_values(v) + sc_vec_index(v, row), sizeof x);
     return x == (int32_t)x ? (uint32_t)x : of_long((uint64_t)x);
 }
