@@ -88,6 +88,8 @@ static bool class_is_nullable(const struct sc_expr *e, uint32_t n_nullable) {
     case SC_FN_SPECIAL:
         return special_is_nullable(e, n_nullable);
     case SC_FN_MAYBE:
+        if (divides && (e->type->id == SC_T_INTERVAL_YM || e->type->id == SC_T_INTERVAL_DT)) /* fails in any mode */
+            return e->mode == SC_TRY || n_nullable;
         return !divides || e->mode != SC_ANSI || n_nullable;
     default:
         return e->mode != SC_ANSI || n_nullable;
@@ -132,11 +134,24 @@ static bool is_floating(const struct sc_type *t) {
     return t->id == SC_T_FLOAT || t->id == SC_T_DOUBLE;
 }
 
+static bool is_ansi_interval(const struct sc_type *t) {
+    return t->id == SC_T_INTERVAL_YM || t->id == SC_T_INTERVAL_DT;
+}
+
+/* In every mode it truncates or saturates. */
+static bool never_fails(const struct sc_type *from, const struct sc_type *to) {
+    if (from->id == to->id)
+        return is_ansi_interval(from) || from->id == SC_T_TIME;
+    if (from->id == SC_T_TIME)
+        return to->id == SC_T_INT || to->id == SC_T_LONG;
+    return (from->id == SC_T_LONG && to->id == SC_T_TIMESTAMP) || (from->id == SC_T_TIMESTAMP && to->id == SC_T_LONG);
+}
+
 /* Outside ANSI mode it wraps around or saturates, or only parts of it become null. */
 static bool always_converts(const struct sc_type *from, const struct sc_type *to) {
     if (from->n_fields || ((from->id == SC_T_BOOLEAN || from->id == SC_T_DECIMAL) && to->id == SC_T_TIMESTAMP))
         return true;
-    if (to->id == SC_T_INTERVAL_YM || to->id == SC_T_INTERVAL_DT) /* or fails in any mode */
+    if (is_ansi_interval(to) || (is_ansi_interval(from) && sc_type_is_integral(to))) /* or fails in any mode */
         return true;
     if (from->id == SC_T_TIMESTAMP)
         return to->id == SC_T_LONG || to->id == SC_T_BOOLEAN || is_floating(to);
@@ -147,7 +162,7 @@ bool sc_cast_is_nullable(const struct sc_expr *e) {
     const struct sc_type *from = e->args[0]->type;
     if (e->args[0]->nullable || sc_cast_makes_null(from, e->type))
         return true;
-    return e->mode != SC_ANSI && !sc_cast_is_total(from, e->type) &&
+    return e->mode != SC_ANSI && !sc_cast_is_total(from, e->type) && !never_fails(from, e->type) &&
            !(e->mode == SC_LEGACY && always_converts(from, e->type));
 }
 
@@ -169,8 +184,12 @@ static bool loses_precision(const struct sc_type *from, const struct sc_type *to
 bool sc_cast_is_declared_nullable(const struct sc_type *from, const struct sc_type *to, enum sc_expr_mode mode) {
     if (mode == SC_TRY && (from->n_fields ? sc_type_is_string(to) : from->id == SC_T_DOUBLE && to->id == SC_T_FLOAT))
         return true;
+    if (mode == SC_TRY && from->id == SC_T_ARRAY && to->id == SC_T_ARRAY)
+        return sc_cast_is_declared_nullable(from->fields[0].type, to->fields[0].type, mode);
     if (sc_type_eq(from, to) || sc_type_is_string(to) || to->id == SC_T_BINARY)
         return false;
+    if (mode == SC_TRY && from->id == SC_T_TIME)
+        return true;
     if (sc_type_is_string(from) || (mode == SC_TRY && loses_precision(from, to)))
         return true;
     if (from->id == SC_T_DATE || to->id == SC_T_DATE)
@@ -178,6 +197,7 @@ bool sc_cast_is_declared_nullable(const struct sc_type *from, const struct sc_ty
     if (to->id == SC_T_DECIMAL)
         return may_overflow(from, to);
     if (sc_type_is_integral(to))
-        return is_floating(from) || from->id == SC_T_DECIMAL || (from->id == SC_T_TIMESTAMP && to->id != SC_T_LONG);
+        return is_floating(from) || from->id == SC_T_DECIMAL || (from->id == SC_T_TIMESTAMP && to->id != SC_T_LONG) ||
+               (from->id == SC_T_TIME && to->id < SC_T_INT);
     return is_floating(from) && to->id == SC_T_TIMESTAMP;
 }

@@ -128,3 +128,25 @@ struct sc_error *sc_rewrite(struct sc_rewriter *w, const struct sc_logical *n, c
         SC_TRY(w->replace(w, n, ret));
     return *ret ? NULL : sc_rewrite_below(w, n, ret);
 }
+
+/* `seen` has the subplans that have been searched. */
+static bool reads_stream(const struct sc_logical *n, struct sc_arena *a, struct sc_map *seen) {
+    const struct sc_subplan *subplan = sc_subplan_of(n);
+    if (subplan && !sc_map_get(seen, SC_ADDRESS_KEY(subplan))) {
+        const bool is_noted = sc_map_put(a, seen, SC_ADDRESS_KEY(subplan), seen);
+        (void)is_noted; /* without memory it is only searched again */
+        return reads_stream(subplan->body, a, seen);
+    }
+    for (uint32_t i = 0; i < n->n_children; i++)
+        if (reads_stream(n->children[i], a, seen))
+            return true;
+    return n->op == SC_L_RELATION && n->relation.rel->stream;
+}
+
+bool sc_reads_stream(const struct sc_logical *n) {
+    struct sc_arena a = {0};
+    struct sc_map seen = {0};
+    const bool is_streaming = reads_stream(n, &a, &seen);
+    sc_arena_free(&a);
+    return is_streaming;
+}

@@ -26,6 +26,8 @@ struct sc_subplan *sc_subplan_new(struct sc_arena *a, struct sc_str name, const 
 const struct sc_logical *sc_subplan_reference(struct sc_arena *a, const struct sc_subplan *s, struct sc_attr *out);
 /* NULL: n is not a reference. */
 const struct sc_subplan *sc_subplan_of(const struct sc_logical *n);
+/* Is a leaf of n, or of a subplan in it, a streaming source? */
+bool sc_reads_stream(const struct sc_logical *n);
 
 /* A key for a map by address. It borrows the pointer variable itself. */
 #define SC_ADDRESS_KEY(pointer) ((struct sc_str){(const char *)&(pointer), sizeof(const void *)})

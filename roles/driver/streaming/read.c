@@ -64,26 +64,8 @@ struct sc_error *sc_session_read_stream(struct sc_session *s, struct sc_datafram
     return sc_session_analyze_leaf(s, df, &input->relation, cancel);
 }
 
-/* `seen` has the subplans that have been searched. */
-static bool reads_stream(const struct sc_logical *n, struct sc_arena *a, struct sc_map *seen) {
-    const struct sc_subplan *subplan = sc_subplan_of(n);
-    if (subplan && !sc_map_get(seen, SC_ADDRESS_KEY(subplan))) {
-        const bool is_noted = sc_map_put(a, seen, SC_ADDRESS_KEY(subplan), seen);
-        (void)is_noted; /* without memory it is only searched again */
-        return reads_stream(subplan->body, a, seen);
-    }
-    for (uint32_t i = 0; i < n->n_children; i++)
-        if (reads_stream(n->children[i], a, seen))
-            return true;
-    return n->op == SC_L_RELATION && n->relation.rel->stream;
-}
-
 bool sc_dataframe_is_streaming(const struct sc_dataframe *df) {
-    struct sc_arena a = {0};
-    struct sc_map seen = {0};
-    const bool is_streaming = df->plan && reads_stream(df->plan, &a, &seen);
-    sc_arena_free(&a);
-    return is_streaming;
+    return df->plan && sc_reads_stream(df->plan);
 }
 
 struct output_probe {
@@ -114,12 +96,11 @@ static struct sc_error *probe_view(struct sc_run *x, void *arg) {
     const struct view_probe *probe = arg;
     const struct sc_table *t;
     const struct sc_logical *plan;
-    struct sc_map seen = {0};
     SC_TRY(sc_run_find(x, probe->name, &t));
     if (!t->is_view || !t->temporary)
         return NULL;
     SC_TRY(sc_run_analyze_whole(x, t, &plan));
-    *probe->is_stream = reads_stream(plan, x->a, &seen);
+    *probe->is_stream = sc_reads_stream(plan);
     return NULL;
 }
 

@@ -57,7 +57,7 @@ struct sc_error *sc_an_cast(struct sc_frame *f, struct sc_typed *x, const struct
         x->e = raise;
         return NULL;
     }
-    if (e->type->id == SC_T_VOID && (e->kind != SC_X_CASE || sc_expr_is_safe(e))) { /* assert_true must run too */
+    if (e->type->id == SC_T_VOID && e->kind != SC_X_COLUMN && (e->kind != SC_X_CASE || sc_expr_is_safe(e))) { /* assert_true must run too, also below a column */
         x->e = sc_expr_literal(an->a, t, (struct sc_value){.null = true});
         SC_TRY_ALLOC(x->e);
         return NULL;
@@ -304,10 +304,11 @@ struct sc_error *sc_an_in(struct sc_frame *f, const struct sc_ast_expr *x, struc
     }
     if (!sc_co_is_comparable(t))
         return sc_error_at(SC_ERR(INVALID_ORDERING, {"sqlExpr", sc_an_sql(an, ret->label)}, {"functionName", "`in`"}, {"dataType", sc_an_type(an, t)}), x->at);
-    bool constant = t->id < SC_T_ARRAY;
+    bool constant = t->id < SC_T_ARRAY, nullable = false;
     if (sc_type_is_string(t)) SC_TRY(sc_an_char_list(an, v, x->n_args));
     for (uint32_t i = 0; i < x->n_args; i++) {
         args[i] = v[i].e;
+        nullable |= args[i]->nullable;
         SC_TRY(sc_an_key(an, &args[i]));
         if (!i || !(constant &= sc_an_is_constant(args[i]))) continue;
         const struct sc_expr *folded;
@@ -319,7 +320,7 @@ struct sc_error *sc_an_in(struct sc_frame *f, const struct sc_ast_expr *x, struc
     }
     if (!constant) return in_as_or(an, args, x->n_args, &ret->e);
     SC_TRY_ALLOC(ret->e = sc_expr_in(an->a, args, x->n_args));
-    return NULL;
+    return sc_an_declare(an, ret->e->type, ret->e->nullable || nullable, &ret->e);
 }
 
 /* ---- dispatch ------------------------------------------------------------------------------------------------------------------ */

@@ -41,8 +41,14 @@ static struct sc_error *sides(struct sc_call *c, enum sc_error_class cls, const 
 /* Argument 0 holds values like argument k: both get their common type. */
 static struct sc_error *with_item(struct sc_call *c, uint32_t k, bool map) {
     struct sc_lattice *l = &c->f->an->types;
+    const bool names_both = map || c->fn == SC_F_ARRAY_REMOVE || c->fn == SC_F_ARRAY_INSERT;
+    if (names_both && type(c, 0)->id != (map ? SC_T_MAP : SC_T_ARRAY))
+        return sides(c, map ? SC_E_MAP_FUNCTION_DIFF_TYPES : SC_E_ARRAY_FUNCTION_DIFF_TYPES, map ? "\"MAP\"" : "\"ARRAY\"");
     SC_TRY(want(c, 0, map ? SC_T_MAP : SC_T_ARRAY));
     const struct sc_type *t = type(c, 0), *x = common(c, item(t), type(c, k));
+    const bool changes = c->fn == SC_F_ARRAY_APPEND || c->fn == SC_F_ARRAY_PREPEND || c->fn == SC_F_ARRAY_REMOVE;
+    if (changes && ((sc_type_is_integral(item(t)) && type(c, k)->id == SC_T_FLOAT) || (item(t)->id == SC_T_FLOAT && sc_type_is_integral(type(c, k)))))
+        x = of(SC_T_FLOAT); /* also in ANSI mode */
     if (!x) return sides(c, map ? SC_E_MAP_FUNCTION_DIFF_TYPES : SC_E_ARRAY_FUNCTION_DIFF_TYPES, map ? "\"MAP\"" : "\"ARRAY\"");
     if (!sc_type_eq(x, item(t))) {
         const struct sc_type *to = map ? sc_an_map_type(c->f->an, x, t->fields[1].type, t->fields[1].nullable) : sc_co_array(l, x, t->fields[0].nullable);
@@ -280,7 +286,7 @@ struct sc_error *sc_an_type_collection(struct sc_call *c) {
     case SC_F_ARRAY_PREPEND:
         SC_TRY(with_item(c, 1, false));
         if (c->fn == SC_F_ARRAY_REMOVE && sc_type_is_string(item(type(c, 0))) && !sc_collation_is_binary(item(type(c, 0))->collation)) return remove_by_key(c);
-        return c->fn == SC_F_ARRAY_REMOVE ? sc_an_build(c, type(c, 0)) : array_of(c, item(type(c, 0)), true);
+        return c->fn == SC_F_ARRAY_REMOVE ? sc_an_build(c, type(c, 0)) : array_of(c, sc_co_with_nulls(c->f->an->a, item(type(c, 0))), true);
     case SC_F_ARRAY_INSERT:
         SC_TRY(with_item(c, 2, false));
         SC_TRY(no_string(c, 1, SC_T_INT));

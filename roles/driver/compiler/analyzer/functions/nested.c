@@ -298,6 +298,7 @@ struct sc_error *sc_an_type_item(struct sc_call *c) {
     if (strict && t->id == SC_T_MAP && key->id != SC_T_VOID && apart)
         return sc_error_at(SC_ERR(MAP_FUNCTION_DIFF_TYPES, {"sqlExpr", sc_an_sql(an, c->label)}, {"functionName", "`element_at`"}, {"dataType", "\"MAP\""},
                                   {"leftType", sc_an_type(an, t)}, {"rightType", sc_an_type(an, key)}), c->ast->at);
+    if (!strict && c->mode == SC_TRY && t->id == SC_T_ARRAY && sc_type_is_numeric(key) && !(an->types.ansi && key->id == SC_T_LONG)) SC_TRY(sc_an_want(c, 1, SC_WANT_TYPE, sc_type_of(SC_T_INT))); /* get() */
     SC_TRY(t->id == SC_T_ARRAY ? sc_an_want(c, 1, SC_WANT_INTEGRAL, NULL) : sc_an_want(c, 1, SC_WANT_TYPE, t->fields[0].type));
     return build_item(c);
 }
@@ -336,7 +337,7 @@ static struct sc_error *collect_union(struct sc_call *c) {
     SC_TRY(sc_an_apply(c, SC_F_ARRAY_DISTINCT, &x, 1, &x));
     if (!keeps_nulls) SC_TRY(sc_an_apply(c, SC_F_ARRAY_COMPACT, &x, 1, &x));
     c->e = x.e;
-    return NULL;
+    return sc_an_declare(an, sc_co_array(&an->types, x.e->type->fields[0].type, keeps_nulls), x.e->nullable, &c->e);
 }
 
 /* Different under a collation: the list without those whose keys came before. */

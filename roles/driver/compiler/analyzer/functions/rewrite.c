@@ -52,8 +52,10 @@ static struct sc_error *pmod(struct sc_call *c) {
     SC_TRY(sc_an_apply(c, SC_F_LT, (struct sc_typed[]){r, none}, 2, &negative));
     if (r.e->type->id == SC_T_DECIMAL && r.e->kind == SC_X_CALL) return pmod_of_decimals(c, &r, none, negative);
     uint8_t mode = c->mode;
+    sum = r;
+    if (r.e->type->id == SC_T_BYTE || r.e->type->id == SC_T_SHORT) SC_TRY(sc_an_cast(c->f, &sum, of(SC_T_INT))); /* as in Java */
     c->mode = SC_LEGACY;
-    struct sc_error *e = sc_an_apply(c, SC_F_ADD, (struct sc_typed[]){r, c->args[1]}, 2, &sum);
+    struct sc_error *e = sc_an_apply(c, SC_F_ADD, (struct sc_typed[]){sum, c->args[1]}, 2, &sum);
     c->mode = mode;
     if (e) return e;
     SC_TRY(sc_an_apply(c, SC_F_MOD, (struct sc_typed[]){sum, c->args[1]}, 2, &other));

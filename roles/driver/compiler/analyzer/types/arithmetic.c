@@ -1,5 +1,6 @@
 /* The typing rule of + - * / div %: numbers, decimals, dates and intervals. */
 #include "types.h"
+#include "roles/common/conf/spark3.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 
@@ -89,6 +90,10 @@ static bool scales_interval(const struct sc_call *c) {
 }
 
 static struct sc_error *with_moment(struct sc_call *c) {
+    for (uint32_t i = 0; i < 2 && (c->fn == SC_F_ADD || c->fn == SC_F_SUB) && sc_conf_is_spark3(c->f->an->env->conf); i++) {
+        if (type(c, i)->id != SC_T_VOID || type(c, 1 - i)->id != SC_T_DATE || (c->fn == SC_F_SUB && !i)) continue;
+        SC_TRY(sc_an_cast(c->f, &c->args[i], of(SC_T_INT))); /* days */
+    }
     if (c->fn == SC_F_ADD && !is_moment(type(c, 0))) swap(c);
     const struct sc_type *l = type(c, 0), *r = type(c, 1);
     if (is_moment(l) && sc_co_is_interval(r) && (c->fn == SC_F_ADD || c->fn == SC_F_SUB)) return move(c);
@@ -207,7 +212,7 @@ static struct sc_error *numbers(struct sc_call *c) {
     const struct sc_type *t = decimal || c->fn == SC_F_DIV ? of(SC_T_DOUBLE) : sc_co_tightest(&c->f->an->types, l, r);
     SC_TRY_ALLOC(t);
     if (c->fn == SC_F_IDIV) {
-        if (real) return c->f->an->types.ansi || sc_type_eq(l, r) ? wrong_type(c) : diff_sides(c);
+        if (real) return sc_type_eq(l, r) || (decimal && (l->id == SC_T_DOUBLE || r->id == SC_T_DOUBLE)) ? wrong_type(c) : diff_sides(c);
         t = of(SC_T_LONG);
     }
     for (uint32_t i = 0; i < 2; i++) SC_TRY(sc_an_cast(c->f, &c->args[i], t));
@@ -229,7 +234,7 @@ struct sc_error *sc_an_arithmetic(struct sc_call *c) {
         const struct sc_type *other = type(c, 1 - i);
         if (type(c, i)->id != SC_T_VOID || (other->id != SC_T_VOID && !sc_type_is_numeric(other))) continue;
         bool real = other->id == SC_T_VOID || (c->fn == SC_F_DIV && i == 0);
-        SC_TRY(sc_an_cast(c->f, &c->args[i], real ? of(SC_T_DOUBLE) : other));
+        SC_TRY(sc_an_cast(c->f, &c->args[i], real ? of(c->fn == SC_F_IDIV ? SC_T_LONG : SC_T_DOUBLE) : other));
     }
     bool ok = sc_type_is_numeric(type(c, 0)) && sc_type_is_numeric(type(c, 1));
     if (!ok) return sc_type_eq(type(c, 0), type(c, 1)) ? wrong_type(c) : diff_sides(c);

@@ -216,7 +216,8 @@ static const struct sc_type *with_string(struct sc_lattice *l, const struct sc_t
     if (sx == sy || l->strings_apart) return NULL;
     const struct sc_type *o = sx ? y : x;
     if (l->ansi) return o->id == SC_T_VARIANT ? o : sc_co_string_next_to(l, o);
-    return sc_co_is_atomic(o) && o->id != SC_T_BINARY && o->id != SC_T_BOOLEAN ? of(SC_T_STRING) : NULL;
+    const struct sc_type *s = sx ? x : y;
+    return sc_co_is_atomic(o) && o->id != SC_T_BINARY && o->id != SC_T_BOOLEAN ? s->id == SC_T_STRING && s->collation ? s : of(SC_T_STRING) : NULL;
 }
 
 const struct sc_type *sc_co_wider(struct sc_lattice *l, const struct sc_type *x, const struct sc_type *y) {

@@ -41,10 +41,30 @@ static bool returns_null_elements(const struct sc_call *c) {
     }
 }
 
+static bool has_argument_of(const struct sc_call *c, enum sc_type_id id) {
+    for (uint32_t i = 0; i < c->n; i++)
+        if (c->args[i].e && c->args[i].e->type->id == id)
+            return true;
+    return false;
+}
+
+/* Spark rewrites these overloads to calls of Java methods, which it declares nullable. */
+static bool is_nullable_overload(const struct sc_call *c) {
+    switch (c->fn) {
+    case SC_F_ADD:
+    case SC_F_SUB:
+    case SC_F_MAKE_TIMESTAMP_NTZ:
+        return has_argument_of(c, SC_T_TIME);
+    default:
+        return false;
+    }
+}
+
 struct sc_error *sc_an_declare_call(struct sc_call *c) {
     const struct sc_type *t = c->e->type;
     const bool is_case = c->fn == SC_F_DECODE && c->e->kind == SC_X_CASE;
-    bool nullable = c->e->nullable || (sc_fn_is_declared_nullable(c->fn) && !is_case);
+    const bool is_exact = is_case || (c->fn == SC_F_DIV && sc_co_is_ansi_interval(t));
+    bool nullable = c->e->nullable || (sc_fn_is_declared_nullable(c->fn) && !is_exact) || is_nullable_overload(c);
     if (t->id == SC_T_ARRAY && returns_null_elements(c) != t->fields[0].nullable)
         t = sc_co_array(&c->f->an->types, t->fields[0].type, !t->fields[0].nullable);
     if (c->fn == SC_F_IF) /* unlike CASE, also if the condition is a constant */

@@ -296,11 +296,11 @@ static struct sc_error *bits(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     for (uint32_t i = 0; i < c->n; i++) {
         const struct sc_type *t = type(c, i), *other = type(c, c->n - 1 - i);
-        if (t->id == SC_T_VOID) SC_TRY(sc_an_cast(c->f, &c->args[i], sc_type_is_integral(other) ? other : of(SC_T_LONG)));
+        if (t->id == SC_T_VOID) SC_TRY(sc_an_cast(c->f, &c->args[i], sc_type_is_integral(other) ? other : of(other->id == SC_T_VOID ? SC_T_INT : SC_T_LONG)));
         if (sc_type_is_string(t) && c->n == 2) SC_TRY(sc_an_cast(c->f, &c->args[i], of(SC_T_LONG)));
     }
     const struct sc_type *t = c->n == 1 ? type(c, 0) : sc_co_tightest(&an->types, type(c, 0), type(c, 1));
-    if (!t) return diff_sides(c);
+    if (!t || (!sc_type_is_integral(t) && !sc_type_eq(type(c, 0), type(c, c->n - 1)))) return diff_sides(c);
     if (!sc_type_is_integral(t)) {
         if (c->n == 1) return unexpected(c, 0, "\"INTEGRAL\"");
         return sc_error_at(SC_ERR(BINARY_OP_WRONG_TYPE, {"sqlExpr", sc_an_sql(an, c->label)}, {"inputType", "\"INTEGRAL\""}, {"actualDataType", sc_an_type(an, t)}), c->ast->at);
