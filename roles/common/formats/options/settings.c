@@ -22,6 +22,7 @@ static const struct {
     {"json", "spark.sql.jsonGenerator.ignoreNullFields", "ignoreNullFields"},
     {"json", "spark.sql.legacy.json.enableDateTimeParsingFallback", "enableDateTimeParsingFallback"},
     {"xml", SC_XML_RESPECT_INFER, NULL},
+    {"xml", SC_XML_CASE_SENSITIVE, NULL},
 };
 
 struct sc_error *sc_options_append(struct sc_arena *a, struct sc_option **options, uint32_t *n, struct sc_str key,

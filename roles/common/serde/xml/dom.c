@@ -58,15 +58,17 @@ static xmlDoc *parse(struct sc_xml *x, struct sc_str text) {
 
 static struct sc_str copy(struct sc_arena *a, const xmlChar *s) { return sc_arena_str(a, sc_str_c((const char *)s)); }
 
+static bool is_text(const xmlNode *n) { return (n->type == XML_TEXT_NODE || n->type == XML_CDATA_SECTION_NODE) && n->content; }
+
 /* The characters that stand right in an element, joined. */
 static bool own_text(struct sc_arena *a, const xmlNode *n, struct sc_str *ret) {
     size_t bytes = 0;
     for (const xmlNode *c = n->children; c; c = c->next)
-        if ((c->type == XML_TEXT_NODE || c->type == XML_CDATA_SECTION_NODE) && c->content) bytes += strlen((const char *)c->content);
+        if (is_text(c)) bytes += strlen((const char *)c->content);
     char *p = sc_arena_alloc(a, bytes + 1);
     *ret = (struct sc_str){p, 0};
     for (const xmlNode *c = n->children; p && c; c = c->next) {
-        if ((c->type != XML_TEXT_NODE && c->type != XML_CDATA_SECTION_NODE) || !c->content) continue;
+        if (!is_text(c)) continue;
         size_t k = strlen((const char *)c->content);
         memcpy(p + ret->n, c->content, k);
         ret->n += k;
@@ -74,27 +76,60 @@ static bool own_text(struct sc_arena *a, const xmlNode *n, struct sc_str *ret) {
     return p != NULL;
 }
 
+/* libxml2 leaves the prefix in the name if it is not declared. */
+static bool set_name(struct sc_arena *a, struct sc_xml_node *n, const xmlChar *prefix, const xmlChar *name) {
+    const char *p = prefix ? sc_arena_printf(a, "%s:%s", (const char *)prefix, (const char *)name) : copy(a, name).p;
+    if (!p) return false;
+    const char *colon = strrchr(p, ':');
+    n->qualified = sc_str_c(p);
+    n->name = colon ? sc_str_c(colon + 1) : n->qualified;
+    return true;
+}
+
+static bool add_attribute(struct sc_arena *a, const xmlChar *prefix, const xmlChar *name, const xmlChar *value, struct sc_xml_node ***last) {
+    struct sc_xml_node *p = SC_NEW(a, struct sc_xml_node);
+    if (!p || !set_name(a, p, prefix, name)) return false;
+    p->text = copy(a, value ? value : (const xmlChar *)"");
+    p->is_attribute = true;
+    **last = p;
+    *last = &p->next;
+    return p->text.p != NULL;
+}
+
 static struct sc_error *take(struct sc_xml *x, struct sc_arena *a, const xmlNode *n, uint32_t depth, struct sc_xml_node **ret) {
     struct sc_xml_node *r = SC_NEW(a, struct sc_xml_node), **last = r ? &r->child : NULL;
+    const xmlChar *const xmlns = (const xmlChar *)"xmlns";
+    size_t at = 0;
     SC_TRY_ALLOC(r);
-    r->name = copy(a, n->name);
-    if (!r->name.p || !own_text(a, n, &r->text)) return sc_error_no_memory();
+    if (!set_name(a, r, n->ns ? n->ns->prefix : NULL, n->name) || !own_text(a, n, &r->text)) return sc_error_no_memory();
+    for (const xmlNs *s = n->nsDef; s; s = s->next)
+        if (!add_attribute(a, s->prefix ? xmlns : NULL, s->prefix ? s->prefix : xmlns, s->href, &last)) return sc_error_no_memory();
     for (const xmlAttr *t = n->properties; t; t = t->next) {
-        struct sc_xml_node *p = SC_NEW(a, struct sc_xml_node);
         xmlChar *value = x->content((const xmlNode *)(const void *)t);
-        if (p) *p = (struct sc_xml_node){.name = copy(a, t->name), .text = copy(a, value ? value : (const xmlChar *)""), .is_attribute = true};
+        const bool ok = add_attribute(a, t->ns ? t->ns->prefix : NULL, t->name, value, &last);
         if (value) (*x->free)(value);
-        if (!p || !p->name.p || !p->text.p) return sc_error_no_memory();
-        *last = p;
-        last = &p->next;
+        if (!ok) return sc_error_no_memory();
     }
     for (const xmlNode *c = depth < SC_XML_DEPTH_MAX ? n->children : NULL; c; c = c->next) {
+        if (is_text(c)) at += strlen((const char *)c->content);
         if (c->type != XML_ELEMENT_NODE) continue;
         SC_TRY(take(x, a, c, depth + 1, last));
+        (*last)->at = (uint32_t)at;
         last = &(*last)->next;
     }
     *ret = r;
     return NULL;
+}
+
+bool sc_xml_next_piece(struct sc_xml_pieces *p, struct sc_xml_node *ret) {
+    while (p->at < p->of->text.n) {
+        const size_t from = p->at;
+        p->at = p->next ? p->next->at : p->of->text.n;
+        p->next = p->next ? p->next->next : NULL;
+        *ret = (struct sc_xml_node){.text = sc_str_sub(p->of->text, from, p->at)};
+        if (sc_str_trim(ret->text).n) return true;
+    }
+    return false;
 }
 
 struct sc_error *sc_xml_tree(struct sc_xml *x, struct sc_arena *a, struct sc_str text, const struct sc_xml_node **ret) {

@@ -14,11 +14,20 @@ void sc_xml_close(struct sc_xml *x); /* NULL is fine */
 
 /* An element or attribute. */
 struct sc_xml_node {
-    struct sc_str name; /* without its prefix */
+    struct sc_str name, qualified; /* without and with its prefix */
     struct sc_str text; /* of an element: its own characters, without those of its children */
-    bool is_attribute;
+    uint32_t at;        /* of an element: how many bytes of its parent's text precede it */
+    bool is_attribute;  /* the declaration of a namespace is one */
     struct sc_xml_node *child, *next; /* attributes come first among the children */
 };
+
+/* The pieces into which an element's children cut its text, without the blank ones. Start with {element, element->child}. */
+struct sc_xml_pieces {
+    const struct sc_xml_node *of, *next;
+    size_t at;
+};
+/* *ret: an element that has only the piece. False after the last. */
+bool sc_xml_next_piece(struct sc_xml_pieces *p, struct sc_xml_node *ret);
 
 /* The text's root, in `a`; *ret NULL when it is no XML. */
 struct sc_error *sc_xml_tree(struct sc_xml *x, struct sc_arena *a, struct sc_str text, const struct sc_xml_node **ret);

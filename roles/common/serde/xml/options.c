@@ -22,6 +22,8 @@ struct sc_error *sc_xml_options_read(const struct sc_forms_env *env, const struc
     ret->has_null_value = sc_option_find(o, n, "nullValue") != NULL;
     if (!ret->row_tag.n) return sc_option_bad(sc_option_find(o, n, "rowTag"), "it must not be empty");
     if ((x = sc_option_find(o, n, "excludeAttribute"))) SC_TRY(sc_option_bool(x, &ret->exclude_attributes));
+    if ((x = sc_option_find(o, n, "ignoreNamespace"))) SC_TRY(sc_option_bool(x, &ret->ignore_namespace));
+    if ((x = sc_option_find(o, n, SC_XML_CASE_SENSITIVE))) SC_TRY(sc_option_bool(x, &ret->is_case_sensitive));
     if ((x = sc_option_find(o, n, "ignoreSurroundingSpaces"))) {
         SC_TRY(sc_option_bool(x, &ret->keep_blanks));
         ret->keep_blanks = !ret->keep_blanks;
@@ -36,4 +38,14 @@ struct sc_error *sc_xml_options_read(const struct sc_forms_env *env, const struc
     if ((x = sc_option_find(o, n, "samplingRatio")) && (!sc_parse_f64(x->value, &ret->sampling) || !(ret->sampling > 0) || ret->sampling > 1))
         return sc_option_bad(x, "it must be greater than 0 and at most 1");
     return NULL;
+}
+
+struct sc_str sc_xml_key(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_xml_node *n) {
+    const struct sc_str name = o->ignore_namespace ? n->name : n->qualified, prefix = o->attribute_prefix;
+    if (!n->is_attribute || !prefix.n) return name;
+    char *p = sc_arena_alloc(a, prefix.n + name.n);
+    if (!p) return (struct sc_str){0};
+    memcpy(p, prefix.p, prefix.n);
+    memcpy(p + prefix.n, name.p, name.n);
+    return (struct sc_str){p, prefix.n + name.n};
 }

@@ -3,19 +3,23 @@
 #define SC_XML_OPTIONS_H
 
 #include "../forms.h"
+#include "dom.h"
 
 #define SC_XML_RESPECT_INFER "spark.sql.xml.variant.respectInferSchema" /* passed as an option */
+#define SC_XML_CASE_SENSITIVE "spark.sql.caseSensitive"                   /* likewise */
 
 struct sc_xml_options {
     struct sc_forms forms;
     struct sc_str attribute_prefix, value_tag, row_tag, root_tag, item_name, declaration, encoding, null_value, indent;
     bool has_null_value, exclude_attributes, keep_blanks, infer_strings;
     bool variant_strings; /* the leaves of variants stay strings */
-    bool prefer_date;
+    bool ignore_namespace, is_case_sensitive, prefer_date;
     bool has_strict_dates; /* only yyyy-MM-dd, not all that a cast takes */
     double sampling;
 };
 
 struct sc_error *sc_xml_options_read(const struct sc_forms_env *env, const struct sc_option *o, uint32_t n, struct sc_xml_options *ret);
+/* The name of the field or key for an element or attribute. It may be in `a`; .p is NULL when memory is exhausted. */
+struct sc_str sc_xml_key(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_xml_node *n);
 
 #endif

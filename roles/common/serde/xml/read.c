@@ -5,29 +5,19 @@
 #include "../numbers.h"
 #include "../print.h"
 #include "base/name_index.h"
+#include "base/vec.h"
 #include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "variant.h"
 
-/* Is it the field of that name? Attributes have their prefix. */
-static bool is_field(const struct sc_xml_options *o, struct sc_str field, const struct sc_xml_node *n) {
-    if (!n->is_attribute) return sc_str_eq(field, n->name);
-    return field.n == o->attribute_prefix.n + n->name.n && sc_str_starts(field, o->attribute_prefix) && sc_str_ends(field, n->name);
-}
-
 /* The field that an element or attribute goes to, or to->n_child. */
 static uint32_t field_of(const struct sc_xml_options *o, struct sc_build *to, const struct sc_xml_node *n) {
-    char name[256];
-    size_t prefix = o->attribute_prefix.n;
-    uint32_t f = 0;
-    if (!n->is_attribute) return sc_build_field(to, n->name);
-    if (prefix + n->name.n <= sizeof name) {
-        if (prefix) memcpy(name, o->attribute_prefix.p, prefix);
-        memcpy(name + prefix, n->name.p, n->name.n);
-        return sc_build_field(to, (struct sc_str){name, prefix + n->name.n});
-    }
-    while (f < to->n_child && !is_field(o, to->type->fields[f].name, n)) f++;
-    return f;
+    if (n->is_attribute && o->exclude_attributes) return to->n_child;
+    const struct sc_str name = sc_xml_key(o, to->a, n);
+    to->failed |= !name.p;
+    const uint32_t f = sc_build_field(to, name);
+    if (f < to->n_child || o->is_case_sensitive || !to->by_name) return f;
+    return sc_names_first(to->a, to->by_name, SC_NAMES(to->type->fields, to->n_child, name), name);
 }
 
 static struct sc_str text_of(const struct sc_xml_options *o, struct sc_str s) { return o->keep_blanks ? s : sc_str_trim(s); }
@@ -83,15 +73,21 @@ static enum sc_xml_got put_scalar(const struct sc_xml_options *o, struct sc_str 
     return SC_XML_PART;
 }
 
-/* An element's inside as it would be written: for strings that stand where the text has elements. */
+/* An element's inside, for strings that stand where the text has elements. Spark escapes nothing in it. */
 static void put_markup(struct sc_buf *out, const struct sc_xml_node *n) {
+    size_t at = 0;
     for (const struct sc_xml_node *c = n->child; c; c = c->next) {
         if (c->is_attribute) continue;
-        sc_put_fmt(out, "<" SC_STR_FMT ">", SC_STR_ARG(c->name));
-        if (has_elements(c)) put_markup(out, c);
-        else sc_put_bytes(out, c->text.p, c->text.n);
-        sc_put_fmt(out, "</" SC_STR_FMT ">", SC_STR_ARG(c->name));
+        sc_put_bytes(out, n->text.p + at, c->at - at);
+        at = c->at;
+        sc_put_fmt(out, "<" SC_STR_FMT, SC_STR_ARG(c->qualified));
+        for (const struct sc_xml_node *t = c->child; t && t->is_attribute; t = t->next)
+            sc_put_fmt(out, " " SC_STR_FMT "=\"" SC_STR_FMT "\"", SC_STR_ARG(t->qualified), SC_STR_ARG(t->text));
+        sc_put_bytes(out, ">", 1);
+        put_markup(out, c);
+        sc_put_fmt(out, "</" SC_STR_FMT ">", SC_STR_ARG(c->qualified));
     }
+    sc_put_bytes(out, n->text.p + at, n->text.n - at);
 }
 
 static enum sc_xml_got put_text(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
@@ -101,23 +97,52 @@ static enum sc_xml_got put_text(const struct sc_xml_options *o, const struct sc_
     struct sc_str s = sc_arena_str(to->a, (struct sc_str){(const char *)text.p, text.n});
     to->failed |= text.failed || !s.p;
     sc_buf_free(&text);
-    sc_build_str(to, s);
+    sc_build_str(to, text_of(o, s));
     return SC_XML_WHOLE;
+}
+
+struct entries {
+    SC_VEC(struct entry {
+        struct sc_str key;
+        struct sc_xml_node value;
+    }) all;
+    struct sc_hash_index index;
+};
+
+/* The last value of a key counts. */
+static bool add_entry(struct sc_arena *a, struct entries *e, struct sc_str key, const struct sc_xml_node *value) {
+    const struct entry entry = {key, *value};
+    const uint32_t i = sc_names_exact(a, &e->index, SC_NAMES(e->all.v, e->all.n, key), key);
+    if (i < e->all.n) e->all.v[i] = entry;
+    return key.p && (i < e->all.n || sc_vec_push(a, &e->all, entry));
 }
 
 static enum sc_xml_got put_map(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
     enum sc_xml_got got = SC_XML_WHOLE;
-    for (const struct sc_xml_node *c = n->child; c; c = c->next) {
-        struct sc_str key = c->name;
-        if (c->is_attribute) {
-            const char *name = sc_arena_printf(to->a, SC_STR_FMT SC_STR_FMT, SC_STR_ARG(o->attribute_prefix), SC_STR_ARG(key));
-            to->failed |= !name;
-            key = sc_str_c(name ? name : "");
-        }
-        sc_build_str(&to->child[0], key);
-        if (put(o, c, zones, &to->child[1]) == SC_XML_PART) got = SC_XML_PART;
+    struct entries e = {0};
+    struct sc_xml_pieces pieces = {n, n->child};
+    struct sc_xml_node piece;
+    for (const struct sc_xml_node *c = n->child; c; c = c->next) to->failed |= !add_entry(to->a, &e, sc_xml_key(o, to->a, c), c);
+    while (sc_xml_next_piece(&pieces, &piece)) to->failed |= !add_entry(to->a, &e, o->value_tag, &piece);
+    for (size_t i = 0; i < e.all.n; i++) {
+        sc_build_str(&to->child[0], e.all.v[i].key);
+        if (put(o, &e.all.v[i].value, zones, &to->child[1]) == SC_XML_PART) got = SC_XML_PART;
     }
     sc_build_close(to);
+    return got;
+}
+
+/* An array takes all pieces of the element's own text, and any other field the last. */
+static enum sc_xml_got put_pieces(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
+    enum sc_xml_got got = SC_XML_WHOLE;
+    struct sc_xml_pieces pieces = {n, n->child};
+    struct sc_xml_node piece;
+    const uint32_t row = to->n;
+    struct sc_build *b = to->type->id == SC_T_ARRAY ? &to->child[0] : to;
+    while (!b->n_child && sc_xml_next_piece(&pieces, &piece)) {
+        if (to->n > row) sc_build_cut(to, row);
+        if (put(o, &piece, zones, b) == SC_XML_PART) got = SC_XML_PART;
+    }
     return got;
 }
 
@@ -138,14 +163,9 @@ enum sc_xml_got sc_xml_read(const struct sc_xml_options *o, const struct sc_xml_
     }
     for (uint32_t f = 0; f < to->n_child; f++) {
         struct sc_build *b = &to->child[f];
+        if (b->n == row && sc_str_eq(to->type->fields[f].name, o->value_tag) && put_pieces(o, n, zones, b) == SC_XML_PART) got = SC_XML_PART;
         if (b->type->id == SC_T_ARRAY && b->child[0].n > b->from) sc_build_close(b);
-        if (b->n > row) continue;
-        if (sc_str_eq(to->type->fields[f].name, o->value_tag) && text_of(o, n->text).n && !b->n_child) {
-            const struct sc_xml_node own = {.text = n->text};
-            if (put(o, &own, zones, b) == SC_XML_PART) got = SC_XML_PART;
-        } else {
-            sc_build_null(b);
-        }
+        if (b->n == row) sc_build_null(b);
     }
     sc_build_close(to);
     return got;
@@ -194,11 +214,15 @@ static const struct sc_type *array_of(struct sc_arena *a, const struct sc_type *
 
 static int by_name(const void *a, const void *b) { return sc_utf16_compare(((const struct sc_field *)a)->name, ((const struct sc_field *)b)->name); }
 
+static uint32_t find_field(const struct sc_xml_options *o, struct sc_arena *a, struct sc_hash_index *index, const struct sc_field *f, uint32_t n, struct sc_str name) {
+    return o->is_case_sensitive ? sc_names_exact(a, index, SC_NAMES(f, n, name), name) : sc_names_first(a, index, SC_NAMES(f, n, name), name);
+}
+
 /* Adds a field, or makes one of that name an array of both. */
 static bool add_field(const struct sc_xml_options *o, struct sc_arena *a, struct sc_field *f, uint32_t *n, struct sc_hash_index *index, struct sc_str name,
                       const struct sc_type *t) {
     if (!t || !name.p) return false;
-    uint32_t i = sc_names_exact(a, index, SC_NAMES(f, *n, name), name);
+    uint32_t i = find_field(o, a, index, f, *n, name);
     if (i < *n) {
         const struct sc_type *old = f[i].type;
         f[i].type = array_of(a, sc_xml_merge(o, a, old->id == SC_T_ARRAY ? old->fields[0].type : old, t));
@@ -209,34 +233,35 @@ static bool add_field(const struct sc_xml_options *o, struct sc_arena *a, struct
 }
 
 const struct sc_type *sc_xml_infer(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_xml_node *n, struct sc_zone_cache *zones) {
-    struct sc_str text = text_of(o, n->text);
     uint32_t most = 1, k = 0;
     for (const struct sc_xml_node *c = n->child; c; c = c->next) most += !c->is_attribute || !o->exclude_attributes;
-    if (most == 1) return scalar_type(o, text, zones);
+    if (most == 1) return scalar_type(o, text_of(o, n->text), zones);
     struct sc_field *f = SC_NEW_N(a, struct sc_field, most);
     struct sc_hash_index index = {0};
     if (!f) return NULL;
     for (const struct sc_xml_node *c = n->child; c; c = c->next) {
         if (c->is_attribute && o->exclude_attributes) continue;
-        const char *name = c->is_attribute ? sc_arena_printf(a, SC_STR_FMT SC_STR_FMT, SC_STR_ARG(o->attribute_prefix), SC_STR_ARG(c->name)) : c->name.p;
-        if (!add_field(o, a, f, &k, &index, c->is_attribute ? sc_str_c(name) : c->name, sc_xml_infer(o, a, c, zones))) return NULL;
+        if (!add_field(o, a, f, &k, &index, sc_xml_key(o, a, c), sc_xml_infer(o, a, c, zones))) return NULL;
     }
-    if (text.n && !add_field(o, a, f, &k, &index, o->value_tag, scalar_type(o, text, zones))) return NULL;
+    struct sc_xml_pieces pieces = {n, n->child};
+    for (struct sc_xml_node piece; sc_xml_next_piece(&pieces, &piece);)
+        if (!add_field(o, a, f, &k, &index, o->value_tag, scalar_type(o, text_of(o, piece.text), zones))) return NULL;
     qsort(f, k, sizeof *f, by_name);
     return nested(a, SC_T_STRUCT, k, f);
 }
 
 static const struct sc_type *merge_structs(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_type *x, const struct sc_type *y) {
     struct sc_field *f = SC_NEW_N(a, struct sc_field, (size_t)x->n_fields + y->n_fields);
-    uint32_t n = 0, i = 0, j = 0;
-    while (f && (i < x->n_fields || j < y->n_fields)) {
-        int c = i == x->n_fields ? 1 : j == y->n_fields ? -1 : sc_utf16_compare(x->fields[i].name, y->fields[j].name);
-        f[n] = c <= 0 ? x->fields[i] : y->fields[j];
-        if (!c && !(f[n].type = sc_xml_merge(o, a, x->fields[i].type, y->fields[j].type))) return NULL;
-        i += c <= 0;
-        j += c >= 0;
-        n++;
+    struct sc_hash_index index = {0};
+    uint32_t n = x->n_fields;
+    if (!f) return NULL;
+    if (n) memcpy(f, x->fields, n * sizeof *f);
+    for (uint32_t j = 0, i = 0; j < y->n_fields; j++, i++) {
+        if (i >= n || !sc_str_eq(f[i].name, y->fields[j].name)) i = find_field(o, a, &index, f, n, y->fields[j].name);
+        if (i == n) f[n++] = y->fields[j];
+        else if (!(f[i].type = sc_xml_merge(o, a, f[i].type, y->fields[j].type))) return NULL;
     }
+    if (n > x->n_fields) qsort(f, n, sizeof *f, by_name);
     return nested(a, SC_T_STRUCT, n, f);
 }
 

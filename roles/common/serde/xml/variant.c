@@ -9,11 +9,12 @@
 
 #define NUMBER_BYTES_MAX 128u
 
-/* A child, an attribute or the element's own text, under its key in the object. */
+/* A child, an attribute or a piece of the element's own text, under its key in the object. */
 struct member {
     struct sc_str key;
-    const struct sc_xml_node *node;
+    struct sc_xml_node node;
     size_t position;
+    bool is_case_sensitive;
 };
 
 static struct sc_str text_of(const struct sc_xml_options *o, const struct sc_xml_node *n) {
@@ -80,7 +81,11 @@ static void put_leaf(const struct sc_xml_options *o, struct sc_variant_build *b,
 
 /* ---- objects ---- */
 
-static int compare_keys(struct sc_str a, struct sc_str b) {
+static int compare_keys(const struct member *left, const struct member *right) {
+    const struct sc_str a = left->key;
+    const struct sc_str b = right->key;
+    if (left->is_case_sensitive)
+        return sc_str_cmp(a, b);
     for (size_t i = 0; i < a.n && i < b.n; i++)
         if (sc_lower(a.p[i]) != sc_lower(b.p[i]))
             return sc_lower(a.p[i]) - sc_lower(b.p[i]);
@@ -90,31 +95,24 @@ static int compare_keys(struct sc_str a, struct sc_str b) {
 static int by_key_and_position(const void *left, const void *right) {
     const struct member *a = left;
     const struct member *b = right;
-    int order = compare_keys(a->key, b->key);
+    int order = compare_keys(a, b);
     return order ? order : (a->position > b->position) - (a->position < b->position);
 }
 
-/* Sorted so that equal keys, whose case does not count, are adjacent. None: the element is a leaf. */
+/* Sorted so that equal keys are adjacent. None: the element is a leaf. */
 static struct sc_error *members_of(const struct sc_xml_options *o, struct sc_arena *a, const struct sc_xml_node *n,
                                    struct member **ret, size_t *ret_n) {
     SC_VEC(struct member) all = {0};
     for (const struct sc_xml_node *c = n->child; c; c = c->next) {
-        struct member m = {c->name, c, all.n};
         if (c->is_attribute && o->exclude_attributes)
             continue;
-        if (c->is_attribute) {
-            const char *key =
-                sc_arena_printf(a, SC_STR_FMT SC_STR_FMT, SC_STR_ARG(o->attribute_prefix), SC_STR_ARG(c->name));
-            SC_TRY_ALLOC(key);
-            m.key = sc_str_c(key);
-        }
+        struct member m = {sc_xml_key(o, a, c), *c, all.n, o->is_case_sensitive};
+        SC_TRY_ALLOC(m.key.p);
         SC_TRY_ALLOC(sc_vec_push(a, &all, m));
     }
-    if (all.n && sc_str_trim(n->text).n) {
-        struct sc_xml_node *text = SC_NEW(a, struct sc_xml_node);
-        SC_TRY_ALLOC(text);
-        text->text = n->text;
-        struct member m = {o->value_tag, text, all.n};
+    struct sc_xml_pieces pieces = {n, n->child};
+    for (struct sc_xml_node piece; all.n && sc_xml_next_piece(&pieces, &piece);) {
+        struct member m = {o->value_tag, piece, all.n, o->is_case_sensitive};
         SC_TRY_ALLOC(sc_vec_push(a, &all, m));
     }
     if (all.n)
@@ -133,7 +131,7 @@ static struct sc_error *put_array(const struct sc_xml_options *o, struct sc_vari
     sc_variant_open_items(b, &items);
     for (size_t i = 0; i < n; i++) {
         SC_TRY(sc_variant_next(b, &items, NULL));
-        SC_TRY(put_node(o, b, v[i].node));
+        SC_TRY(put_node(o, b, &v[i].node));
     }
     return sc_variant_close_items(b, &items, false);
 }
@@ -151,10 +149,10 @@ static struct sc_error *put_node(const struct sc_xml_options *o, struct sc_varia
     struct sc_variant_items items;
     sc_variant_open_items(b, &items);
     for (size_t i = 0, same = 1; i < count; i += same, same = 1) {
-        while (i + same < count && compare_keys(v[i].key, v[i + same].key) == 0)
+        while (i + same < count && compare_keys(&v[i], &v[i + same]) == 0)
             same++;
         SC_TRY(sc_variant_next(b, &items, &v[i].key));
-        SC_TRY(same == 1 ? put_node(o, b, v[i].node) : put_array(o, b, v + i, same));
+        SC_TRY(same == 1 ? put_node(o, b, &v[i].node) : put_array(o, b, v + i, same));
     }
     return sc_variant_close_items(b, &items, true);
 }

@@ -115,6 +115,7 @@ static struct sc_error *from_text(struct sc_call *c) {
     if (c->fn == SC_F_FROM_JSON) SC_TRY(add_setting(c, 2, SC_JSON_ALLOW_EMPTY, "false"));
     if (c->fn == SC_F_FROM_JSON) SC_TRY(add_setting(c, 2, SC_JSON_PARTIAL_RESULTS, "true"));
     if (c->fn == SC_F_FROM_XML) SC_TRY(add_setting(c, 2, SC_XML_RESPECT_INFER, "true"));
+    if (c->fn == SC_F_FROM_XML) SC_TRY(add_setting(c, 2, SC_XML_CASE_SENSITIVE, "false"));
     if (c->fn == SC_F_FROM_XML) SC_TRY(add_setting(c, 2, SC_PRINT_STYLE, NULL));
     return sc_an_build(c, t);
 }
@@ -155,6 +156,7 @@ static struct sc_error *schema_of(struct sc_call *c) {
     if (e->value->null) return sc_error_at(SC_ERR(UNEXPECTED_NULL, {"sqlExpr", sc_an_sql(an, c->label)}, {"exprName", name}), c->ast->at);
     SC_TRY(check_options(c, 1, false));
     SC_TRY(add_time_settings(c, 1));
+    if (c->fn == SC_F_SCHEMA_OF_XML) SC_TRY(add_setting(c, 1, SC_XML_CASE_SENSITIVE, "false"));
     return sc_an_build(c, sc_type_of(SC_T_STRING));
 }
 
