@@ -110,11 +110,19 @@ def test_the_file_name_passes_unions_and_joins(two_cores, tmp_path):
         names(jan.join(feb, "id"))
 
 
+def pages(df):
+    return df.sparkSession.range(500).toDF("page")
+
+
 BY_USER = {
     "dropDuplicates": lambda df: df.dropDuplicates(["user", "page"]),
     "two aggregates": lambda df: df.distinct().filter("page >= 0").groupBy("user").count(),
     "cache": lambda df: df.cache().distinct(),
     "window": lambda df: df.selectExpr("*", "rank() OVER (PARTITION BY user ORDER BY page) r").filter("r < 9"),
+    "join": lambda df: df.join(F.broadcast(pages(df)), "page", "left"),
+    "two joins": lambda df: pages(df).hint("broadcast").join(df, "page").join(pages(df), "page", "semi"),
+    "product": lambda df: df.crossJoin(df.sparkSession.range(2)),
+    "join and aggregate": lambda df: df.join(F.broadcast(pages(df)), "page").groupBy("user").count(),
 }
 
 
@@ -133,6 +141,12 @@ def test_stated_partitions_survive(two_cores, tmp_path, name):
     assert df.filter("spark_partition_id() != pmod(hash(user), 3)").isEmpty()
     df.write.parquet(str(tmp_path / "out"))
     assert len(list(tmp_path.glob("out/*.parquet"))) == 3
+
+
+def test_one_partition_survives_a_join(two_cores, tmp_path):
+    visits = two_cores.range(0, 600000, 1, 4).selectExpr("id % 500 page").coalesce(1)
+    visits.join(pages(visits), "page").write.parquet(str(tmp_path / "out"))
+    assert len(list(tmp_path.glob("out/*.parquet"))) == 1
 
 
 def test_sorts_keep_partitions_and_equal_keys(two_cores):

@@ -1,8 +1,10 @@
 /* Spark does not shuffle rows that are already partitioned as an aggregate, window or sort needs them, so they leave it
- * in the same partitions. Our operators mix partitions, so where a program could tell, they are stated again above. */
+ * in the same partitions, and so do the rows that stream through a broadcast join. Our operators mix partitions, so
+ * where a program could tell, they are stated again above. */
 #include "private.h"
 
-enum sight { SEES_NOTHING, SEES_ORDER, SEES_PARTITIONS };
+/* SEES_PINNED: a Pin will be put here, whose layout follows the partitions through joins by itself. */
+enum sight { SEES_NOTHING, SEES_ORDER, SEES_PINNED, SEES_PARTITIONS };
 
 /* How rows are partitioned: a Repartition or a total Sort, with keys over their columns. */
 struct stated {
@@ -10,6 +12,7 @@ struct stated {
     struct sc_logical node;
     bool is_known;
     bool is_stored; /* by a cache, whose reader need not keep the partitions */
+    int side;       /* the input of the last join that has them */
     /* While the keys are translated: the operator above computes out[i] as exprs[i]. */
     const struct sc_expr *const *exprs;
     const struct sc_attr *out; /* NULL: the keys need only be among exprs */
@@ -53,9 +56,29 @@ static void begin_with(struct stated *s, const struct sc_logical *n) {
         s->node.repartition = (struct sc_logical_repartition){SC_PARTITIONING_ROUND_ROBIN, 1};
 }
 
+static struct sc_error *find_stated(struct stated *s, const struct sc_logical *n);
+
+/* Sizes are looked up only if an input has stated partitions. Spark drops a sort below a join. */
+static struct sc_error *across_join(struct stated *s, const struct sc_logical *join) {
+    struct stated inputs[2] = {{s->p}, {s->p}};
+    int side = -1;
+    for (int i = 0; i < 2; i++) {
+        SC_TRY(find_stated(&inputs[i], join->children[i]));
+        inputs[i].is_known &= inputs[i].node.op != SC_L_SORT;
+    }
+    if (inputs[0].is_known || inputs[1].is_known)
+        SC_TRY(sc_pin_streamed_side(s->p, join, &side));
+    if (side >= 0)
+        *s = inputs[side];
+    s->side = side;
+    return NULL;
+}
+
 /* The partitions that the rows of n have in Spark. */
 static struct sc_error *find_stated(struct stated *s, const struct sc_logical *n) {
     s->is_known = false;
+    if (n->op == SC_L_JOIN)
+        return across_join(s, n);
     if (sc_pin_lineage(n) && sc_pin_states_order(n)) {
         s->is_stored = true;
         SC_TRY(sc_pin_restate_order(s->p, n, &n));
@@ -101,8 +124,10 @@ static bool shows_partitions(const struct sc_expr *e) {
 }
 
 static enum sight sight_below(const struct sc_logical *n, enum sight above) {
-    if ((n->op == SC_L_PYTHON_MAP && sc_logical_keeps_layout(n)) || sc_logical_any_expr(n, shows_partitions))
-        return SEES_PARTITIONS;
+    if (sc_logical_any_expr(n, shows_partitions))
+        return SEES_PINNED;
+    if (n->op == SC_L_PYTHON_MAP && sc_logical_keeps_layout(n))
+        return above == SEES_PINNED ? above : SEES_PARTITIONS;
     if (n->op == SC_L_LIMIT)
         return SEES_ORDER;
     const bool coalesces = n->op == SC_L_REPARTITION && n->repartition.how == SC_PARTITIONING_COALESCE;
@@ -110,31 +135,36 @@ static enum sight sight_below(const struct sc_logical *n, enum sight above) {
 }
 
 /* The repartitioning moves rather than doubles, unless something between may want its partitions. */
-static struct sc_error *drop_repartition(struct sc_pinner *p, const struct sc_logical **n) {
-    const struct sc_logical *input = (*n)->children[0];
+static struct sc_error *drop_repartition(struct sc_pinner *p, int side, const struct sc_logical **n) {
+    const struct sc_logical *inputs[] = {(*n)->children[0], (*n)->children[(*n)->n_children - 1]};
+    const struct sc_logical *input = inputs[side];
+    if ((*n)->op == SC_L_JOIN && !(*n)->join.condition) /* it shares out the work of the product */
+        return NULL;
     if (sc_logical_any_expr(*n, shows_partitions) || sc_logical_any_expr(*n, sc_opt_calls_python))
         return NULL;
     if (input->op == SC_L_REPARTITION && !is_single(input))
         input = input->children[0];
     else if (input->op == SC_L_WINDOW || sc_opt_passes_on(input))
-        SC_TRY(drop_repartition(p, &input));
-    SC_TRY_ALLOC(*n = sc_opt_with_children(&p->o, *n, &input));
+        SC_TRY(drop_repartition(p, 0, &input));
+    inputs[side] = input;
+    SC_TRY_ALLOC(*n = sc_opt_with_children(&p->o, *n, inputs));
     return NULL;
 }
 
 static struct sc_error *restate(struct sc_pinner *p, enum sight sight, const struct sc_logical **n) {
     const bool sorts = (*n)->op == SC_L_SORT && !(*n)->sort.local;
+    const bool joins = (*n)->op == SC_L_JOIN && sight == SEES_PARTITIONS;
     struct stated s = {p};
-    if (sight != SEES_NOTHING && (sorts || (*n)->op == SC_L_AGGREGATE || (*n)->op == SC_L_WINDOW))
+    if (sight != SEES_NOTHING && (sorts || joins || (*n)->op == SC_L_AGGREGATE || (*n)->op == SC_L_WINDOW))
         SC_TRY(find_stated(&s, *n));
-    const bool survives = s.is_known && (s.node.op == SC_L_SORT ? !sorts : sight == SEES_PARTITIONS);
+    const bool survives = s.is_known && (s.node.op == SC_L_SORT ? !sorts : sight >= SEES_PINNED);
     if (survives && sorts) {
         struct sc_logical local = **n;
         local.sort.local = true;
         *n = local.children[0];
         SC_TRY(sc_pin_put_above(p, local, n));
     } else if (survives) {
-        SC_TRY(drop_repartition(p, n));
+        SC_TRY(drop_repartition(p, joins ? s.side : 0, n));
     }
     const struct sc_logical **children = SC_NEW_N(p->o.a, const struct sc_logical *, (*n)->n_children);
     const enum sight below = sight_below(*n, sight);
