@@ -68,10 +68,12 @@ def labels(graph, iterations, directed=False):
     for _ in range(iterations):
         votes = {v: Counter() for v in graph}
         for u, v in graph.edges():
-            votes[v][current[u]] += 1
+            if current[u] is not None:
+                votes[v][current[u]] += 1
             if not directed:
                 votes[u][current[v]] += 1
-        current = {v: min(c, key=lambda label, c=c: (-c[label], label)) if c else current[v] for v, c in votes.items()}
+        kept = dict.fromkeys(graph) if directed else current
+        current = {v: min(c, key=lambda label, c=c: (-c[label], label), default=kept[v]) for v, c in votes.items()}
     return current
 
 

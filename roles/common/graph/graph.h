@@ -88,7 +88,8 @@ extern const struct sc_native sc_graph_sum_neighbors;
 /* Lowers values to that of a vertex plus the step (0 or 1) along edges within a class, as far as the block's own edges
  * lead. It starts from the updates, which must be ascending. */
 extern const struct sc_native sc_graph_relax;
-/* Each owned vertex takes the most frequent value among its neighbors, the least of equally frequent ones. */
+/* Each owned vertex takes the most frequent value among its neighbors, the least of equally frequent ones.
+ * The value n has no vote. A vertex without votes keeps its value, or takes n if the step is 1. */
 extern const struct sc_native sc_graph_vote_labels;
 /* Lowers owned values to the h-index of their neighbors' values until none changes. The graph must be symmetric. */
 extern const struct sc_native sc_graph_lower_cores;

@@ -188,12 +188,13 @@ const struct sc_native sc_graph_relax = {"Graph.relax", SC_NATIVE_MAP, BLOCK_COL
 /* `votes` is all zeros, before and after. */
 static uint32_t most_frequent(const struct work *w, uint32_t owned, uint32_t *votes) {
     const struct block *b = &w->block;
-    uint32_t best = w->values[b->first + owned];
+    const uint32_t none = w->round->n;
+    uint32_t best = w->round->step ? none : w->values[b->first + owned];
     uint32_t most = 0;
     for (uint32_t k = b->offsets[owned]; k < b->offsets[owned + 1]; k++) {
         const uint32_t label = w->values[b->neighbors[k]];
         const uint32_t count = ++votes[label];
-        if (count > most || (count == most && label < best)) {
+        if (label != none && (count > most || (count == most && label < best))) {
             most = count;
             best = label;
         }
@@ -204,7 +205,7 @@ static uint32_t most_frequent(const struct work *w, uint32_t owned, uint32_t *vo
 }
 
 static struct sc_error *vote_in_block(struct work *w) {
-    uint32_t *votes = SC_NEW_N(w->arena, uint32_t, w->round->n);
+    uint32_t *votes = SC_NEW_N(w->arena, uint32_t, (size_t)w->round->n + 1);
     SC_TRY_ALLOC(votes);
     apply_updates(w);
     for (uint32_t i = 0; i < w->block.n_owned; i++) {

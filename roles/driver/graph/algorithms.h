@@ -57,7 +57,7 @@ struct sc_error *sc_graph_table(struct sc_graph *g, const char *ddl, sc_graph_va
                                 const struct sc_ast_rel **ret);
 /* The vertices' columns, followed by `columns`: constant SQL over `t1.value` of such a table. */
 const struct sc_ast_rel *sc_graph_join(struct sc_graph *g, const struct sc_ast_rel *table, const char *columns);
-/* The vertices' columns and one of this name for a vertex number: its key, or with `as_id` its ID. */
+/* The vertices' columns and one of this name for a vertex number: its key, or with `as_id` its ID; NULL for g->n. */
 struct sc_error *sc_graph_join_labels(struct sc_graph *g, const uint32_t *labels, const char *name, bool as_id,
                                       const struct sc_ast_rel **ret);
 void sc_graph_int_value(const struct sc_graph *g, const void *values, uint32_t vertex, struct sc_build *to);

@@ -18,7 +18,7 @@ static struct sc_error *prepare(struct sc_graph *g, bool keeps_unknown, enum sc_
 
 struct sc_error *sc_graph_label_propagation(struct sc_graph *g, int64_t iterations, bool is_graphx, bool as_id,
                                             const struct sc_ast_rel **ret) {
-    struct sc_graph_rounds r = {&sc_graph_vote_labels, .limit = (uint64_t)iterations};
+    struct sc_graph_rounds r = {&sc_graph_vote_labels, .step = !is_graphx, .limit = (uint64_t)iterations};
     struct sc_graph_blocks blocks;
     SC_TRY(sc_graph_check_iterations(g, iterations));
     SC_TRY(prepare(g, is_graphx && g->is_integral, is_graphx ? SC_GRAPH_BOTH : SC_GRAPH_PREDECESSORS, &blocks, &r));

@@ -42,7 +42,11 @@ void sc_graph_int_value(const struct sc_graph *g, const void *values, uint32_t v
 }
 
 static void label_value(const struct sc_graph *g, const void *labels, uint32_t vertex, struct sc_build *to) {
-    put_key(g, ((const uint32_t *)labels)[vertex], to);
+    const uint32_t label = ((const uint32_t *)labels)[vertex];
+    if (label == g->n)
+        sc_build_null(to);
+    else
+        put_key(g, label, to);
 }
 
 struct sc_error *sc_graph_join_labels(struct sc_graph *g, const uint32_t *labels, const char *name, bool as_id,
@@ -55,7 +59,8 @@ struct sc_error *sc_graph_join_labels(struct sc_graph *g, const uint32_t *labels
         table = sc_tree_project(p, table,
                                 SC_TREE_ARGS(sc_tree_named(p, SC_STR("key")), sc_tree_alias(p, id, SC_STR("value"))));
     } else if (as_id) {
-        table = SC_QUERY(p, "SELECT t0.key, t1.id AS value FROM t0 JOIN t1 ON t0.value = t1.key", table, g->keys.rel);
+        table =
+            SC_QUERY(p, "SELECT t0.key, t1.id AS value FROM t0 LEFT JOIN t1 ON t0.value = t1.key", table, g->keys.rel);
     }
     *ret = sc_graph_join(g, table, SC_F("t1.value AS %s", name));
     return NULL;
