@@ -152,6 +152,16 @@ def test_random_splits_are_disjoint_and_complete(spark):
     assert sorted(row.k for part in parts for row in part.collect()) == list(range(2500))
 
 
+def test_a_sample_with_replacement_has_sparks_rows(spark):
+    def ids(n, fraction):
+        return [row.id for row in spark.range(0, n, 1, 2).sample(True, fraction, 7).collect()]
+
+    assert ids(20, 0.8) == [0, 3, 5, 6, 6, 6, 7, 7, 7, 8, 8, 9, 10, 10, 10, 11, 12, 14, 14, 15, 19, 19]
+    assert ids(4, 3.0) == [0, 0, 0, 1, 1, 2, 2, 2, 2, 2, 2, 3]
+    assert ids(4, 0.0) == []
+    assert len(ids(40, 1000.0)) == pytest.approx(40000, rel=0.03)
+
+
 def test_a_sample_with_replacement_has_the_poisson_distribution(spark):
     counts = spark.range(20000).sample(True, 2.0, 1).groupBy("id").count()
     ((drawn, total),) = rows(counts.agg(F.count("*"), F.sum("count")))

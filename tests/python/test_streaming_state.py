@@ -199,6 +199,12 @@ def test_a_sum_continues_after_its_input_is_widened(feed):
     assert feed.resume(totals(F.col("t") * 2**32 + 1), [("a", 2), ("a", 30)]) == [(2**33 + 2, 2**32 + 1)]
 
 
+def test_regr_avgx_keeps_the_type_of_earlier_checkpoints(feed):
+    means = feed.rows.groupBy("k").agg(F.regr_avgx("t", F.col("t").cast("decimal(9,2)")).alias("mean")).select("mean")
+    assert means.dtypes == [("mean", "double")]
+    assert feed.run(means, "complete", [("a", 1)], [("a", 2)])[-1] == [(1.5,)]
+
+
 def test_a_null_key_of_a_static_join_does_not_advance_the_watermark(feed, spark):
     known = feed.timed.join(spark.sql("VALUES ('a'), ('b') t(k)"), "k")
     counts = known.groupBy(F.window("ts", "10 seconds")).count().select("count")

@@ -1,12 +1,9 @@
 /* Operations that choose, order and distribute rows, and keep the columns. */
-#include <math.h>
-
+#include "roles/common/functions/math/jvm_random.h"
 #include "roles/driver/cache/action.h"
 #include "roles/driver/streaming/query.h"
 #include "step.h"
 #include "java/java.h"
-
-#define POISSON_MEAN_MAX 10000.0
 
 struct sc_error *sc_plan_project(struct sc_df_planner *p, const Connect__Project *m, const struct sc_ast_rel **ret) {
     const struct sc_ast_rel *from = NULL;
@@ -133,41 +130,30 @@ static const struct sc_ast_rel *in_fixed_order(struct sc_df_planner *p, const st
     return n ? sorted(p, sc_tree_filter(p, in->rel, NULL), keys, n, false) : in->rel;
 }
 
-/* An array with as many elements as a Poisson variable of this mean, from a uniform one: those values of the
- * distribution function that the uniform value has reached. */
-static sc_tree_expr poisson_repeats(struct sc_df_planner *p, double mean, sc_tree_expr uniform) {
-    struct sc_tree_list steps = {0};
-    double cumulative = 0;
-    for (int k = 0; k < (int)(mean + 10 * sqrt(mean)) + 20; k++) {
-        int sign;
-        cumulative += mean > 0 ? exp(k * log(mean) - mean - lgamma_r(k + 1, &sign)) : !k;
-        sc_tree_add(p, &steps, sc_tree_double(p, cumulative));
-    }
-    sc_tree_expr step = sc_tree_named(p, SC_STR("sample: step"));
-    struct sc_ast_expr *reached = sc_tree_node(p, SC_A_LAMBDA, SC_TREE_ARGS(SC_CALL(p, "<=", step, uniform)));
-    if (reached)
-        reached->name = step->name;
-    return SC_CALL(p, "filter", sc_tree_call(p, "array", steps.v, steps.n), reached);
+static sc_tree_expr draw_of(struct sc_df_planner *p, const Connect__Sample *m, double fraction) {
+    const sc_tree_expr args[] = {sc_tree_double(p, SC_MAX(fraction, 0)), sc_tree_long(p, m->seed)};
+    if (m->with_replacement)
+        return sc_tree_call(p, "poisson draw", args, m->has_seed ? 2 : 1);
+    return sc_tree_call(p, "rand", args + 1, m->has_seed ? 1 : 0);
 }
 
 struct sc_error *sc_plan_sample(struct sc_df_planner *p, const Connect__Sample *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
     struct sc_plan_input drawn;
     double fraction = m->upper_bound - m->lower_bound;
-    double most = m->with_replacement ? POISSON_MEAN_MAX : 1;
+    double most = m->with_replacement ? SC_POISSON_MEAN_MAX : 1;
     if (!(fraction >= -1e-6 && fraction <= most + 1e-6))
         return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid sampling fraction"},
                       {"reason", SC_F("%g is not between 0 and %g", fraction, most)});
     SC_TRY(sc_plan_input(p, m->input, &in));
-    sc_tree_expr draw = m->has_seed ? SC_CALL(p, "rand", sc_tree_long(p, m->seed)) : sc_tree_call(p, "rand", NULL, 0);
     const struct sc_ast_rel *from = m->deterministic_order ? in_fixed_order(p, &in) : in.rel;
-    draw = sc_tree_alias(p, draw, SC_STR("sample: draw"));
+    sc_tree_expr draw = sc_tree_alias(p, draw_of(p, m, fraction), SC_STR("sample: draw"));
     SC_TRY(sc_plan_analyze(p, sc_tree_project(p, from, SC_TREE_ARGS(sc_tree_star(p), draw)), &drawn));
     draw = sc_tree_column(p, &drawn, in.schema->n);
     struct sc_tree_list items = columns_of(p, &drawn, in.schema->n);
     struct sc_ast_select s = {.from = drawn.rel, .items = items.v, .n_items = (uint32_t)items.n};
     if (m->with_replacement) {
-        sc_tree_expr repeats = SC_CALL(p, "explode", poisson_repeats(p, SC_MAX(fraction, 0), draw));
+        sc_tree_expr repeats = SC_CALL(p, "explode", SC_CALL(p, "array_repeat", draw, draw));
         s.from = sc_tree_project(p, drawn.rel, SC_TREE_ARGS(sc_tree_star(p), repeats));
     } else {
         s.where = SC_CALL(p, "and", SC_CALL(p, ">=", draw, sc_tree_double(p, m->lower_bound)),

@@ -2,6 +2,7 @@
 #include "agg_sketch.h"
 #include "agg_vectors.h"
 #include "roles/common/expr/signature.h"
+#include "roles/common/functions/math/jvm_random.h"
 #include "spark_rank.h"
 
 /* ---- KLL sketches ---- */
@@ -86,12 +87,11 @@ static struct sc_error *percentiles(const struct sc_agg_fn *f, const union sc_sk
 
 /* ---- Histograms of a fixed number of bins, after Ben-Haim and Tom-Tov, "A streaming parallel decision tree algorithm" (2010) ---- */
 
-#define RANDOM_FACTOR UINT64_C(0x5deece66d)
 #define RANDOM_SEED 31183
 
 struct bins {
     uint32_t n, most;
-    uint64_t random;
+    struct sc_jvm_random random;
     struct bin {
         double x, y;
     } v[]; /* most + 1 */
@@ -102,17 +102,8 @@ static struct sc_error *bins_begin(const struct sc_agg_fn *f, union sc_sketch *s
     struct bins *b = most > 0 && most < 1 << 20 ? sc_agg_room(heap, sizeof *b + ((size_t)most + 1) * sizeof b->v[0]) : NULL;
     SC_TRY_ALLOC(s->any = b);
     b->most = (uint32_t)most;
-    b->random = RANDOM_SEED ^ RANDOM_FACTOR;
+    b->random = sc_java_random(RANDOM_SEED);
     return NULL;
-}
-
-static double next_random(struct bins *all) { /* as java.util.Random */
-    uint64_t bits = 0;
-    for (unsigned n = 26; n <= 27; n++) {
-        all->random = (all->random * RANDOM_FACTOR + 11) & ((UINT64_C(1) << 48) - 1);
-        bits = bits << n | all->random >> (48 - n);
-    }
-    return (double)bits * 0x1p-53;
 }
 
 /* The two nearest become one. Spark draws lots among equally near pairs, from a fixed seed. */
@@ -122,7 +113,7 @@ static void bins_shrink(struct bins *all) {
     for (uint32_t j = 1; j + 1 < all->n; j++) {
         const double gap = b[j + 1].x - b[j].x, least = b[k + 1].x - b[k].x;
         if (gap < least) ties = 1;
-        if (gap < least || (gap == least && next_random(all) <= 1.0 / ++ties)) k = j;
+        if (gap < least || (gap == least && sc_jvm_next_double(&all->random) <= 1.0 / ++ties)) k = j;
     }
     const double y = b[k].y + b[k + 1].y;
     b[k] = (struct bin){b[k].x * (b[k].y / y) + b[k + 1].x / y * b[k + 1].y, y};

@@ -1,10 +1,11 @@
 /* WELL19937c (Panneton, L'Ecuyer and Matsumoto, 2006) and MT19937 (Matsumoto and Nishimura, 1998). */
 #include <math.h>
 
-#include "random.h"
+#include "jvm_random.h"
 
 #define WORDS SC_COMMONS_RANDOM_WORDS
 #define TOP_BIT 0x80000000u
+#define POISSON_STEP 40
 
 static uint32_t next_well(struct sc_commons_random *g) {
     const uint32_t last = (g->at + WORDS - 1) % WORDS, before = (g->at + WORDS - 2) % WORDS;
@@ -66,4 +67,20 @@ double sc_commons_next_gaussian(struct sc_commons_random *g) {
     const double angle = 2 * M_PI * sc_commons_next_double(g), radius = sqrt(-2 * log(sc_commons_next_double(g)));
     g->gaussian = radius * sin(angle);
     return radius * cos(angle);
+}
+
+/* Knuth's product of uniform numbers, in steps so that it does not underflow. */
+uint32_t sc_commons_next_poisson(struct sc_commons_random *g, double mean) {
+    uint32_t total = 0;
+    for (uint32_t done = 0; done < mean; done += POISSON_STEP) {
+        const double part = fmin(mean - done, POISSON_STEP);
+        const double least = exp(-part);
+        double product = 1;
+        for (uint32_t n = 0; n < 1000 * part; n++, total++) {
+            product *= sc_commons_next_double(g);
+            if (product < least)
+                break;
+        }
+    }
+    return total;
 }

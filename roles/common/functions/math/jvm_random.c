@@ -1,8 +1,8 @@
-#include "random.h"
+#include "jvm_random.h"
 
 #include <math.h>
 
-#include "roles/common/functions/math/random.h"
+#include "random.h"
 
 /* The linear congruential generator that the documentation of java.util.Random specifies. */
 #define MULTIPLIER UINT64_C(0x5DEECE66D)
@@ -25,6 +25,17 @@ static int32_t next_bits(struct sc_jvm_random *r, unsigned bits) {
         return sc_xorshift_bits(&r->state, bits);
     r->state = (r->state * MULTIPLIER + INCREMENT) & STATE_MASK;
     return (int32_t)(uint32_t)(r->state >> (STATE_BITS - bits));
+}
+
+void sc_java_skip(struct sc_jvm_random *r, uint64_t n) {
+    uint64_t multiplier = MULTIPLIER;
+    uint64_t increment = INCREMENT;
+    for (; n; n >>= 1) {
+        if (n & 1)
+            r->state = (r->state * multiplier + increment) & STATE_MASK;
+        increment *= multiplier + 1;
+        multiplier *= multiplier;
+    }
 }
 
 int32_t sc_jvm_next_int(struct sc_jvm_random *r) {

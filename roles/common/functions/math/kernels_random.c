@@ -26,7 +26,7 @@ void sc_random_seed(struct sc_random *r, int64_t seed) {
     r->has_next = false;
     r->rows = 0;
     r->seed = seed;
-    r->at = 0;
+    r->commons.next = NULL;
 }
 
 int32_t sc_random_bits(struct sc_random *r, unsigned bits) {
@@ -56,39 +56,9 @@ static double normal(struct sc_random *r) {
 
 /* ---- the other one ---- */
 
-static uint32_t fold(uint32_t x) { return x ^ x >> 30; }
-
-static void twister_seed(struct sc_random *r) {
-    const uint32_t key[] = {(uint32_t)((uint64_t)r->seed >> 32), (uint32_t)r->seed}, n = SC_TWISTER_WORDS;
-    uint32_t *x = r->twister, i = 1;
-    x[0] = 19650218;
-    for (uint32_t k = 1; k < n; k++) x[k] = 1812433253u * fold(x[k - 1]) + k;
-    for (uint32_t k = 0; k < 2 * n - 1; k++) { /* the key is mixed in n times, then the places */
-        x[i] = k < n ? (x[i] ^ fold(x[i - 1]) * 1664525u) + key[k & 1] + (k & 1) : (x[i] ^ fold(x[i - 1]) * 1566083941u) - i;
-        if (++i < n) continue;
-        x[0] = x[n - 1];
-        i = 1;
-    }
-    x[0] = UINT32_C(1) << 31;
-    r->at = n;
-}
-
 uint32_t sc_random_twist(struct sc_random *r) {
-    const uint32_t n = SC_TWISTER_WORDS;
-    uint32_t *x = r->twister;
-    if (!r->at) twister_seed(r);
-    if (r->at == n) {
-        for (uint32_t k = 0; k < n; k++) {
-            uint32_t y = (x[k] & 0x80000000u) | (x[(k + 1) % n] & 0x7fffffffu);
-            x[k] = x[(k + 397) % n] ^ y >> 1 ^ (y & 1 ? 0x9908b0dfu : 0);
-        }
-        r->at = 0;
-    }
-    uint32_t y = x[r->at++];
-    y ^= y >> 11;
-    y ^= y << 7 & 0x9d2c5680u;
-    y ^= y << 15 & 0xefc60000u;
-    return y ^ y >> 18;
+    if (!r->commons.next) sc_commons_seed_twister(&r->commons, (uint64_t)r->seed);
+    return r->commons.next(&r->commons);
 }
 
 uint32_t sc_random_below(struct sc_random *r, uint32_t n) {
@@ -143,6 +113,22 @@ static struct sc_error *k_rand(struct sc_call *c) {
     struct sc_random *r;
     SC_TRY(sc_call_random(c, 0, &r));
     SC_EACH(c, i) ((double *)c->out)[i] = c->e->fn == SC_F_RANDN ? normal(r) : sc_random_double(r);
+    return NULL;
+}
+
+/* Spark seeds each partition's generator with the next number of one that has the job's seed. */
+static struct sc_error *k_poisson(struct sc_call *c) {
+    struct sc_random *r;
+    SC_TRY(sc_call_random(c, 1, &r));
+    SC_EACH(c, i) {
+        if (!r->commons.next) {
+            const int64_t seed = SC_ARG(c, int64_t, 1, i);
+            struct sc_jvm_random seeds = sc_java_random(seed);
+            sc_java_skip(&seeds, 2 * ((uint64_t)r->seed - (uint64_t)seed));
+            sc_commons_seed_well(&r->commons, (uint64_t)sc_jvm_next_long(&seeds));
+        }
+        ((int32_t *)c->out)[i] = (int32_t)sc_commons_next_poisson(&r->commons, SC_MIN(SC_ARG(c, double, 0, i), SC_POISSON_MEAN_MAX));
+    }
     return NULL;
 }
 
@@ -214,7 +200,7 @@ static struct sc_error *k_counter_error(struct sc_call *c) {
 #define F(id, k) {.fn = SC_F_##id, .run = k, .flags = SC_K_ROWWISE | SC_K_NULLS}
 static const struct sc_kernel sc_kernels_random_table[] = {
     F(RAND, k_rand), F(RANDN, k_rand), F(RANDSTR, k_randstr), F(UUID, k_uuid), F(MONOTONICALLY_INCREASING_ID, k_row_id), F(SPARK_PARTITION_ID, k_part),
-    F(PHYSICAL_ROW_ID, k_row_id), F(ROW_POSITION, k_row_id), F(RAISE_ERROR, k_raise_error),
+    F(PHYSICAL_ROW_ID, k_row_id), F(ROW_POSITION, k_row_id), F(POISSON, k_poisson), F(RAISE_ERROR, k_raise_error),
     {.fn = SC_F_COUNTER_NEGATIVE, .run = k_counter_error, .flags = SC_K_ROWWISE}, {.fn = SC_F_COUNTER_EARLIER, .run = k_counter_error, .flags = SC_K_ROWWISE},
 };
 SC_KERNELS(sc_kernels_random);

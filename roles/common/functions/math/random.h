@@ -3,14 +3,13 @@
 #ifndef SC_EXPR_RANDOM_H
 #define SC_EXPR_RANDOM_H
 
+#include "jvm_random.h"
 #include "roles/common/expr/eval/kernel.h"
-
-#define SC_TWISTER_WORDS 624
 
 struct sc_random {
     uint64_t state;
     int64_t seed;
-    uint32_t at, twister[SC_TWISTER_WORDS]; /* made when the first number is drawn from it: at is 0 until then */
+    struct sc_commons_random commons; /* seeded when the first number is drawn from it: .next is NULL until then */
     bool has_next;
     double next; /* normal numbers come in pairs */
     uint64_t rows; /* given out in this part */

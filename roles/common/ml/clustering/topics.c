@@ -5,7 +5,7 @@
 
 #include "clustering.h"
 #include "roles/common/linalg/distributions.h"
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 
 #define INFERENCE_TOLERANCE 1e-3 /* the mean change of gamma */
 #define INFERENCE_ITERATIONS_MAX 5000u

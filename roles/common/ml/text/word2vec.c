@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "base/map.h"
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 #include "text.h"
 
 #define SIGMOID_STEPS 1000

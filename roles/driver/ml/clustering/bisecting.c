@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "clustering.h"
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 
 #define DEPTH_MAX 63u
 #define PERTURBATION 1e-4

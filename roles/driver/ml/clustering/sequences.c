@@ -2,7 +2,7 @@
 #include <math.h>
 
 #include "clustering.h"
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 
 /* Marsaglia and Tsang, 2000. */
 static double next_gamma(struct sc_commons_random *g, double shape) {

@@ -1,6 +1,6 @@
 /* FMClassifier, FMRegressor and their models. */
 #include "descent.h"
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 #include "roles/driver/ml/core/persist.h"
 #include "roles/driver/ml/metrics/summary.h"
 

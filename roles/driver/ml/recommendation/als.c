@@ -4,7 +4,7 @@
 
 #include <math.h>
 
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 
 #define PARTITION_RATINGS ((uint64_t)1 << 22)
 

@@ -1,7 +1,7 @@
 /* MinHashLSH and BucketedRandomProjectionLSH. Two rows are candidates if they have the same hash in any table. */
 #include <math.h>
 
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 #include "text.h"
 
 #define COEFFICIENTS_MAX ((uint64_t)1 << 26)

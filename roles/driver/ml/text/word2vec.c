@@ -2,7 +2,7 @@
  * partitions, and replaces each one by the mean of the copies that were changed (roles/common/ml/text/word2vec.c). */
 #include <math.h>
 
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 #include "text.h"
 
 #define FLOATS_MAX 100000000u /* of the words' vectors; with the inner nodes they must fit into one model of 1 GiB */

@@ -3,7 +3,7 @@
 #define SC_ML_TREE_TRAINER_H
 
 #include "model.h"
-#include "roles/common/linalg/random.h"
+#include "roles/common/functions/math/jvm_random.h"
 #include "roles/driver/ml/core/training.h"
 
 enum sc_dtree_impurity { SC_DTREE_VARIANCE, SC_DTREE_GINI, SC_DTREE_ENTROPY };

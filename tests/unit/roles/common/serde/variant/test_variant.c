@@ -85,11 +85,32 @@ static void paths_lead_into_values(void **s) {
     assert_false(sc_variant_path(&v, SC_STR("$[x]"), &part, &found));
 }
 
+/* 0.3.0 and other writers sort by UTF-8, and Spark by UTF-16. */
+static void fields_are_found_in_both_orders(void **s) {
+    (void)s;
+    const struct sc_str low = SC_STR("\xee\x80\x80"), high = SC_STR("\xf0\x9f\x98\x80");
+    for (int is_utf8 = 0; is_utf8 < 2; is_utf8++) {
+        const struct sc_str bytes = packed(is_utf8 ? "{\"aaa\":1,\"bbbb\":2}" : "{\"aaaa\":2,\"bbb\":1}");
+        char copy[64], *names = copy + bytes.n - low.n - high.n;
+        struct sc_variant v, part;
+        memcpy(copy, bytes.p, bytes.n);
+        memcpy(names + (is_utf8 ? 0 : high.n), low.p, low.n);
+        memcpy(names + (is_utf8 ? low.n : 0), high.p, high.n);
+        assert_true(sc_variant_open((struct sc_str){copy, bytes.n}, &v));
+        const struct sc_variant_value object = sc_variant_read(&v);
+        assert_true(sc_variant_field(&v, &object, low, &part));
+        assert_int_equal(sc_variant_read(&part).i, 1);
+        assert_true(sc_variant_field(&v, &object, high, &part));
+        assert_int_equal(sc_variant_read(&part).i, 2);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_have_the_bytes_of_the_specification),
         cmocka_unit_test(cut_values_are_refused),
         cmocka_unit_test(paths_lead_into_values),
+        cmocka_unit_test(fields_are_found_in_both_orders),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     sc_arena_free(&mem);
