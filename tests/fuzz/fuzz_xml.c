@@ -5,7 +5,8 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    const struct sc_option o[] = {{SC_STR("rowTag"), SC_STR("a")}, {SC_STR("excludeAttribute"), size && data[0] & 1 ? SC_STR("true") : SC_STR("false")}};
+    const struct sc_option o[] = {{SC_STR("rowTag"), SC_STR("a")}, {SC_STR("excludeAttribute"), size && data[0] & 1 ? SC_STR("true") : SC_STR("false")},
+                                  {SC_STR("ignoreNamespace"), size & 1 ? SC_STR("true") : SC_STR("false")}};
     sc_scan_bytes(SC_STR("xml"), SC_STR("x.xml"), data, size, o, SC_COUNTOF(o));
     struct sc_xml *x;
     struct sc_error *e = sc_xml_open(&x);

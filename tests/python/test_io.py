@@ -160,6 +160,24 @@ def test_parse_xml(spark):
     assert rows(df) == [(1, 1.0, None), (None, 1.5, ["x", "y"])]
 
 
+def test_prefixes_and_case_in_xml_files(spark, tmp_path):
+    text = "<n:all xmlns:n='u'><!--n:row --><n:row><n:A>1</n:A></n:row><row xmlns:m='v'><m:a>2</m:a></row></n:all>"
+    (tmp_path / "a.xml").write_text(text)
+
+    def read(**options):
+        df = spark.read.options(**options).xml(str(tmp_path))
+        return df.columns, [tuple(row) for row in df.collect()]
+
+    assert read(rowTag="row") == (["_xmlns:m", "m:a"], [("v", 2)])
+    assert read(rowTag="n:row") == (["n:A"], [(1,)])
+    assert read(rowTag="row", ignoreNamespace=True, excludeAttribute=True) == (["A"], [(1,), (2,)])
+    spark.conf.set("spark.sql.caseSensitive", True)
+    try:
+        assert read(rowTag="row", ignoreNamespace=True, excludeAttribute=True) == (["A", "a"], [(1, None), (None, 2)])
+    finally:
+        spark.conf.unset("spark.sql.caseSensitive")
+
+
 # ---- saving to a path ----
 
 

@@ -5,11 +5,15 @@ struct sc_str sc_xml_encoding(struct sc_str option) {
     return sc_recode_is_utf8(option) ? SC_STR(SC_ENCODING_XML) : option;
 }
 
+static bool ends_name(char c) { return c && strchr(" \t\r\n/>", c); }
+
 /* Is it <tag or </tag, the name ending there? */
-static bool is_tag(struct sc_str s, struct sc_str tag, bool closing) {
-    size_t n = 1 + closing + tag.n;
-    if (s.n <= n || s.p[0] != '<' || (closing && s.p[1] != '/') || memcmp(s.p + 1 + closing, tag.p, tag.n) != 0) return false;
-    return strchr(" \t\r\n/>", s.p[n]) != NULL && s.p[n];
+static bool is_tag(struct sc_str s, const struct sc_xml_options *o, bool closing) {
+    size_t name = 1u + closing;
+    if (s.n <= name || s.p[0] != '<' || (closing && s.p[1] != '/')) return false;
+    for (size_t i = name; o->ignore_namespace && s.p[1] != '!' && s.p[1] != '?' && i < s.n && !ends_name(s.p[i]) && s.p[i] != '<'; i++)
+        if (s.p[i] == ':') name = i + 1;
+    return s.n > name + o->row_tag.n && memcmp(s.p + name, o->row_tag.p, o->row_tag.n) == 0 && ends_name(s.p[name + o->row_tag.n]);
 }
 
 /* Attribute values may contain > but not <, so a tag with an unpaired quote ends before the next tag. */
@@ -39,7 +43,7 @@ static size_t skip(struct sc_str s, size_t i) {
     return skip_tag(s, i);
 }
 
-bool sc_xml_element(struct sc_window *w, struct sc_str tag, struct sc_str *ret) {
+bool sc_xml_element(struct sc_window *w, const struct sc_xml_options *o, struct sc_str *ret) {
     struct sc_str s = {w->buf, w->n};
     size_t from = SIZE_MAX, i = w->at;
     uint32_t depth = 0;
@@ -49,17 +53,17 @@ bool sc_xml_element(struct sc_window *w, struct sc_str tag, struct sc_str *ret) 
         size_t end = at ? skip(s, i) : SIZE_MAX;
         if (end == SIZE_MAX) break;
         struct sc_str rest = sc_str_sub(s, i, s.n);
-        bool opens = is_tag(rest, tag, false);
+        bool opens = is_tag(rest, o, false);
         if (opens && !depth) from = i;
         depth += opens && s.p[end - 2] != '/';
-        depth -= depth && is_tag(rest, tag, true);
+        depth -= depth && is_tag(rest, o, true);
         i = end;
         if (from == SIZE_MAX || depth) continue;
         *ret = sc_str_sub(s, from, i);
         w->at = i;
         return true;
     }
-    if (from == SIZE_MAX && is_tag(sc_str_sub(s, i, s.n), tag, false))
+    if (from == SIZE_MAX && is_tag(sc_str_sub(s, i, s.n), o, false))
         from = i;
     w->at = w->at_end ? w->n : SC_MIN(from, i); /* what was begun stays */
     *ret = sc_str_sub(s, SC_MIN(from, s.n), s.n);

@@ -42,7 +42,7 @@ static struct sc_error *add_rows(struct sc_arena *a, struct sc_window *w, const 
     double due = 0;
     size_t type_bytes = 0;
     while (!sc_window_done(w)) {
-        if (!sc_xml_element(w, o->row_tag, &row)) {
+        if (!sc_xml_element(w, o, &row)) {
             if (w->at_end) return NULL;
             SC_TRY(sc_cancel_check(w->stream.env->cancel));
             SC_TRY(sc_window_fill(w));

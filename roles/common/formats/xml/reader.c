@@ -35,7 +35,7 @@ static struct sc_error *fill(struct sc_records *x, bool *at_end) {
         const struct sc_xml_node *n;
         *at_end = sc_window_done(&x->window);
         if (*at_end) return NULL;
-        if (!sc_xml_element(&x->window, r->options.row_tag, &text)) {
+        if (!sc_xml_element(&x->window, &r->options, &text)) {
             if (row && !x->window.at_end) return NULL;
             if (x->window.at_end) continue; /* that was all */
             SC_TRY(sc_cancel_check(x->env.cancel));

@@ -2,14 +2,15 @@
 #define SC_FORMATS_XML_H
 
 #include "roles/common/formats/io/window.h"
+#include "roles/common/serde/xml/options.h"
 
 extern const struct sc_format sc_format_xml;
 
 /* Private to the folder. */
 
-/* The next element of that name, whole: moves w->at behind it. False: the window has none that ends in it; at the file's end there is
+/* The next row element, whole: moves w->at behind it. False: the window has none that ends in it; at the file's end there is
  * none at all, and w->at is there. An element that the file's end cuts is returned as far as it goes. */
-bool sc_xml_element(struct sc_window *w, struct sc_str tag, struct sc_str *ret);
+bool sc_xml_element(struct sc_window *w, const struct sc_xml_options *o, struct sc_str *ret);
 
 /* What to open the window with: the file's declaration decides unless the option names another encoding than UTF-8. */
 struct sc_str sc_xml_encoding(struct sc_str option);
