@@ -5,6 +5,7 @@
 #include "roles/common/value/string/find.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/string/unicode.h"
+#include "roles/common/value/string/utf8.h"
 
 /* A part of an argument's bytes. */
 static void put(struct sc_call *c, uint32_t i, const char *p, size_t n) { ((struct sc_strv *)c->out)[i] = sc_strv_make(p, (uint32_t)n); }
@@ -113,15 +114,7 @@ static inline uint64_t word_at(const char *p) {
     return word;
 }
 
-/* These two take whole words, of which the last overlaps the one before. */
-static inline bool is_ascii(struct sc_str s) {
-    uint64_t all = s.n >= 8 ? word_at(s.p + s.n - 8) : 0;
-    for (size_t k = 0; k + 8 < s.n; k += 8) all |= word_at(s.p + k);
-    for (size_t k = 0; s.n < 8 && k < s.n; k++) all |= (unsigned char)s.p[k];
-    return !(all & EACH_BYTE(0x80));
-}
-
-/* Gives the 26 letters from `first` on the other case. */
+/* Gives the 26 letters from `first` on the other case. It takes whole words, of which the last overlaps the one before. */
 static inline void flip_letters(char *to, struct sc_str s, char first) {
     for (size_t k = 0; s.n < 8 && k < s.n; k++) to[k] = (char)(s.p[k] ^ ((unsigned char)(s.p[k] - first) < 26) << 5);
     for (size_t k = 0; s.n >= 8 && k < s.n; k += 8) {
@@ -138,7 +131,7 @@ static struct sc_error *k_case(struct sc_call *c) {
         struct sc_str s = sc_arg_str(c, 0, i);
         char small[SC_STRV_INLINE], *to = small;
         size_t n = s.n;
-        if (!is_ascii(s)) {
+        if (!sc_is_ascii(s)) {
             SC_TRY(map_case(c, s, upper, &to, &n));
         } else {
             if (n > SC_STRV_INLINE) SC_TRY_ALLOC(to = room(c, n));

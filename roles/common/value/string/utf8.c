@@ -141,6 +141,8 @@ static bool is_valid_neon(struct sc_str s) {
 #endif
 
 bool sc_utf8_is_valid(struct sc_str s) {
+    if (s.n <= 256 && sc_is_ascii(s)) /* the vector code's padded copies would cost more */
+        return true;
 #ifdef __x86_64__
     if (s.n >= 32 && __builtin_cpu_supports("avx2"))
         return is_valid_avx2(s);

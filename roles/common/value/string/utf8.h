@@ -31,4 +31,19 @@ static inline int sc_utf16_compare(struct sc_str a, struct sc_str b) {
     return (x == 0xee || x == 0xef ? x + 0x100 : x) - (y == 0xee || y == 0xef ? y + 0x100 : y);
 }
 
+/* It reads whole words, of which the last overlaps the one before. */
+static inline bool sc_is_ascii(struct sc_str s) {
+    uint64_t all = 0;
+    if (s.n >= 8)
+        memcpy(&all, s.p + s.n - 8, 8);
+    for (size_t k = 0; k + 8 < s.n; k += 8) {
+        uint64_t word;
+        memcpy(&word, s.p + k, 8);
+        all |= word;
+    }
+    for (size_t k = 0; s.n < 8 && k < s.n; k++)
+        all |= (unsigned char)s.p[k];
+    return !(all & UINT64_C(0x8080808080808080));
+}
+
 #endif
