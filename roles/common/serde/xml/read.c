@@ -92,6 +92,10 @@ static void put_markup(struct sc_buf *out, const struct sc_xml_node *n) {
 
 static enum sc_xml_got put_text(const struct sc_xml_options *o, const struct sc_xml_node *n, struct sc_zone_cache *zones, struct sc_build *to) {
     if (!has_elements(n)) return put_scalar(o, text_of(o, n->text), zones, to);
+    if (!sc_type_is_string(to->type) && to->type->id != SC_T_BINARY) {
+        sc_build_null(to);
+        return SC_XML_PART;
+    }
     struct sc_buf text = {0};
     put_markup(&text, n);
     struct sc_str s = sc_arena_str(to->a, (struct sc_str){(const char *)text.p, text.n});
