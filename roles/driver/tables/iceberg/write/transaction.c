@@ -75,12 +75,9 @@ static struct sc_error *choose_branch(struct sc_iceberg_transaction *t) {
     t->branch = selector.n ? sc_str_sub(selector, prefix.n, selector.n) : option;
     if (selector.n && option.p && !sc_str_eq(option, t->branch))
         return SC_ICEBERG_ERR(&t->table, "change", "its name and the option `branch` have different branches");
-    if (audited.n && t->change->kind != SC_CHANGE_MAINTAIN &&
-        sc_iceberg_is_on(&t->table.metadata, "write.wap.enabled", false)) {
-        if (t->branch.n && !sc_str_eq(t->branch, audited))
-            return SC_ICEBERG_ERR(&t->table, "change", "spark.wap.branch names another branch");
+    if (!t->branch.n && t->change->kind != SC_CHANGE_MAINTAIN &&
+        sc_iceberg_is_on(&t->table.metadata, "write.wap.enabled", false))
         t->branch = audited;
-    }
     SC_TRY_ALLOC((t->branch = sc_arena_str(t->a, t->branch.n ? t->branch : SC_STR(SC_ICEBERG_MAIN))).p);
     t->base = sc_iceberg_branch_head(t);
     return NULL;
@@ -111,9 +108,10 @@ struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const str
     m->path = m->path ? m->path : table->name;
     t->is_redefined = true;
     t->is_replaced = !t->is_new;
-    t->branch = SC_STR(SC_ICEBERG_MAIN);
-    t->base = NULL;
     SC_TRY(sc_iceberg_define(table, t->change->create, query));
+    SC_TRY(choose_branch(t));
+    if (t->base && query) /* only the main branch has lost its rows with the old definition */
+        t->prepare = sc_iceberg_remove_all;
     if (!t->is_new)
         return NULL;
     if (query)
