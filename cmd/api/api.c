@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "application.h"
+#include "roles/driver/commit/protocol.h"
 #include "statements.h"
 #include "roles/common/column/arrow.h"
 #include "roles/common/value/datetime/zone.h"
@@ -13,12 +14,15 @@ struct sparkc_error {
     char *message;
 };
 
+/* Lack of memory must not hide that a statement may have committed. */
+static const struct sparkc_error in_doubt = {NULL, "Out of memory. The statement may have committed; check that before you repeat it."};
+
 static void give(sparkc_error **to, struct sc_error *e) {
     static struct sparkc_error no_memory;
     struct sparkc_error *r = to ? calloc(1, sizeof *r) : NULL;
     if (!r) {
+        if (to) *to = sc_commit_is_reported(e) ? (struct sparkc_error *)(uintptr_t)&in_doubt : &no_memory;
         sc_error_free(e);
-        if (to) *to = &no_memory;
         return;
     }
     size_t n = sc_error_message(e, NULL, 0);
@@ -28,8 +32,8 @@ static void give(sparkc_error **to, struct sc_error *e) {
     *to = r;
 }
 
-const char *sparkc_error_class(const sparkc_error *e) { return e->e ? sc_error_name(e->e) : "OUT_OF_MEMORY"; }
-const char *sparkc_error_sqlstate(const sparkc_error *e) { return e->e ? sc_error_sqlstate(e->e) : "53200"; }
+const char *sparkc_error_class(const sparkc_error *e) { return e->e ? sc_error_name(e->e) : e == &in_doubt ? "COMMIT_STATE_UNKNOWN" : "OUT_OF_MEMORY"; }
+const char *sparkc_error_sqlstate(const sparkc_error *e) { return e->e ? sc_error_sqlstate(e->e) : e == &in_doubt ? "40003" : "53200"; }
 const char *sparkc_error_message(const sparkc_error *e) { return e->message ? e->message : "Out of memory."; }
 
 bool sparkc_error_place(const sparkc_error *e, size_t *start, size_t *stop) {
@@ -160,16 +164,28 @@ static void stream_release(struct ArrowArrayStream *a) {
     a->release = NULL;
 }
 
+/* Before the first statement runs, since the error must not follow its commit. A syntax error is left to the run. */
+static struct sc_error *check_single(sparkc_session *s, struct sc_str text) {
+    const char *semicolon = memchr(text.p, ';', text.n);
+    struct sc_arena scratch = {0};
+    struct sc_ast_statement *tree;
+    size_t end = text.n;
+    if (!semicolon || !semicolon[strspn(semicolon, " \t\r\n;")]) return NULL;
+    struct sc_error *e = sc_session_parse(s->client.session, &scratch, text, 0, &tree, &end);
+    sc_arena_free(&scratch);
+    if (e && e->fixed) return e;
+    sc_error_free(e);
+    if (e || !text.p[end + strspn(text.p + end, " \t\r\n;")]) return NULL;
+    return SC_ERR(INVALID_ARGUMENT, {"what", "sparkc_sql"}, {"reason", "expected a single statement, but more text follows it"});
+}
+
 bool sparkc_sql(sparkc_session *s, const char *statement, struct ArrowArrayStream *rows, sparkc_error **error) {
     struct stream *r = calloc(1, sizeof *r);
     size_t end, n = strlen(statement);
     struct sc_error *e = r ? NULL : sc_error_no_memory();
     atomic_store(&s->cancel.why, SC_CANCEL_NONE); /* an earlier cancellation is over */
+    if (!e) e = check_single(s, (struct sc_str){statement, n});
     if (!e) e = sc_session_run(s->client.session, (struct sc_str){statement, n}, 0, &s->cancel, &r->result, &end);
-    if (!e && strspn(statement + end, " \t\r\n;") != n - end) {
-        sc_result_free(r->result);
-        e = SC_ERR(INVALID_ARGUMENT, {"what", "sparkc_sql"}, {"reason", "expected a single statement, but more text follows it"});
-    }
     if (e) {
         free(r);
         give(error, e);

@@ -17,3 +17,5 @@ sweep: ## fail every allocation and file system call of small writes in turn; ON
 	@$(MAKE) --no-print-directory BUILD=$(BUILD)/sweep OPT='-O0 -g1 -include tests/fault/sweep/arena_faults.h' \
 	    $(BUILD)/sweep/tests/fault/sweep
 	$(BUILD)/sweep/tests/fault/sweep --arenas --only '$(ONLY)'
+	$(if $(filter-out catalogs,$(ONLY)),,@$(MAKE) --no-print-directory all $(BUILD)/connect-venv/ready; \
+	    SC_SWEEP=1 SC_TEST_DEADLINE=1200 tests/run.py --build $(BUILD) test_catalog_faults)

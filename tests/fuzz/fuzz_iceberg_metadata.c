@@ -30,8 +30,8 @@ static void read_metadata(struct sc_arena *a, struct sc_str text) {
     succeeds(sc_iceberg_mapping(a, "t", &m.schema->root, names, false, &mapping));
     for (size_t i = 0; i < m.schema->root.children.n; i++)
         succeeds(sc_iceberg_default_sql(a, "t", m.schema->root.children.v[i], &(struct sc_str){0}));
-    if (sc_iceberg_metadata_text(a, &m, &text) || sc_iceberg_metadata_parse(a, "v2.json", "t", text, &again) ||
-        again.snapshots.n != m.snapshots.n)
+    if (sc_iceberg_metadata_finish(a, &m) || sc_json_tree_text(a, m.document, &text) ||
+        sc_iceberg_metadata_parse(a, "v2.json", "t", text, &again) || again.snapshots.n != m.snapshots.n)
         abort();
     if (succeeds(sc_iceberg_schema_parse(a, "v1.json", sc_json_get_first(m.document, "schemas"), &copy)))
         succeeds(sc_iceberg_set_schema(a, &m, copy));

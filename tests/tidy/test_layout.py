@@ -29,7 +29,8 @@ COMMON_ORDER = [
 ]
 # Likewise roles/driver. "tables/*" is each provider by itself.
 DRIVER_ORDER = [
-    ["commit", "compiler", "metastore", "scheduler"],
+    ["commit"],
+    ["compiler", "metastore", "scheduler"],
     ["catalog", "cluster"],
     ["app"],
     ["session"],

@@ -377,7 +377,7 @@ struct sc_error *sc_run_uncaching(struct sc_run *x, const struct sc_ast_statemen
     SC_TRY(run(x, s));
     for (size_t i = 0; before.all.v && i < before.all.n; i++) {
         lookups = aside(x);
-        SC_TRY(follow(&lookups, s, &before.all.v[i]));
+        SC_TRY(sc_commit_report(x->txn.outcome, x->reader.warner, follow(&lookups, s, &before.all.v[i])));
     }
     return NULL;
 }

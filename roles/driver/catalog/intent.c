@@ -1,5 +1,7 @@
 #include "intent.h"
 
+#include "base/buf_arena.h"
+#include "base/remote.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commit/record.h"
 
@@ -88,29 +90,78 @@ static struct sc_error *finish(struct sc_warehouse *w, const struct sc_change *c
     return NULL;
 }
 
-static struct sc_error *run(struct sc_arena *a, struct sc_warehouse *w, const struct sc_change *c,
-                            const struct sc_locker *l) {
-    bool recorded = w->store.folder && c->entries.n + c->obsolete.n + (c->decide != NULL) > 1;
-    struct sc_str path = recorded ? sc_warehouse_file(a, w, SC_INTENT_FILE) : SC_STR("");
-    if (recorded)
-        SC_TRY(write_intent(w, path, c));
-    struct sc_error *e = c->decide ? c->decide(c->decide_arg) : NULL;
-    if (e && recorded)
-        sc_error_free(remove_intent(w, path)); /* if it stays, it has no evidence */
-    SC_TRY(e);
-    e = finish(w, c, l);
-    if (!e && recorded)
-        e = remove_intent(w, path);
-    if (!e || !recorded)
-        return e;
-    return sc_error_because(SC_ERR(INCOMPLETE_COMMIT, {"path", w->store.folder},
-                                   {"remedy", "correct the cause, and the next statement completes it"}),
-                            e);
+struct stored_entry {
+    struct sc_arena *a;
+    const struct sc_store *store;
+    const struct sc_entry *entry;
+};
+
+static struct sc_error *inspect_entry(void *arg, enum sc_commit_outcome *ret) {
+    const struct stored_entry *s = arg;
+    struct sc_buf body = {0};
+    struct sc_str file, wanted;
+    struct sc_error *e = sc_record_load(s->a, s->store->storage, sc_store_path(s->a, s->store, s->entry), &file);
+    *ret = e && !s->entry->value ? SC_COMMITTED : SC_NOT_COMMITTED;
+    if (e || !s->entry->value)
+        return sc_ignore_not_found(e);
+    sc_store_encode(s->entry, &body);
+    SC_TRY(sc_buf_finish(&body, s->a, &wanted));
+    *ret = sc_str_ends(file, wanted) ? SC_COMMITTED : SC_NOT_COMMITTED;
+    return NULL;
 }
 
-struct sc_error *sc_intent_run(struct sc_warehouse *w, const struct sc_change *change, const struct sc_locker *l) {
+/* A change of one step needs no intent. */
+static struct sc_error *run_directly(struct sc_arena *a, struct sc_warehouse *w, const struct sc_change *c,
+                                     const struct sc_locker *l, enum sc_commit_outcome *ret) {
+    if (c->decide)
+        SC_TRY(c->decide(c->decide_arg, ret));
+    struct sc_error *e = finish(w, c, l);
+    *ret = SC_COMMITTED;
+    if (!e)
+        return NULL;
+    const bool is_answered =
+        !sc_storage_is_remote(w->store.storage, sc_str_c(w->store.folder)) || e->cls == SC_E_STORAGE_DENIED;
+    struct stored_entry stored = {a, &w->store, c->entries.v};
+    return sc_commit_resolve(&(struct sc_commit_doubt){w->store.folder, is_answered, inspect_entry, &stored, l->warner},
+                             e, ret);
+}
+
+/* Recovery carries out an intent without evidence, and looks for the evidence of another. */
+static struct sc_error *withdraw(struct sc_warehouse *w, struct sc_str path, const struct sc_change *c,
+                                 enum sc_commit_outcome *outcome, struct sc_error *cause) {
+    const bool has_evidence = c->evidence[0].n > 0;
+    if (has_evidence && *outcome != SC_NOT_COMMITTED)
+        return cause;
+    struct sc_error *kept = remove_intent(w, path);
+    if (kept && !has_evidence && *outcome == SC_NOT_COMMITTED)
+        *outcome = SC_COMMIT_UNKNOWN;
+    sc_error_free(kept);
+    return cause;
+}
+
+static struct sc_error *run_with_intent(struct sc_arena *a, struct sc_warehouse *w, const struct sc_change *c,
+                                        const struct sc_locker *l, enum sc_commit_outcome *ret) {
+    const struct sc_str path = sc_warehouse_file(a, w, SC_INTENT_FILE);
+    SC_TRY_ALLOC(path.p);
+    struct sc_error *e = write_intent(w, path, c);
+    if (!e && c->decide)
+        e = c->decide(c->decide_arg, ret);
+    if (e)
+        return withdraw(w, path, c, ret, e);
+    *ret = SC_COMMITTED;
+    e = finish(w, c, l);
+    if (!e)
+        e = remove_intent(w, path);
+    return e ? sc_commit_incomplete(w->store.folder, "correct the cause, and the next statement completes it", e)
+             : NULL;
+}
+
+struct sc_error *sc_intent_run(struct sc_warehouse *w, const struct sc_change *change, const struct sc_locker *l,
+                               enum sc_commit_outcome *ret) {
+    const bool has_steps = w->store.folder && change->entries.n + change->obsolete.n + (change->decide != NULL) > 1;
     struct sc_arena a = {0};
-    struct sc_error *e = run(&a, w, change, l);
+    *ret = SC_NOT_COMMITTED;
+    struct sc_error *e = (has_steps ? run_with_intent : run_directly)(&a, w, change, l, ret);
     sc_arena_free(&a);
     return e;
 }

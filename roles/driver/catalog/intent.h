@@ -9,7 +9,8 @@
 
 /* Carries the change out; a catalog in memory has no intent and no entries on disk. If this fails after the change's
  * `decide`, the change is completed by the next recovery. */
-struct sc_error *sc_intent_run(struct sc_warehouse *w, const struct sc_change *change, const struct sc_locker *l);
+struct sc_error *sc_intent_run(struct sc_warehouse *w, const struct sc_change *change, const struct sc_locker *l,
+                               enum sc_commit_outcome *ret);
 /* Completes the change of a dead process if its evidence exists, and else forgets it. If it cannot store the entries,
  * *ret_unfinished, in `a`, is the change. */
 struct sc_error *sc_intent_recover(struct sc_arena *a, struct sc_warehouse *w, const struct sc_locker *l,

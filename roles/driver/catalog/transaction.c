@@ -294,9 +294,9 @@ struct external_commit {
     const struct sc_change *change;
 };
 
-static struct sc_error *commit_externally(void *arg) {
+static struct sc_error *commit_externally(void *arg, enum sc_commit_outcome *ret) {
     const struct external_commit *c = arg;
-    struct sc_error *e = sc_external_commit(c->external, c->change);
+    struct sc_error *e = sc_external_commit(c->external, c->change, ret);
     sc_external_forget(c->external);
     return e;
 }
@@ -308,11 +308,12 @@ static struct sc_error *carry_out(struct sc_txn *t, struct sc_warehouse *w, cons
                                     .remove_if_empty = change->remove_if_empty,
                                     .decide = commit_externally,
                                     .decide_arg = &external};
-    return sc_intent_run(w, t->external ? &steps : change, &t->locker);
+    return sc_intent_run(w, t->external ? &steps : change, &t->locker, &t->outcome);
 }
 
 struct sc_error *sc_txn_commit(struct sc_txn *t, const struct sc_change *change) {
     struct sc_warehouse *w = sc_catalog_warehouse(t->catalog);
+    t->outcome = SC_NOT_COMMITTED;
     if (t->hold != SC_TXN_EXCLUSIVE)
         return SC_ERR(INTERNAL_ERROR, {"message", "The catalog was changed without its lock."});
     SC_TRY(sc_lock_check(t->locker.storage, t->lock));
@@ -322,11 +323,13 @@ struct sc_error *sc_txn_commit(struct sc_txn *t, const struct sc_change *change)
     for (size_t i = 0; i < change->entries.n && !e; i++) {
         warn_of_secret(t, &change->entries.v[i]);
         e = t->external ? NULL : sc_catalog_set(t->catalog, &change->entries.v[i]);
+        if (e && !w->store.folder) /* the memory was its only place */
+            t->outcome = i || change->decide || change->obsolete.n ? SC_COMMIT_UNKNOWN : SC_NOT_COMMITTED;
     }
     if (e)
         sc_warehouse_invalidate(w);
-    t->has_committed |= !e;
-    return e;
+    t->has_committed |= t->outcome == SC_COMMITTED;
+    return sc_commit_report(t->outcome, t->locker.warner, e);
 }
 
 struct sc_error *sc_txn_put(struct sc_txn *t, struct sc_entry entry) {

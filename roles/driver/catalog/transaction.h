@@ -11,6 +11,7 @@
 #include "base/vec.h"
 #include "catalog.h"
 #include "roles/driver/commit/lock.h"
+#include "roles/driver/commit/protocol.h"
 
 enum sc_entry_kind { SC_ENTRY_SCHEMA, SC_ENTRY_TABLE, SC_ENTRY_FUNCTION };
 
@@ -35,9 +36,9 @@ struct sc_change {
     SC_VEC(struct sc_entry) entries; /* stored or removed, in this order */
     SC_VEC(struct sc_str) obsolete;  /* paths to remove afterwards */
     struct sc_str remove_if_empty;   /* a directory, last of all */
-    /* Optional: the atomic step in the file system that the change stands or falls with. It must change nothing if it
-     * fails. Once it has succeeded, one of the paths in `evidence` exists; before, none does. */
-    struct sc_error *(*decide)(void *arg);
+    /* Optional: the atomic step in the file system that the change stands or falls with. *ret is
+     * SC_NOT_COMMITTED at first. Once it has committed, one of the paths in `evidence` exists; before, none does. */
+    struct sc_error *(*decide)(void *arg, enum sc_commit_outcome *ret);
     void *decide_arg;
     struct sc_str evidence[2];
     const struct sc_table *written; /* whose rows change; may be NULL */
@@ -67,6 +68,7 @@ struct sc_txn {
     struct sc_external *external; /* NULL: the catalog has no metastore */
     SC_VEC(struct sc_txn_read) reads;
     bool has_committed;
+    enum sc_commit_outcome outcome; /* of the statement's last commit, in the catalog or elsewhere */
     /* Private. */
     enum sc_txn_hold hold;
     bool reading; /* the lock is held for sc_txn_read_begin */
@@ -103,6 +105,7 @@ void sc_txn_read_end(struct sc_txn *t);
 bool sc_txn_is_stale(struct sc_txn *t);
 /* WRITE_CONFLICT unless a write to `target` of what the statement read has a place in the serial order. */
 struct sc_error *sc_txn_validate(struct sc_txn *t, const struct sc_table *target, bool only_appends);
+/* Sets t->outcome, which its error obeys. */
 struct sc_error *sc_txn_commit(struct sc_txn *t, const struct sc_change *change);
 /* Commits one entry. */
 struct sc_error *sc_txn_put(struct sc_txn *t, struct sc_entry entry);

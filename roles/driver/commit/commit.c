@@ -219,6 +219,16 @@ struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix) {
 
 /* ---- doing it ---- */
 
+/* Durably, or it could return after a crash, when the staged files are gone. */
+static bool withdraws_journal(struct sc_commit *c) {
+    const struct sc_storage *s = c->storage;
+    struct sc_error *e = s->remove(s->self, c->evidence[0]);
+    if (!e)
+        e = s->sync(s->self, c->folder);
+    sc_error_free(e);
+    return !e;
+}
+
 struct sc_error *sc_commit_decide(struct sc_commit *c, bool always) {
     const struct sc_storage *s = c->storage;
     SC_TRY(sc_lock_check(s, c->owner));
@@ -228,38 +238,49 @@ struct sc_error *sc_commit_decide(struct sc_commit *c, bool always) {
     struct sc_error *e = s->sync(s->self, c->path); /* the staging directory itself */
     if (!e && c->files.n && !c->uploads) /* a journal that survived without the staged names would commit only a part */
         e = s->sync(s->self, c->folder);
-    if (!e)
-        e = sc_journal_write(s, c->evidence[0], &c->journal);
-    if (e) { /* durably, or it could return after a crash, when the staged files are gone */
-        sc_error_free(s->remove(s->self, c->evidence[0]));
-        sc_error_free(s->sync(s->self, c->folder));
+    SC_TRY(e);
+    e = sc_journal_write(s, c->evidence[0], &c->journal);
+    c->outcome = !e ? SC_COMMITTED : withdraws_journal(c) ? SC_NOT_COMMITTED : SC_COMMIT_UNKNOWN;
+    c->journaled = c->outcome != SC_NOT_COMMITTED;
+    return c->outcome == SC_COMMIT_UNKNOWN ? sc_commit_unknown(SC_F(SC_STR_FMT, SC_STR_ARG(c->path)), e) : e;
+}
+
+/* After a failure without a journal: nothing rather than a part. What was removed cannot come back. */
+static enum sc_commit_outcome undo(struct sc_commit *c) {
+    const struct sc_storage *s = c->storage;
+    bool is_undone = true;
+    for (size_t i = 0; i < c->journal.moves.n; i++) {
+        struct sc_str path = sc_path_join(c->a, c->path, c->journal.moves.v[i].to);
+        struct sc_error *e = path.p ? s->remove(s->self, path) : sc_error_no_memory();
+        is_undone &= !e;
+        sc_error_free(e);
     }
-    c->journaled = !e;
-    return e;
+    struct sc_error *unread = is_undone && c->removals.n ? sc_path_exists(s, c->removals.v[0], &is_undone) : NULL; /* they go in order */
+    sc_error_free(unread);
+    return is_undone && !unread ? SC_NOT_COMMITTED : SC_COMMIT_UNKNOWN;
 }
 
 struct sc_error *sc_commit_apply(struct sc_commit *c) {
     struct sc_error *e = sc_journal_apply(c->a, c->storage, c->path, &c->journal, c->durable != SC_VOLATILE, false);
     c->applied = !e;
-    if (e && c->uploads && e->cls == SC_E_WRITE_CONFLICT) { /* rolled back */
+    c->outcome = SC_COMMITTED;
+    if (!e)
+        return NULL;
+    if (c->uploads && e->cls == SC_E_WRITE_CONFLICT) { /* rolled back */
         struct sc_error *kept = c->journaled ? c->storage->remote->remove_files(c->storage->self, c->evidence, 1) : NULL;
         c->journaled = kept != NULL;
+        c->outcome = SC_NOT_COMMITTED;
         sc_error_free(kept);
         return e;
     }
-    if (e && c->journaled && c->rolls_back) { /* unless another writer may be completing it */
+    if (c->journaled && c->rolls_back) { /* unless another writer may be completing it */
         struct sc_error *kept = sc_lock_check(c->storage, c->directory);
         kept = kept ? kept : c->storage->remove(c->storage->self, c->evidence[0]);
         c->journaled = kept != NULL;
         sc_error_free(kept);
     }
-    if (e && c->journaled)
-        return sc_error_because(SC_ERR(INCOMPLETE_COMMIT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(c->path))},
-                                       {"remedy", "correct the cause, and the next statement on it completes the write"}), e);
-    for (size_t i = 0; i < c->journal.moves.n && e; i++) { /* nothing rather than a part */
-        struct sc_str path = sc_path_join(c->a, c->path, c->journal.moves.v[i].to);
-        if (path.p)
-            sc_error_free(c->storage->remove(c->storage->self, path));
-    }
+    if (c->journaled)
+        return sc_commit_incomplete(SC_F(SC_STR_FMT, SC_STR_ARG(c->path)), "correct the cause, and the next statement on it completes the write", e);
+    c->outcome = undo(c);
     return e;
 }

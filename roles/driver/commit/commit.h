@@ -14,6 +14,7 @@
 
 #include "directory.h"
 #include "journal.h"
+#include "protocol.h"
 
 struct sc_commit_file {
     struct sc_str name;      /* in the job's folder */
@@ -44,6 +45,7 @@ struct sc_commit {
     bool rolls_back; /* if a step fails, even after the commit point; only without removals */
     /* After sc_commit_plan: once the write has committed, at least one of these paths exists. */
     struct sc_str evidence[2];
+    enum sc_commit_outcome outcome; /* as of sc_commit_decide or sc_commit_apply */
     /* Private. */
     struct sc_locker locker;
     enum sc_recovery recovery;
@@ -66,7 +68,8 @@ struct sc_error *sc_commit_add_file(struct sc_commit *c, struct sc_commit_file *
 struct sc_error *sc_commit_lock(struct sc_commit *c);
 /* `suffix`: ".snappy.parquet". WRITE_CONFLICT if somebody has removed staged files. */
 struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix);
-/* `always`: something else depends on the commit point, so even a single step needs a journal. On error nothing has changed. */
+/* `always`: something else depends on the commit point, so even a single step needs a journal. On error nothing has changed,
+ * unless the outcome is unknown. */
 struct sc_error *sc_commit_decide(struct sc_commit *c, bool always);
 /* INCOMPLETE_COMMIT if it fails with a journal, which then stays for the next statement on the table. */
 struct sc_error *sc_commit_apply(struct sc_commit *c);

@@ -52,7 +52,7 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
     case SC_S_MAINTAIN:
         return sc_run_maintain(x, &s->maintenance);
     case SC_S_CALL:
-        return call(x, s);
+        return sc_run_committing(x, s, call);
     case SC_S_INSERT:
         return sc_run_insert(x, s);
     case SC_S_TRUNCATE:
@@ -64,7 +64,7 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
     case SC_S_ALTER:
         return sc_run_uncaching(x, s, sc_run_alter);
     case SC_S_MODIFY:
-        return sc_run_modify(x, s);
+        return sc_run_committing(x, s, sc_run_modify);
     case SC_S_SHOW:
         return sc_run_show(x, s);
     case SC_S_DESCRIBE:

@@ -1,13 +1,14 @@
 /* A statement's use of a metastore. It belongs to one thread; calls block, and results lie in its arena.
  *
- * A server that cannot be reached is METASTORE_UNAVAILABLE, and one that refuses is METASTORE_REFUSED. After
- * STORAGE_OUTCOME_UNKNOWN a change may have been made, and after any other error it has not. Names are in lower case.
- */
+ * A server that cannot be reached is METASTORE_UNAVAILABLE, one that refuses is METASTORE_REFUSED, and a change without
+ * a reply is STORAGE_OUTCOME_UNKNOWN. A refused change may have been made too, so changes go through changes.h. Names
+ * are in lower case. */
 #ifndef SC_METASTORE_METASTORE_H
 #define SC_METASTORE_METASTORE_H
 
 #include "base/cancel.h"
 #include "base/storage.h"
+#include "base/warn.h"
 #include "filter.h"
 #include "roles/common/conf/conf.h"
 
@@ -30,6 +31,7 @@ struct sc_metastore_env { /* all is borrowed */
     struct sc_str catalog;           /* its name in statements */
     const struct sc_option *options; /* of an Iceberg catalog; they come before `conf` */
     uint32_t n_options;
+    const struct sc_warner *warner; /* may be NULL */
 };
 
 struct sc_metastore {

@@ -1,5 +1,7 @@
 #include "memory.h"
 
+#include "roles/driver/commit/protocol.h"
+
 static bool take(struct sc_arena_bank *b, size_t bytes) {
     struct sc_statement_memory *m = SC_CONTAINER_OF(b, struct sc_statement_memory, bank);
     m->refused = m->refused || !m->driver->take(m->driver, bytes);
@@ -36,7 +38,7 @@ struct sc_error *sc_statement_memory_check(const struct sc_arena *a, struct sc_e
     if (!a->bank || a->bank->take != take)
         return e;
     const struct sc_statement_memory *m = SC_CONTAINER_OF(a->bank, struct sc_statement_memory, bank);
-    if (!m->refused || (e && e->cls == SC_E_INCOMPLETE_COMMIT)) /* that the write counts must not be hidden */
+    if (!m->refused || sc_commit_is_reported(e))
         return e;
     sc_error_free(e);
     return SC_ERR(DRIVER_MEMORY, {"usedBytes", SC_F("%zu", m->held)}, {"limitBytes", SC_F("%zu", m->driver->most)});

@@ -1,6 +1,8 @@
 /* Results: a query's batches from its cursor, a command's rows made into batches. */
 #include "run.h"
 
+#include "roles/common/expr/eval/program.h"
+
 #define ROWS 1024u
 
 struct sc_error *sc_run_columns(struct sc_run *x, const char *const *names) {
@@ -58,9 +60,52 @@ static struct sc_error *next_rows(struct sc_result *r, const struct sc_batch **r
     return NULL;
 }
 
+struct value_cursor {
+    struct sc_cursor cursor; /* first */
+    struct sc_result *r;
+    const struct sc_value *const *rows;
+    size_t n;
+};
+
+static struct sc_error *next_values(struct sc_cursor *cursor, const struct sc_batch **ret) {
+    struct value_cursor *c = (struct value_cursor *)cursor;
+    struct sc_result *r = c->r;
+    const struct sc_value *values[ROWS];
+    *ret = NULL;
+    if (!c->n) return NULL;
+    sc_arena_reset(&r->batch_mem);
+    r->batch = (struct sc_batch){.rows = (uint32_t)SC_MIN(c->n, (size_t)ROWS), .n_cols = r->schema.n, .cols = SC_NEW_N(&r->batch_mem, struct sc_vec, r->schema.n)};
+    SC_TRY_ALLOC(r->batch.cols);
+    for (uint32_t k = 0; k < r->schema.n; k++) {
+        for (uint32_t i = 0; i < r->batch.rows; i++) values[i] = &c->rows[i][k];
+        SC_TRY(sc_literal_vec(&r->batch_mem, r->schema.fields[k].type, values, r->batch.rows, &r->batch.cols[k]));
+    }
+    c->rows += r->batch.rows;
+    c->n -= r->batch.rows;
+    *ret = &r->batch;
+    return NULL;
+}
+
+static void close_values(struct sc_cursor *cursor) { (void)cursor; }
+
+static const struct sc_op_figures *no_figures(struct sc_cursor *cursor, uint32_t *ret_n) {
+    (void)cursor;
+    *ret_n = 0;
+    return NULL;
+}
+
+struct sc_error *sc_run_result(struct sc_run *x, struct sc_schema schema, const struct sc_value *const *rows, size_t n) {
+    struct value_cursor *c = SC_NEW(x->a, struct value_cursor);
+    SC_TRY_ALLOC(c);
+    *c = (struct value_cursor){{next_values, close_values, no_figures}, x->r, rows, n};
+    x->r->schema = schema;
+    x->r->cursor = &c->cursor;
+    return NULL;
+}
+
 struct sc_error *sc_result_next(struct sc_result *r, const struct sc_batch **ret) {
     if (r->inner) return sc_result_next(r->inner, ret);
-    SC_TRY(sc_cancel_check(r->cancel));
+    if (r->outcome != SC_COMMITTED) SC_TRY(sc_cancel_check(r->cancel));
     SC_TRY(r->cursor ? r->cursor->next(r->cursor, ret) : next_rows(r, ret));
     if (*ret) r->rows += sc_batch_count(*ret);
     r->last = sc_now(r->clock);
@@ -69,6 +114,7 @@ struct sc_error *sc_result_next(struct sc_result *r, const struct sc_batch **ret
 
 const struct sc_schema *sc_result_schema(const struct sc_result *r) { return r->inner ? sc_result_schema(r->inner) : &r->schema; }
 enum sc_result_style sc_result_style(const struct sc_result *r) { return r->inner ? sc_result_style(r->inner) : (enum sc_result_style)r->style; }
+bool sc_result_has_committed(const struct sc_result *r) { return r->inner ? sc_result_has_committed(r->inner) : r->outcome == SC_COMMITTED; }
 uint64_t sc_result_rows(const struct sc_result *r) { return r->inner ? sc_result_rows(r->inner) : r->rows; }
 sc_ms sc_result_elapsed_ms(const struct sc_result *r) { return (r->inner ? r->inner->last : r->last) - r->start; }
 

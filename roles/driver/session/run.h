@@ -62,6 +62,7 @@ struct sc_result {
     const struct sc_clock *clock;
     sc_ms start, last;
     uint64_t rows;
+    enum sc_commit_outcome outcome; /* the statement's, once it has ended */
     struct sc_query query;
     struct sc_cursor *cursor; /* of a query */
     struct sc_early_rows *early; /* takes the rows that are ready before its job ends; may be NULL */
@@ -99,6 +100,11 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
                               struct sc_run *x);
 void sc_run_end(struct sc_run *x, const struct sc_error *why); /* why NULL: it has succeeded */
 
+/* For a part of a statement that makes at most one commit which counts, and does nothing essential after it: its error
+ * obeys that commit's outcome (commit/protocol.c). */
+struct sc_error *sc_run_committing(struct sc_run *x, const struct sc_ast_statement *s,
+                                   struct sc_error *(*part)(struct sc_run *x, const struct sc_ast_statement *s));
+
 /* ---- current.c ---- */
 struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s);
 
@@ -115,6 +121,8 @@ struct sc_error *sc_text_expand(const struct sc_conf *conf, struct sc_arena *a, 
 struct sc_error *sc_run_columns(struct sc_run *x, const char *const *names);
 /* One cell a column, copied; booleans as "true" and "false". */
 struct sc_error *sc_run_row(struct sc_run *x, const struct sc_str *cells);
+/* Instead of both: rows of any types, which are borrowed. No job runs, so a statement that has committed can give them. */
+struct sc_error *sc_run_result(struct sc_run *x, struct sc_schema schema, const struct sc_value *const *rows, size_t n);
 
 /* ---- variables.c ---- */
 void sc_var_scope_clear(struct sc_var_scope *s);

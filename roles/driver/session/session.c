@@ -89,7 +89,15 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
 
 void sc_run_end(struct sc_run *x, const struct sc_error *why) {
     sc_txn_unlock(&x->txn);
+    x->r->outcome = x->txn.outcome;
     sc_execution_end(x->own.execution, why);
+}
+
+struct sc_error *sc_run_committing(struct sc_run *x, const struct sc_ast_statement *s,
+                                   struct sc_error *(*part)(struct sc_run *x, const struct sc_ast_statement *s)) {
+    x->txn.outcome = SC_NOT_COMMITTED;
+    struct sc_error *e = part(x, s);
+    return sc_commit_report(x->txn.outcome, x->reader.warner, e);
 }
 
 void sc_session_set_owner(struct sc_session *s, struct sc_job_owner *owner) { s->owner = owner; }

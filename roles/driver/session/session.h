@@ -62,6 +62,7 @@ const struct sc_schema *sc_result_schema(const struct sc_result *r);
 enum sc_result_style sc_result_style(const struct sc_result *r);
 /* *ret NULL at the end; valid until the next call. */
 struct sc_error *sc_result_next(struct sc_result *r, const struct sc_batch **ret);
+bool sc_result_has_committed(const struct sc_result *r); /* then a cancellation no longer ends it */
 uint64_t sc_result_rows(const struct sc_result *r);  /* fetched so far */
 sc_ms sc_result_elapsed_ms(const struct sc_result *r); /* from the statement's start to the last call of sc_result_next */
 void sc_result_free(struct sc_result *r);

@@ -1,12 +1,30 @@
 #include "change.h"
 
+struct commit {
+    struct sc_commit_loop loop;
+    enum sc_commit_outcome *outcome;
+};
+
+static struct sc_error *decide(void *arg, enum sc_commit_outcome *ret) {
+    const struct commit *c = arg;
+    struct sc_error *e = sc_commit_retry(&c->loop, ret);
+    *c->outcome = *ret;
+    return e;
+}
+
 struct sc_error *sc_table_change_commit(struct sc_run *x, const struct sc_table_change *change,
-                                        struct sc_error *(*commit)(void *arg), void *arg, struct sc_str evidence) {
+                                        struct sc_commit_loop loop, struct sc_str evidence,
+                                        enum sc_commit_outcome *ret) {
+    struct commit commit = {loop, ret};
     struct sc_entry entry = sc_entry_of_table(change->table);
     struct sc_schema_info schema;
     const struct sc_table *current;
+    commit.loop.clock = x->s->env.clock;
+    commit.loop.cancel = x->r->cancel;
+    commit.loop.bank = x->a->bank;
+    *ret = x->txn.outcome = SC_NOT_COMMITTED;
     if (!change->enters_catalog)
-        return commit(arg);
+        return decide(&commit, &x->txn.outcome);
     SC_TRY(sc_run_current(x, change->table, &current));
     SC_TRY(sc_txn_schema(&x->txn, entry.schema, &schema));
     if (current && change->kind != SC_CHANGE_CONVERT)
@@ -15,7 +33,7 @@ struct sc_error *sc_table_change_commit(struct sc_run *x, const struct sc_table_
         return SC_ERR(WRITE_CONFLICT, {"table", sc_table_name(x->a, change->table)},
                       {"reason", "the table was changed"});
     SC_TRY(sc_txn_commit(
-        &x->txn, &(struct sc_change){{&entry, 1}, .decide = commit, .decide_arg = arg, .evidence = {evidence}}));
+        &x->txn, &(struct sc_change){{&entry, 1}, .decide = decide, .decide_arg = &commit, .evidence = {evidence}}));
     sc_txn_unlock(&x->txn);
     return NULL;
 }

@@ -30,8 +30,11 @@ struct sc_table_change {
     bool enters_catalog;        /* `table` is stored with the commit; only CONVERT replaces an entry */
 };
 
-/* Calls commit(arg), which creates the file `evidence`, so that after a crash the catalog agrees with it. */
+/* Runs the loop, whose clock, cancellation and bank it sets, and keeps the outcome in x->txn.outcome. The commit of a
+ * new table creates the file `evidence`, so that after a crash the catalog agrees with it. *ret is the outcome in the
+ * table's own files, which differs from the statement's if the catalog has not followed. */
 struct sc_error *sc_table_change_commit(struct sc_run *x, const struct sc_table_change *change,
-                                        struct sc_error *(*commit)(void *arg), void *arg, struct sc_str evidence);
+                                        struct sc_commit_loop loop, struct sc_str evidence,
+                                        enum sc_commit_outcome *ret);
 
 #endif

@@ -134,7 +134,7 @@ struct sc_provider {
     /* `limit` is for the history, which begins with the newest version. */
     struct sc_error *(*inspect)(struct sc_run *x, const struct sc_table *t, enum sc_metadata_table what, uint64_t limit,
                                 struct sc_metadata_rows *ret);
-    /* Makes the change, with its jobs. After an error, the rows and the definition are as before. */
+    /* Makes the change, with its jobs. x->txn.outcome tells whether an error came before its commit (change.h). */
     struct sc_error *(*change)(struct sc_run *x, const struct sc_table_change *change);
 
     /* ---- each of the rest is optional by itself ---- */

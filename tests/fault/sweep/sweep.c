@@ -16,28 +16,6 @@
 #define REPORTS_MAX 256
 #define PROBLEMS_MAX 40 /* end a sweep: each hang takes a whole deadline */
 
-#define SOURCE "CREATE TABLE s USING parquet AS SELECT id, id + 1 AS v, id % 3 AS p FROM range(6)"
-
-static const struct scenario scenarios[] = {
-    {"overwrite",
-     {SOURCE, "CREATE TABLE t USING parquet PARTITIONED BY (p) AS SELECT id, 2L AS v, id % 2 + 2 AS p FROM range(4)"},
-     "INSERT OVERWRITE t SELECT id, sum(v), p FROM s JOIN range(5) USING (id) GROUP BY id, p",
-     22,
-     44},
-    {"create",
-     {SOURCE},
-     "CREATE TABLE IF NOT EXISTS t USING json OPTIONS (compression 'gzip') PARTITIONED BY (p) "
-     "AS SELECT * FROM s ORDER BY v DESC",
-     TRIAL_NO_TABLE,
-     76},
-    {"append",
-     {"CREATE TABLE s USING json AS SELECT id FROM range(3)",
-      "CREATE TABLE t USING csv AS SELECT 5L AS id, 2L AS v, 1L AS p"},
-     "INSERT INTO t SELECT id, 3, 1 FROM s",
-     11,
-     23},
-};
-
 struct options {
     const char *only;
     unsigned k, deadline_s;
@@ -92,7 +70,7 @@ static bool sweep(const struct scenario *scenario, enum inject_kind kind, bool i
                    is_persistent ? "persistent" : "once");
     if (!strstr(name, options->only))
         return true;
-    const size_t n_sweeps = MODES * SC_COUNTOF(scenarios);
+    const size_t n_sweeps = MODES * n_scenarios;
     const double end = now_s() + options->seconds / (double)n_sweeps;
     *trial = (struct trial){.plan.kind = kind};
     trial_prepare(scenario, trial);
@@ -158,7 +136,7 @@ int main(int argc, char **argv) {
     }
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     bool ok = true;
-    for (size_t i = 0; i < SC_COUNTOF(scenarios); i++)
+    for (size_t i = 0; i < n_scenarios; i++)
         for (unsigned mode = 0; mode < MODES; mode++)
             ok &= sweep(&scenarios[i], mode / 2 ? INJECT_MEMORY : INJECT_IO, mode % 2, &options, trial);
     trial_remove(directory);

@@ -21,6 +21,7 @@
 #define SAVED "saved"
 #define LOCAL "local"
 #define UNKNOWN INT64_C(-2) /* in place of a sum */
+#define OLD_S 1600000000    /* the time of the initial files, which upkeep may therefore delete */
 #define UV_POOL_THREADS 4   /* libuv keeps them once it has started them */
 
 static struct trial *current;
@@ -57,6 +58,7 @@ static int copy_entry(const char *path, const struct stat *s, int kind, struct F
     const int from = open(path, O_RDONLY);
     const int to = open(target, O_WRONLY | O_CREAT, 0600);
     const ssize_t copied = sendfile(to, from, NULL, (size_t)s->st_size);
+    futimens(to, (struct timespec[]){{OLD_S}, {OLD_S}});
     close(from);
     close(to);
     return copied != s->st_size;
@@ -87,9 +89,15 @@ static void restore(void) {
     initial_hash = hash_warehouse();
 }
 
+/* Where a log says which files count, what a failed write could not delete is left to the table's upkeep. */
+static bool may_leave_files(void) {
+    return current->plan.kind == INJECT_IO &&
+           (!access(WAREHOUSE "/t/_delta_log", F_OK) || !access(WAREHOUSE "/t/metadata", F_OK));
+}
+
 static int refuse_temporary(const char *path, const struct stat *s, int kind, struct FTW *where) {
     (void)s, (void)kind;
-    if (strstr(path + where->base, "_temporary") || strstr(path + where->base, ".tmp"))
+    if (strstr(path + where->base, "_temporary") || (strstr(path + where->base, ".tmp") && !may_leave_files()))
         fail("a temporary file outlives the next write: %s", path);
     return 0;
 }
@@ -107,17 +115,26 @@ static unsigned count_entries(const char *path) {
 /* ---- statements ---- */
 
 static sparkc_session *open_session(sparkc_error **error) {
-    static const char *const settings[] = {"spark.master",
-                                           "local[1]",
-                                           "spark.ui.enabled",
-                                           "false",
-                                           "spark.local.dir",
-                                           LOCAL,
-                                           "spark.sql.catalogImplementation",
-                                           "hive",
-                                           "spark.sql.warehouse.dir",
-                                           WAREHOUSE,
-                                           NULL};
+    char directory[PATH_MAX];
+    if (!getcwd(directory, sizeof directory))
+        abort();
+    const char *const settings[] = {"spark.master",
+                                    "local[1]",
+                                    "spark.ui.enabled",
+                                    "false",
+                                    "spark.local.dir",
+                                    LOCAL,
+                                    "spark.sql.catalogImplementation",
+                                    "hive",
+                                    "spark.sql.warehouse.dir",
+                                    WAREHOUSE,
+                                    "spark.sql.catalog.here",
+                                    "org.apache.iceberg.spark.SparkCatalog",
+                                    "spark.sql.catalog.here.type",
+                                    "hadoop",
+                                    "spark.sql.catalog.here.warehouse",
+                                    directory,
+                                    NULL};
     return sparkc_open(settings, error);
 }
 
@@ -148,11 +165,12 @@ static bool has_lost_executor(const sparkc_error *error) {
     return current->plan.kind == INJECT_MEMORY && strstr(sparkc_error_message(error), "the local executor has stopped");
 }
 
-static int64_t read_table(sparkc_session *session) {
+static int64_t read_table(sparkc_session *session, const struct scenario *scenario) {
     struct ArrowArrayStream rows;
     struct ArrowArray batch;
     sparkc_error *error = NULL;
-    if (!sparkc_sql(session, "SELECT coalesce(sum(id * v + p), 0) FROM t", &rows, &error)) {
+    const char *probe = scenario->probe ? scenario->probe : "SELECT coalesce(sum(id * v + p), 0) FROM t";
+    if (!sparkc_sql(session, probe, &rows, &error)) {
         const int64_t outcome = has_lost_executor(error) ? UNKNOWN : TRIAL_NO_TABLE;
         if (outcome != UNKNOWN && strcmp(sparkc_error_class(error), "TABLE_OR_VIEW_NOT_FOUND") != 0)
             fail("the table is unreadable: [%s] %s", sparkc_error_class(error), sparkc_error_message(error));
@@ -170,8 +188,11 @@ static int64_t read_table(sparkc_session *session) {
 /* ---- checks ---- */
 
 static void check_error(const sparkc_error *error) {
-    static const char *const expected[] = {"OUT_OF_MEMORY", "UNABLE_TO_ACQUIRE_MEMORY", "IO_ERROR", "INCOMPLETE_COMMIT",
-                                           "TASK_FAILED"};
+    static const char *const expected[] = {"OUT_OF_MEMORY", "UNABLE_TO_ACQUIRE_MEMORY", "IO_ERROR", "TASK_FAILED"};
+    current->has_succeeded = !strcmp(sparkc_error_class(error), "INCOMPLETE_COMMIT"); /* the next statement does that */
+    current->may_have_committed = !strcmp(sparkc_error_class(error), "COMMIT_STATE_UNKNOWN");
+    if (current->has_succeeded || current->may_have_committed)
+        return;
     for (size_t i = 0; i < sizeof expected / sizeof *expected; i++)
         if (!strcmp(sparkc_error_class(error), expected[i]))
             return;
@@ -183,8 +204,10 @@ static void check_error(const sparkc_error *error) {
 }
 
 static int64_t check_table(sparkc_session *session, const struct scenario *scenario) {
-    const int64_t sum = read_table(session);
-    if (sum != UNKNOWN && sum != scenario->after && (current->has_succeeded || sum != scenario->before))
+    const int64_t sum = read_table(session, scenario);
+    const bool is_as_reported = sum == (current->has_succeeded ? scenario->after : scenario->before) ||
+                                (current->may_have_committed && sum == scenario->after);
+    if (sum != UNKNOWN && !is_as_reported)
         fail("the table is wrong after a write that %s: its sum is %lld",
              current->has_succeeded ? "succeeded" : "failed", (long long)sum);
     return sum;
@@ -229,6 +252,8 @@ static void run_checked(const struct scenario *scenario) {
     sparkc_session *session = must_open_session();
     if (check_table(session, scenario) != sum && sum != UNKNOWN)
         fail("the next session sees another table than the writer's");
+    if (current->plan.is_persistent && scenario->before == TRIAL_NO_TABLE && !execute(session, scenario->write, NULL))
+        trial_remove(WAREHOUSE "/t"); /* nothing could clean up, and the error asks for this */
     must_execute(session, scenario->write);
     must_execute(session, "INSERT INTO t VALUES (0, 0, 0)"); /* that one may have found nothing to do */
     sparkc_close(session);
@@ -268,7 +293,7 @@ void trial_prepare(const struct scenario *scenario, struct trial *trial) {
     sparkc_session *session = must_open_session();
     for (const char *const *sql = scenario->setup; *sql; sql++)
         must_execute(session, *sql);
-    if (read_table(session) != scenario->before)
+    if (read_table(session, scenario) != scenario->before)
         fail("the setup gives another table than expected");
     sparkc_close(session);
     copy_tree(WAREHOUSE, SAVED);

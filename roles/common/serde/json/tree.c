@@ -23,8 +23,8 @@ static bool is_wanted(const struct sc_json_projection *p, const struct json *j, 
         return true;
     for (uint32_t i = 0; i < p->n_keys; i++)
         if (sc_str_eq(key, p->keys[i]))
-            return true;
-    return false;
+            return !p->omits;
+    return p->omits;
 }
 
 static void skip_value(struct json *j) {

@@ -20,6 +20,7 @@ struct sc_json_projection {
     uint32_t depth; /* 1: the root's members; 0: nothing is left out */
     const struct sc_str *keys;
     uint32_t n_keys;
+    bool omits; /* the members with these keys are the ones that are left out */
 };
 
 /* The same, but at one depth only members with those keys are kept, and the others are not fully validated. */

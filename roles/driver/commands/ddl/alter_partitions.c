@@ -182,9 +182,11 @@ static struct sc_error *drop_partitions(struct alter *c) {
     return NULL;
 }
 
-static struct sc_error *move_directory(void *arg) {
+static struct sc_error *move_directory(void *arg, enum sc_commit_outcome *ret) {
     const struct alter *c = arg;
-    return sc_run_move_directory(c->x, c->move_from, c->move_to);
+    SC_TRY(sc_run_move_directory(c->x, c->move_from, c->move_to));
+    *ret = SC_COMMITTED;
+    return NULL;
 }
 
 static struct sc_error *rename_partition(struct alter *c) {

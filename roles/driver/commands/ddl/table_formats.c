@@ -15,8 +15,11 @@ struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) 
     const struct sc_provider *format = sc_table_format_of(x->s, change.table->format);
     sc_txn_unlock(&x->txn);
     SC_TRY(sc_run_borrow(x, SC_ACCESS_WRITE, &change.table));
-    return format ? format->change(x, &change)
-                  : SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(change.table->format))});
+    if (!format)
+        return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(change.table->format))});
+    x->txn.outcome = SC_NOT_COMMITTED;
+    struct sc_error *e = format->change(x, &change);
+    return sc_commit_report(x->txn.outcome, x->reader.warner, e);
 }
 
 struct sc_error *sc_run_require_files(struct sc_run *x, const struct sc_table *t, const char *command) {

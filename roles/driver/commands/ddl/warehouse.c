@@ -124,9 +124,11 @@ struct move {
     struct sc_str from, to;
 };
 
-static struct sc_error *move_table(void *arg) {
+static struct sc_error *move_table(void *arg, enum sc_commit_outcome *ret) {
     const struct move *m = arg;
-    return sc_run_move_directory(m->x, m->from, m->to);
+    SC_TRY(sc_run_move_directory(m->x, m->from, m->to));
+    *ret = SC_COMMITTED;
+    return NULL;
 }
 
 /* The command has checked that the schema stays. */

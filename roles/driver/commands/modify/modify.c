@@ -61,7 +61,7 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
             return NULL;
         if (!e)
             return report(&m, m.change ? m.change : &(struct sc_row_change){0});
-        if (e->cls != SC_E_CHECKPOINT_LOST || attempts == ATTEMPTS_MAX)
+        if (e->cls != SC_E_CHECKPOINT_LOST || x->txn.outcome != SC_NOT_COMMITTED || attempts == ATTEMPTS_MAX)
             return e;
         sc_error_free(e);
     }

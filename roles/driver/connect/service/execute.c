@@ -81,6 +81,8 @@ static struct sc_error *run_sql(struct sc_request *r, Connect__Relation *input, 
         note_if_parse_error(r, input, e);
         return e;
     }
+    if (sc_result_has_committed(rows))
+        sc_operation_note_change(r);
     e = sc_results_relation(r, rows, ret);
     sc_result_free(rows);
     return e;
@@ -188,6 +190,8 @@ static struct sc_error *unsupported(const Connect__Command *m) {
 /* A command that failed may have changed something too. */
 static struct sc_error *changed(struct sc_request *r, struct sc_error *e) {
     sc_request_changed_session(r);
+    if (!e)
+        sc_operation_note_change(r);
     return e;
 }
 

@@ -40,6 +40,7 @@ struct sc_operation {
     bool finished;  /* nothing more will be produced */
     bool released;  /* nobody will ask for responses again */
     bool abandoned;
+    bool has_changed; /* only the producer uses this */
     bool is_background;
     struct sc_error *error;
     enum sc_phase phase;
@@ -391,7 +392,7 @@ struct sc_error *sc_operation_send(struct sc_request *r, Connect__ExecutePlanRes
     }
     struct sc_error *e = serialize(op, response, batch, x);
     pthread_mutex_lock(&r->server->mutex);
-    if (!e)
+    if (!e && (!op->has_changed || op->released))
         e = sc_cancel_check(&op->cancel);
     if (e) {
         response_unref(x);
@@ -402,6 +403,11 @@ struct sc_error *sc_operation_send(struct sc_request *r, Connect__ExecutePlanRes
     }
     pthread_mutex_unlock(&r->server->mutex);
     return e;
+}
+
+void sc_operation_note_change(struct sc_request *r) {
+    r->operation->has_changed = true;
+    r->cancel = r->planner.cancel = &r->server->shutdown;
 }
 
 void sc_operation_await_release(struct sc_request *r, sc_ms timeout_ms) {

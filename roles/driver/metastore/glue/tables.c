@@ -1,6 +1,7 @@
 /* Databases and tables. */
 #include "base/vec.h"
 #include "client.h"
+#include "roles/driver/metastore/changes.h"
 #include "shapes.h"
 
 #define NO_TABLE SC_STR("")
@@ -154,12 +155,15 @@ static struct sc_error *rename_table(const struct sc_metastore *m, const struct 
     if (from->partition_keys.n || sc_str_ieqc(from->type, SC_METASTORE_MANAGED))
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_metastore_table_name(m, from->database, from->name)},
                       {"operation", "RENAME in Glue, since it is managed or has partitions"});
-    SC_TRY(create_table(m, to));
-    struct sc_error *e = drop_table(m, from, false);
-    if (e && e->cls != SC_E_STORAGE_OUTCOME_UNKNOWN) {
+    enum sc_commit_outcome created = SC_NOT_COMMITTED, dropped = SC_NOT_COMMITTED;
+    SC_TRY(sc_metastore_create_table(m, to, &created));
+    struct sc_error *e = sc_metastore_drop_table(m, from, false, &dropped);
+    if (dropped == SC_NOT_COMMITTED) {
         struct sc_metastore steadfast = *m;
         steadfast.env.cancel = NULL;
-        sc_error_free(drop_table(&steadfast, to, false));
+        struct sc_error *kept = sc_metastore_drop_table(&steadfast, to, false, &dropped);
+        e = kept ? sc_commit_unknown(SC_F("the new name in %s", m->name), e) : e;
+        sc_error_free(kept);
     }
     return e;
 }

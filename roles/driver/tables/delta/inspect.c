@@ -179,8 +179,7 @@ struct sc_error *sc_delta_report(struct sc_run *x, const char *ddl, struct sc_bu
         SC_TRY(to_fields(x->a, object, all.schema.fields, all.schema.n, &row));
         SC_TRY_ALLOC(sc_vec_push(x->a, &all.rows, row));
     }
-    const struct sc_ast_rel body = {.kind = SC_R_LOCAL, .depth = 1, .local = {all.schema, all.rows.n, all.rows.v}};
-    return sc_run_query(x, &(struct sc_ast_query){.depth = 2, .body = &body});
+    return sc_run_result(x, all.schema, all.rows.v, all.rows.n);
 }
 
 /* ---- history ---- */

@@ -404,11 +404,14 @@ static struct sc_error *check_nothing_is_replaced(struct sc_commit *c) {
 
 /* A write without a journal can still be undone after it has been applied, so there the catalog waits for that. So does
  * a metastore, where other engines take a new partition as the sign that its files are complete. */
-static struct sc_error *decide(void *arg) {
+static struct sc_error *decide(void *arg, enum sc_commit_outcome *ret) {
     struct plan *p = arg;
-    SC_TRY(sc_commit_decide(p->c, p->change.entries.n > 0));
-    const bool waits = p->c->durable == SC_VOLATILE || (p->x->txn.external && is_in_catalog(&p->table));
-    return waits ? sc_commit_apply(p->c) : NULL;
+    struct sc_error *e = sc_commit_decide(p->c, p->change.entries.n > 0);
+    const bool waits = p->c->outcome == SC_NOT_COMMITTED || (p->x->txn.external && is_in_catalog(&p->table));
+    if (!e && waits)
+        e = sc_commit_apply(p->c);
+    *ret = p->c->outcome;
+    return e;
 }
 
 static struct sc_error *partition_exists(struct sc_run *x, const struct sc_table *t, struct sc_str name, bool *ret) {
@@ -513,9 +516,14 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
         SC_TRY(check_nothing_is_replaced(c));
     SC_TRY(sc_commit_plan(c, suffix));
     memcpy(p.change.evidence, c->evidence, sizeof c->evidence);
-    SC_TRY(is_in_catalog(now) ? sc_txn_commit(&x->txn, &p.change) : decide(&p));
+    struct sc_error *e = is_in_catalog(now) ? sc_txn_commit(&x->txn, &p.change) : decide(&p, &x->txn.outcome);
+    if (!e && !c->applied) {
+        e = sc_commit_apply(c);
+        x->txn.outcome = c->outcome;
+    }
+    if (x->txn.outcome == SC_NOT_COMMITTED)
+        return e;
     x->txn.has_committed = true;
-    struct sc_error *e = c->applied ? NULL : sc_commit_apply(c);
     sc_cache_refresh_path(x->s->env.runner->cache, o->path);
-    return e;
+    return sc_commit_report(x->txn.outcome, x->reader.warner, e);
 }

@@ -28,9 +28,15 @@ struct sc_error *sc_iceberg_table_open(struct sc_run *x, const struct sc_table *
     *ret = (struct sc_iceberg_table){x, x->a, t};
     SC_TRY_ALLOC(ret->name = t->name.n ? sc_table_name(x->a, t)
                                        : sc_arena_str(x->a, t->path.n || !path ? t->path : path->value).p);
-    SC_TRY(sc_iceberg_load(x, t, &ret->version));
-    SC_TRY(sc_iceberg_metadata_parse(x->a, ret->version.path.p, ret->name, ret->version.json, &ret->metadata));
-    return sc_iceberg_resolve(ret, x->a, ret->metadata.location, &ret->root);
+    return sc_iceberg_table_load(ret, x->a);
+}
+
+struct sc_error *sc_iceberg_table_load(struct sc_iceberg_table *t, struct sc_arena *a) {
+    t->metadata = (struct sc_iceberg_metadata){0};
+    t->root = (struct sc_str){0};
+    SC_TRY(sc_iceberg_load(t->x, a, t->table, &t->version));
+    SC_TRY(sc_iceberg_metadata_parse(a, t->version.path.p, t->name, t->version.json, &t->metadata));
+    return sc_iceberg_resolve(t, t->a, t->metadata.location, &t->root);
 }
 
 struct sc_str sc_iceberg_option(const struct sc_iceberg_table *t, const char *key) {

@@ -29,6 +29,8 @@ static inline int64_t sc_iceberg_now_ms(const struct sc_iceberg_table *t) {
 
 /* Loads the current metadata. After ICEBERG_TABLE_NOT_FOUND, *ret has its members up to the name. */
 struct sc_error *sc_iceberg_table_open(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_table *ret);
+/* Loads it again, into `a`. Only the metadata and the version's text lie there. */
+struct sc_error *sc_iceberg_table_load(struct sc_iceberg_table *t, struct sc_arena *a);
 /* A path that metadata names, as to be opened; NUL-terminated, in `a`. */
 struct sc_error *sc_iceberg_resolve(const struct sc_iceberg_table *t, struct sc_arena *a, struct sc_str written,
                                     struct sc_str *ret);

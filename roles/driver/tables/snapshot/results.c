@@ -52,6 +52,5 @@ struct sc_error *sc_select_counts(struct sc_run *x, const struct sc_named_count 
         row[i].i = (int64_t)counts[i].value;
     }
     *rows = row;
-    const struct sc_ast_rel body = {SC_R_LOCAL, .depth = 1, .local = {{(uint32_t)n, fields}, 1, rows}};
-    return sc_run_query(x, &(struct sc_ast_query){.depth = 2, .body = &body});
+    return sc_run_result(x, (struct sc_schema){(uint32_t)n, fields}, rows, 1);
 }

@@ -1,6 +1,7 @@
 #include "walk.h"
 
 #include "base/remote.h"
+#include "net/store/store.h"
 #include "roles/common/storage/path.h"
 
 #include <sys/stat.h>
@@ -94,6 +95,26 @@ struct sc_error *sc_table_delete_files(const struct sc_storage *s, struct sc_tex
     for (size_t i = 0; i < paths.n; i++)
         SC_TRY(s->remove(s->self, paths.v[i]));
     return NULL;
+}
+
+/* What cannot be deleted is left for VACUUM or remove_orphan_files. */
+void sc_table_discard(struct sc_run *x, const struct sc_storage *s, struct sc_texts files,
+                      struct sc_texts own_directories) {
+    const struct sc_setting finishes = {SC_STR(SC_STORE_FINISHES), SC_STR("true")};
+    if (s->remote && (files.n || own_directories.n))
+        sc_error_free(s->remote->bind(s->self, x->a, &finishes, 1, x->r->cancel, &s));
+    for (size_t from = 0, end; from < files.n; from = end) { /* data and metadata may be in different stores */
+        for (end = from + 1; end < files.n && sc_str_eq(sc_uri_root(files.v[from]), sc_uri_root(files.v[end]));)
+            end++;
+        sc_error_free(sc_table_delete_files(s, (struct sc_texts){files.v + from, end - from}));
+    }
+    for (size_t i = 0; own_directories.n && i < files.n; i++)
+        for (struct sc_str above = sc_path_parent(files.v[i]);
+             sc_path_is_within(above, own_directories.v[own_directories.n - 1], NULL); above = sc_path_parent(above))
+            sc_error_free(s->remove_empty(s->self, above));
+    for (size_t i = 0; i < own_directories.n; i++)
+        if (own_directories.v[i].n)
+            sc_error_free(s->remove_empty(s->self, own_directories.v[i]));
 }
 
 struct sc_error *sc_table_delete_entries(struct sc_arena *a, const struct sc_storage *s,

@@ -24,5 +24,10 @@ struct sc_error *sc_table_walk(const struct sc_table_walker *w, struct sc_str di
 struct sc_error *sc_table_delete_entries(struct sc_arena *a, const struct sc_storage *s,
                                          const struct sc_table_entries *entries);
 struct sc_error *sc_table_delete_files(const struct sc_storage *s, struct sc_texts paths); /* of one store */
+/* After a commit that has surely failed: deletes its files, also if the statement is cancelled. If the table was to be
+ * new, `own_directories` are its root and those directly below that, the root last; they and the files' directories
+ * go if they are empty. An existing table's stay, since other writers may be about to use them. */
+void sc_table_discard(struct sc_run *x, const struct sc_storage *s, struct sc_texts files,
+                      struct sc_texts own_directories);
 
 #endif

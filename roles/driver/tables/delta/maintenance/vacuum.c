@@ -61,6 +61,7 @@ static struct sc_error *begin_record(const struct vacuum *v, const char *operati
     SC_TRY(sc_delta_begin(v->t->x, v->t->change, ret));
     ret->operation = operation;
     ret->only_rearranges = true;
+    ret->is_preliminary = true; /* an error in deleting must be reported, and repeating a VACUUM does no harm */
     SC_TRY(sc_delta_finish_definition(ret));
     return sc_delta_check_store(ret);
 }

@@ -87,7 +87,7 @@ static struct sc_error *write_change(struct sc_row_change *c) {
 static struct sc_error *end(struct sc_row_change *c, struct sc_error *failure) {
     struct sc_delta_modify *m = (struct sc_delta_modify *)c;
     struct sc_error *e = sc_delta_end(&m->t, sc_delta_explain_violation(&m->checks, failure));
-    if (!m->masked.n || !m->t.is_committed) /* VACUUM takes what cannot be deleted */
+    if (!m->masked.n || m->t.outcome == SC_NOT_COMMITTED) /* VACUUM takes what cannot be deleted */
         sc_error_free(sc_table_delete_files(m->t.table.log.env.storage, m->vector_paths));
     sc_buf_free(&m->vectors.content);
     return e;

@@ -30,10 +30,12 @@ static struct sc_error *prepare_row_tracking(struct sc_delta_transaction *t) {
         t->features |= SC_DELTA_BIT(ROW_TRACKING);
         t->is_redefined = true;
         SC_TRY(sc_delta_finish_definition(t));
+        t->is_preliminary = true;
         SC_TRY(sc_delta_commit(t));
     }
     SC_TRY(sc_delta_begin(t->x, t->change, t));
     SC_TRY(give_row_ids(t));
+    t->is_preliminary = true;
     SC_TRY(sc_delta_commit(t));
     SC_TRY(sc_delta_begin(t->x, t->change, t));
     t->is_redefined = true;

@@ -66,7 +66,7 @@ static struct sc_error *publish(struct sc_publisher *publisher, struct sc_run *x
         SC_TRY(sc_delta_set_partition(t, staged->partition, NULL, &f->file));
         SC_TRY(sc_delta_take_statistics(t, staged->statistics));
         SC_TRY(sc_delta_statistics_json(t, staged->rows, &f->file.statistics));
-        if (!sc_vec_push(x->a, job->files, &f->file) || !sc_vec_push(x->a, &t->written, &f->file))
+        if (!sc_vec_push(x->a, job->files, &f->file) || !sc_vec_push(x->a, &t->written, f->file.path))
             return sc_error_no_memory();
     }
     return sc_commit_apply(c);

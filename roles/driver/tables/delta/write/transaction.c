@@ -1,7 +1,7 @@
 #include "base/json_writer.h"
+#include "base/remote.h"
 #include "log/commit.h"
 #include "definition.h"
-#include "net/store/store.h"
 #include "replace.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
@@ -196,31 +196,12 @@ static struct sc_error *prepare(struct sc_delta_transaction *t) {
     }
 }
 
-/* The directories of an existing table stay, since other writers may be about to use them. */
-static void roll_back(const struct sc_delta_transaction *t) {
-    const struct sc_delta_log *log = &t->table.log;
-    const struct sc_storage *s = log->env.storage;
-    const struct sc_setting finishes = {SC_STR(SC_STORE_FINISHES), SC_STR("true")};
-    struct sc_texts paths = {0};
-    if (s->remote) /* a cancelled statement cleans up too */
-        sc_error_free(s->remote->bind(s->self, t->a, &finishes, 1, log->env.cancel, &s));
-    for (size_t i = 0; i < t->written.n; i++)
-        if (!sc_vec_push(t->a, &paths, t->written.v[i]->path))
-            return;
-    sc_error_free(sc_table_delete_files(s, paths));
-    if (t->snapshot)
-        return;
-    for (size_t i = 0; i < paths.n; i++)
-        for (struct sc_str above = sc_path_parent(paths.v[i]); above.n > log->root.n; above = sc_path_parent(above))
-            sc_error_free(s->remove_empty(s->self, above));
-    sc_error_free(s->remove_empty(s->self, log->directory));
-    sc_error_free(s->remove_empty(s->self, log->root));
-}
-
 struct sc_error *sc_delta_end(struct sc_delta_transaction *t, struct sc_error *failure) {
+    struct sc_str directories[] = {t->table.log.directory, t->table.log.root};
     struct sc_error *e = failure ? failure : sc_delta_commit(t);
-    if (e && !t->is_committed)
-        roll_back(t);
+    if (e && t->outcome == SC_NOT_COMMITTED)
+        sc_table_discard(t->x, t->table.log.env.storage, t->written,
+                         (struct sc_texts){directories, t->snapshot ? 0 : SC_COUNTOF(directories)});
     return e;
 }
 

@@ -40,15 +40,16 @@ struct sc_delta_transaction {
     /* The actions. All files are sc_delta_file. */
     bool only_rearranges; /* dataChange is false */
     struct sc_data_files added, removed, changes;
-    struct sc_data_files written; /* those that are deleted unless it commits */
-    struct sc_str app_id;         /* .p NULL: it has no txn action */
+    struct sc_texts written; /* the paths of those that are deleted unless it commits */
+    struct sc_str app_id;    /* .p NULL: it has no txn action */
     int64_t app_version;
     int64_t last_row_id;                     /* -1: none is taken */
     const char *operation;                   /* NULL: there is nothing to commit */
     struct sc_json_tree parameters, metrics; /* objects of strings */
     struct sc_str user_metadata;
-    int64_t version;   /* the next one or, once it has committed, its own */
-    bool is_committed; /* or may be */
+    int64_t version; /* the next one or, once it has committed, its own */
+    enum sc_commit_outcome outcome;
+    bool is_preliminary; /* the statement's work is still to come */
 };
 
 /* An error of that class, with the table's <path>, and a <name> and <detail> that may be left out. */

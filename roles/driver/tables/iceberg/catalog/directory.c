@@ -6,6 +6,7 @@
 #include "metadata_file.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/tables/iceberg/metadata/metadata.h"
 
 #define LOAD_ATTEMPTS 20 /* the newest file of a listing may be removed before it is read */
 
@@ -85,12 +86,12 @@ struct sc_error *sc_iceberg_directory_load(struct sc_run *x, struct sc_iceberg_v
     SC_TRY(metadata_directory(x->a, table, &metadata));
     for (int attempt = 1;; attempt++) {
         struct versions found;
-        SC_TRY(list_versions(x->a, v->storage, metadata, &found));
+        SC_TRY(list_versions(v->a, v->storage, metadata, &found));
         if (found.newest < 0) {
             SC_TRY(check_no_other_catalog(x->a, v->storage, metadata));
             return SC_ERR(ICEBERG_TABLE_NOT_FOUND, {"path", table.p});
         }
-        v->path = found.path;
+        SC_TRY_ALLOC((v->path = sc_arena_str(x->a, found.path)).p);
         v->number = found.newest;
         struct sc_error *e = sc_iceberg_read_metadata(x, v);
         if (!e || e->cls != SC_E_PATH_NOT_FOUND || attempt == LOAD_ATTEMPTS)
@@ -142,11 +143,11 @@ static struct sc_error *write_hint(struct sc_arena *a, const struct sc_storage *
 static struct sc_error *confirm(struct sc_run *x, const struct sc_iceberg_version *ours, int64_t updated_ms,
                                 bool *ret_is_newest) {
     struct sc_iceberg_version newest = {sc_arena_str(x->a, sc_path_parent(sc_path_parent(ours->path))),
-                                        .storage = ours->storage};
+                                        .storage = ours->storage, .a = ours->a};
+    const struct sc_json_tree *document = NULL;
     struct versions found;
-    bool counts = false;
     SC_TRY_ALLOC(newest.path.p);
-    SC_TRY(list_versions(x->a, ours->storage, sc_path_parent(ours->path), &found));
+    SC_TRY(list_versions(ours->a, ours->storage, sc_path_parent(ours->path), &found));
     *ret_is_newest = found.newest == ours->number;
     if (*ret_is_newest && !found.has_twin)
         return NULL;
@@ -154,24 +155,25 @@ static struct sc_error *confirm(struct sc_run *x, const struct sc_iceberg_versio
         SC_TRY(ours->storage->remove(ours->storage->self, ours->path));
     } else {
         SC_TRY(sc_iceberg_directory_load(x, &newest));
-        SC_TRY(sc_iceberg_descends_from(&newest, sc_path_base(ours->path), updated_ms, &counts));
+        SC_TRY(sc_iceberg_outline(ours->a, newest.json, 0, &document));
     }
-    return counts ? NULL : SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", ours->path.p});
+    return sc_iceberg_descends_from(document, sc_path_base(ours->path), updated_ms)
+               ? NULL
+               : sc_commit_unknown(ours->path.p, NULL);
 }
 
-struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, const struct sc_iceberg_version *base, struct sc_str json,
-                                           bool *ret_won) {
+struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, struct sc_iceberg_swap *swap) {
+    const struct sc_iceberg_version *base = swap->base;
     const struct sc_storage *s = base->storage;
-    struct sc_iceberg_version ours = {.number = base->json.n ? base->number + 1 : 1, .storage = s};
+    struct sc_iceberg_version ours = {.number = base->json.n ? base->number + 1 : 1, .storage = s, .a = swap->a};
     struct sc_str metadata = sc_path_parent(base->path);
     struct sc_iceberg_next_file next;
     struct versions found;
     bool is_newest = false;
-    *ret_won = false;
     if (base->number == SC_ICEBERG_FIXED_VERSION)
         return SC_ERR(ICEBERG_OPERATION, {"operation", "change"}, {"tableName", base->path.p},
                       {"reason", "a metadata file is one version of a table. Use its directory or its name"});
-    SC_TRY(sc_iceberg_next_file(x, base, json, &next));
+    SC_TRY(sc_iceberg_next_file(x, swap, &next));
     if (!base->json.n) {
         SC_TRY(metadata_directory(x->a, base->path, &metadata));
         SC_TRY(check_no_other_catalog(x->a, s, metadata));
@@ -180,16 +182,17 @@ struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, const struct sc_ice
     ours.path = sc_str_c(sc_arena_printf(x->a, SC_STR_FMT "/v%" PRId64 "%s" SC_ICEBERG_METADATA_SUFFIX,
                                          SC_STR_ARG(metadata), ours.number, next.is_gzipped ? ".gz" : ""));
     SC_TRY_ALLOC(ours.path.p);
-    SC_TRY(list_versions(x->a, s, metadata, &found));
+    SC_TRY(list_versions(swap->a, s, metadata, &found));
     if (found.newest != (base->json.n ? base->number : -1))
         return NULL;
-    SC_TRY(s->put_if_absent(s->self, ours.path, next.bytes, ret_won));
-    if (!*ret_won)
+    SC_TRY(sc_commit_put(s, ours.path, next.bytes, &swap->outcome));
+    if (swap->outcome != SC_COMMITTED)
         return NULL;
     struct sc_error *e = confirm(x, &ours, next.updated_ms, &is_newest);
-    if (e && e->cls != SC_E_STORAGE_OUTCOME_UNKNOWN)
-        e = sc_error_because(SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", ours.path.p}), e);
-    SC_TRY(e);
+    if (e) {
+        swap->outcome = SC_COMMIT_UNKNOWN;
+        return sc_commit_unknown(ours.path.p, e);
+    }
     if (is_newest)
         sc_error_free(write_hint(x->a, s, metadata, ours.number));
     for (size_t i = 0; i < next.obsolete.n; i++)

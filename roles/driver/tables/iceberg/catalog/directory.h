@@ -14,7 +14,6 @@ struct sc_error *sc_iceberg_directory_is_table(struct sc_arena *a, const struct 
 struct sc_error *sc_iceberg_directory_remove(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory);
 /* These are pointer.h's functions, for a `v` that has its storage, and the directory as its path. */
 struct sc_error *sc_iceberg_directory_load(struct sc_run *x, struct sc_iceberg_version *v);
-struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, const struct sc_iceberg_version *base, struct sc_str json,
-                                           bool *ret_won);
+struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, struct sc_iceberg_swap *swap);
 
 #endif

@@ -211,6 +211,7 @@ static struct sc_error *check_purge(struct sc_run *x, const struct sc_namespace 
                                             "write.folder-storage.path"};
     const struct sc_str directory = v.path;
     struct sc_str value;
+    v.a = x->a;
     SC_TRY(sc_iceberg_directory_load(x, &v));
     SC_TRY(sc_iceberg_version_property(x->a, &v, "gc.enabled", &value));
     if (sc_str_ieqc(value, "false"))
@@ -278,11 +279,11 @@ static struct sc_error *stage(struct sc_run *x, const struct sc_namespace *ns, c
     return NULL;
 }
 
-static struct sc_error *swap(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                             const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won) {
+static struct sc_error *swap_file(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                  struct sc_iceberg_swap *swap) {
     (void)ns;
     (void)t;
-    return sc_iceberg_directory_swap(x, base, json, ret_won);
+    return sc_iceberg_directory_swap(x, swap);
 }
 
 static const struct sc_catalog_ops ops = {
@@ -297,4 +298,4 @@ static const struct sc_catalog_ops ops = {
     .rename_table = rename_table,
 };
 
-const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog = {&ops, load, stage, swap};
+const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog = {&ops, load, stage, swap_file};

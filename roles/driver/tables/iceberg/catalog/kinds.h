@@ -14,11 +14,19 @@ struct sc_iceberg_catalog_kind {
     struct sc_error *(*stage)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                               struct sc_str wanted, struct sc_str metadata, struct sc_iceberg_version *v);
     struct sc_error *(*swap)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                             const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won);
+                             struct sc_iceberg_swap *swap);
     /* Optional: the catalog with the options that its server adds or overrides. */
     struct sc_error *(*configured)(struct sc_run *x, const struct sc_open_catalog *catalog,
                                    struct sc_open_catalog *ret);
 };
+
+/* For `swap` (pointer.c): the base without its snapshots' summaries, in swap->a. That of a new table has no document.
+ */
+struct sc_error *sc_iceberg_swap_base(const struct sc_iceberg_swap *swap, struct sc_iceberg_metadata *ret);
+/* What a table's present document tells of the commit from `base`, which may be NULL, to `next`: by the table's UUID,
+ * and by the snapshot that the commit adds. SC_COMMIT_UNKNOWN if it adds none. */
+enum sc_commit_outcome sc_iceberg_find_commit(const struct sc_json_tree *base, const struct sc_json_tree *next,
+                                              const struct sc_json_tree *now);
 
 extern const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog, sc_iceberg_rest_catalog, sc_iceberg_hive_catalog,
     sc_iceberg_glue_catalog;

@@ -4,7 +4,8 @@
 #include "roles/common/formats/io/pack.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/value/text.h"
-#include "roles/driver/tables/log.h"
+#include "base/json_writer.h"
+#include "roles/driver/tables/iceberg/metadata/metadata.h"
 
 #define BYTES_MAX ((size_t)1 << 30) /* of a file, and of its text */
 #define STEP_BYTES ((size_t)1 << 16)
@@ -50,7 +51,7 @@ static struct sc_error *read_whole(struct sc_run *x, struct sc_file *file, struc
     const uint64_t size = s->size(s->self, file);
     if (!size || size > BYTES_MAX)
         return invalid(v->path, size ? "it is larger than 1 GiB" : "it is empty");
-    char *bytes = sc_arena_alloc(x->a, (size_t)size + 1);
+    char *bytes = sc_arena_alloc(v->a, (size_t)size + 1);
     SC_TRY_ALLOC(bytes);
     bytes[size] = 0;
     v->json = (struct sc_str){bytes, (size_t)size};
@@ -62,47 +63,38 @@ struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_ve
     SC_TRY(v->storage->open(v->storage->self, v->path, x->r->cancel, &file));
     struct sc_error *e = read_whole(x, file, v);
     v->storage->close(v->storage->self, file);
-    return !e && sc_str_starts(v->json, SC_STR("\x1f\x8b")) ? decompress(x->a, v) : e;
+    return !e && sc_str_starts(v->json, SC_STR("\x1f\x8b")) ? decompress(v->a, v) : e;
 }
 
-/* The caller owns *ret. */
-static struct sc_error *parse(struct sc_str path, struct sc_str text, json_t **ret) {
-    json_error_t why;
-    *ret = json_loadb(text.p, text.n, JSON_ALLOW_NUL, &why);
-    if (json_is_object(*ret))
-        return NULL;
-    struct sc_error *e = invalid(path, *ret ? "it is not a JSON object" : why.text);
-    json_decref(*ret);
-    *ret = NULL;
-    return e;
+/* Only the members that a file's place among its versions depends on. */
+static struct sc_error *parse_head(struct sc_arena *a, const struct sc_iceberg_version *v,
+                                   const struct sc_json_tree **ret) {
+    const struct sc_str keys[] = {SC_STR("metadata-log"), SC_STR("last-updated-ms"), SC_STR("properties")};
+    SC_TRY(sc_json_tree_project(a, v->json, &(struct sc_json_projection){1, keys, SC_COUNTOF(keys)}, ret));
+    return *ret && (*ret)->kind == JK_OBJECT ? NULL : invalid(v->path, "it is not a JSON object");
 }
 
-struct sc_error *sc_iceberg_descends_from(const struct sc_iceberg_version *v, struct sc_str name, int64_t updated_ms,
-                                          bool *ret) {
-    json_t *metadata;
-    SC_TRY(parse(v->path, v->json, &metadata));
-    const json_t *log = json_object_get(metadata, "metadata-log");
-    *ret = false;
-    for (size_t i = 0; i < json_array_size(log); i++) {
-        const json_t *entry = json_array_get(log, i);
-        *ret |= sc_str_eq(sc_path_base(sc_log_string(json_object_get(entry, "metadata-file"))), name) &&
-                json_integer_value(json_object_get(entry, "timestamp-ms")) == updated_ms;
-    }
-    json_decref(metadata);
-    return NULL;
+bool sc_iceberg_descends_from(const struct sc_json_tree *document, struct sc_str name, int64_t updated_ms) {
+    SC_JSON_EACH(entry, document, "metadata-log")
+        if (sc_str_eq(sc_path_base(sc_json_get_text(entry, "metadata-file")), name) &&
+            (updated_ms < 0 || sc_json_get_integer(entry, "timestamp-ms", 0) == updated_ms))
+            return true;
+    return false;
 }
 
-static struct sc_str property(const json_t *metadata, const char *key) {
-    return sc_log_string(json_object_get(json_object_get(metadata, "properties"), key));
+static struct sc_str property(const struct sc_json_tree *document, const char *key) {
+    return sc_json_get_text(sc_json_get(document, "properties"), key);
 }
 
 struct sc_error *sc_iceberg_version_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
                                              struct sc_str *ret) {
-    json_t *metadata;
-    SC_TRY(parse(v->path, v->json, &metadata));
-    *ret = sc_arena_str(a, property(metadata, key));
-    json_decref(metadata);
-    return ret->p ? NULL : sc_error_no_memory();
+    struct sc_arena scratch = {.bank = a->bank};
+    const struct sc_json_tree *document;
+    struct sc_error *e = parse_head(&scratch, v, &document);
+    if (!e && !(*ret = sc_arena_str(a, property(document, key))).p)
+        e = sc_error_no_memory();
+    sc_arena_free(&scratch);
+    return e;
 }
 
 /* ---- writing ---- */
@@ -111,7 +103,7 @@ static struct sc_error *bad_property(const char *key, const char *wanted) {
     return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Invalid table property %s", key)}, {"reason", wanted});
 }
 
-static struct sc_error *is_gzipped(const json_t *metadata, bool *ret) {
+static struct sc_error *is_gzipped(const struct sc_json_tree *metadata, bool *ret) {
     const char *key = "write.metadata.compression-codec";
     const struct sc_str codec = property(metadata, key);
     *ret = sc_str_ieqc(codec, "gzip");
@@ -119,83 +111,69 @@ static struct sc_error *is_gzipped(const json_t *metadata, bool *ret) {
 }
 
 /* The log may name any file, such as one of the table that this one was copied from. */
-static struct sc_error *note_obsolete(struct sc_run *x, struct sc_str base, const json_t *entry,
+static struct sc_error *note_obsolete(struct sc_arena *a, struct sc_str base, const struct sc_json_tree *entry,
                                       struct sc_iceberg_next_file *next) {
-    struct sc_str path = sc_arena_str(x->a, sc_log_string(json_object_get(entry, "metadata-file")));
+    struct sc_str path = sc_arena_str(a, sc_json_get_text(entry, "metadata-file"));
     SC_TRY_ALLOC(path.p);
     if (!sc_path_is_absolute(path) || memchr(path.p, 0, path.n))
         return NULL;
-    SC_TRY(sc_path_normalize(x->a, &path));
+    SC_TRY(sc_path_normalize(a, &path));
     if (sc_str_eq(sc_path_parent(path), sc_path_parent(base)) &&
         (sc_str_ends(path, SC_STR(SC_ICEBERG_METADATA_SUFFIX)) ||
          sc_str_ends(path, SC_STR(SC_ICEBERG_METADATA_SUFFIX ".gz"))))
-        SC_TRY_ALLOC(sc_vec_push(x->a, &next->obsolete, path));
+        SC_TRY_ALLOC(sc_vec_push(a, &next->obsolete, path));
     return NULL;
 }
 
-static struct sc_error *extend_log(struct sc_run *x, struct sc_str base, const json_t *old, json_t *new,
+/* `old` is NULL for a new table. */
+static struct sc_error *extend_log(struct sc_run *x, const struct sc_iceberg_swap *swap, const struct sc_json_tree *old,
                                    struct sc_iceberg_next_file *next) {
     const char *key = "write.metadata.previous-versions-max";
+    struct sc_json_tree *new = swap->next->document;
     const bool removes = sc_str_ieqc(property(new, "write.metadata.delete-after-commit.enabled"), "true");
-    const json_t *before = json_object_get(old, "metadata-log");
-    const size_t n = json_array_size(before);
+    const struct sc_json_tree *entry = sc_json_get_first(old, "metadata-log");
     int64_t most = PREVIOUS_VERSIONS;
-    json_t *log = json_array();
-    if (json_object_set_new(new, "metadata-log", log) != 0)
-        return sc_error_no_memory();
+    struct sc_buf log = {0};
     if (property(new, key).p && !sc_parse_i64(property(new, key), false, &most))
         return bad_property(key, "it must be an integer");
-    if (!old)
-        return NULL;
-    for (size_t i = 0; i < n; i++) {
-        if (most > 0 && n - i < (uint64_t)most) {
-            if (json_array_append(log, json_array_get(before, i)) != 0)
-                return sc_error_no_memory();
-        } else if (removes) {
-            SC_TRY(note_obsolete(x, base, json_array_get(before, i), next));
-        }
+    for (int64_t n = sc_json_count(entry); entry && n >= most; n--, entry = entry->next)
+        if (removes)
+            SC_TRY(note_obsolete(swap->a, swap->base->path, entry, next));
+    sc_json_open(&log, NULL, '[');
+    for (; entry; entry = entry->next)
+        sc_json_write_tree(swap->a, &log, NULL, entry);
+    if (old) {
+        sc_json_open(&log, NULL, '{');
+        sc_json_int(&log, "timestamp-ms", sc_json_get_integer(old, "last-updated-ms", 0));
+        sc_json_str(&log, "metadata-file", swap->base->path);
+        sc_json_close(&log, '}');
     }
-    json_t *entry = json_pack("{sIss}", "timestamp-ms", json_integer_value(json_object_get(old, "last-updated-ms")),
-                              "metadata-file", base.p);
-    return json_array_append_new(log, entry) == 0 ? NULL : sc_error_no_memory();
+    sc_json_close(&log, ']');
+    return sc_json_put_value(x->a, new, SC_STR("metadata-log"), &log);
 }
 
-static struct sc_error *encode(struct sc_arena *a, const json_t *metadata, struct sc_iceberg_next_file *next) {
+static struct sc_error *compress(struct sc_arena *a, struct sc_str *bytes) {
     struct sc_packer packer = {0};
     struct sc_buf out = {0};
-    struct sc_error *e = NULL;
-    char *text = json_dumps(metadata, JSON_COMPACT);
-    SC_TRY_ALLOC(text);
-    if (!next->is_gzipped) {
-        sc_put_bytes(&out, text, strlen(text));
-    } else if (!(e = sc_packer_open(SC_PACK_GZIP, &packer))) {
-        e = sc_packer_put(&packer, text, strlen(text), true, &out);
-        sc_packer_close(&packer);
-    }
-    free(text);
+    SC_TRY(sc_packer_open(SC_PACK_GZIP, &packer));
+    struct sc_error *e = sc_packer_put(&packer, bytes->p, bytes->n, true, &out);
+    sc_packer_close(&packer);
     if (!e)
-        return sc_buf_finish(&out, a, &next->bytes);
+        return sc_buf_finish(&out, a, bytes);
     sc_buf_free(&out);
     return e;
 }
 
-struct sc_error *sc_iceberg_next_file(struct sc_run *x, const struct sc_iceberg_version *base, struct sc_str json,
+struct sc_error *sc_iceberg_next_file(struct sc_run *x, const struct sc_iceberg_swap *swap,
                                       struct sc_iceberg_next_file *ret) {
-    json_t *old = NULL;
-    json_t *new;
-    *ret = (struct sc_iceberg_next_file){0};
-    SC_TRY(parse(base->path, json, &new));
-    struct sc_error *e = is_gzipped(new, &ret->is_gzipped);
-    if (!e && base->json.n)
-        e = parse(base->path, base->json, &old);
-    if (!e && old)
+    const struct sc_json_tree *old = NULL, *new = swap->next->document;
+    *ret = (struct sc_iceberg_next_file){.updated_ms = sc_json_get_integer(new, "last-updated-ms", 0)};
+    SC_TRY(is_gzipped(new, &ret->is_gzipped));
+    if (swap->base->json.n) {
+        SC_TRY(parse_head(swap->a, swap->base, &old));
         sc_error_free(is_gzipped(old, &ret->is_gzipped)); /* this commit may be the one that repairs it */
-    if (!e)
-        e = extend_log(x, base->path, old, new, ret);
-    if (!e)
-        e = encode(x->a, new, ret);
-    ret->updated_ms = json_integer_value(json_object_get(new, "last-updated-ms"));
-    json_decref(old);
-    json_decref(new);
-    return e;
+    }
+    SC_TRY(extend_log(x, swap, old, ret));
+    SC_TRY(sc_json_tree_text(swap->a, new, &ret->bytes));
+    return ret->is_gzipped ? compress(swap->a, &ret->bytes) : NULL;
 }

@@ -7,7 +7,7 @@
 
 #define SC_ICEBERG_METADATA_SUFFIX ".metadata.json"
 
-/* Sets v->json from v->path and v->storage, whatever the file's compression. PATH_NOT_FOUND. */
+/* Sets v->json from v->path and v->storage, in v->a, whatever the file's compression. PATH_NOT_FOUND. */
 struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_version *v);
 /* A property of the table, in `a`; empty if it has none. */
 struct sc_error *sc_iceberg_version_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
@@ -20,12 +20,11 @@ struct sc_iceberg_next_file {
     SC_VEC(struct sc_str) obsolete; /* files to remove after the commit, the oldest first; all beside the base */
 };
 
-/* The file for `json` as the successor of `base`, with "metadata-log" brought up to date. The codec is that of the
- * base, if there is one: writers that compete for its successor must agree on the file's name. */
-struct sc_error *sc_iceberg_next_file(struct sc_run *x, const struct sc_iceberg_version *base, struct sc_str json,
+/* The file for swap->next, with "metadata-log" brought up to date. The codec is that of the base, if there is one:
+ * writers that compete for its successor must agree on the file's name. */
+struct sc_error *sc_iceberg_next_file(struct sc_run *x, const struct sc_iceberg_swap *swap,
                                       struct sc_iceberg_next_file *ret);
-/* Does the "metadata-log" of v have a file of this base name and "last-updated-ms"? */
-struct sc_error *sc_iceberg_descends_from(const struct sc_iceberg_version *v, struct sc_str name, int64_t updated_ms,
-                                          bool *ret);
+/* Does the "metadata-log" of this document have a file of that base name and, unless it is negative, that time? */
+bool sc_iceberg_descends_from(const struct sc_json_tree *document, struct sc_str name, int64_t updated_ms);
 
 #endif

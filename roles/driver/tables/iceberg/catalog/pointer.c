@@ -6,6 +6,7 @@
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/tables/iceberg/metadata/metadata.h"
 
 /* ---- tables by path ---- */
 
@@ -60,9 +61,9 @@ static bool is_by_path(const struct sc_table *t) {
     return !t->catalog.n && !t->in_metastore;
 }
 
-static struct sc_iceberg_version version_of(const struct sc_table *t) {
+static struct sc_iceberg_version version_of(struct sc_arena *a, const struct sc_table *t) {
     return (struct sc_iceberg_version){
-        .selector = sc_table_selector(t), .options = t->options, .n_options = t->n_options};
+        .selector = sc_table_selector(t), .options = t->options, .n_options = t->n_options, .a = a};
 }
 
 static struct sc_error *open_catalog(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ns,
@@ -72,10 +73,11 @@ static struct sc_error *open_catalog(struct sc_run *x, const struct sc_table *t,
     return NULL;
 }
 
-struct sc_error *sc_iceberg_load(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_version *ret) {
+struct sc_error *sc_iceberg_load(struct sc_run *x, struct sc_arena *a, const struct sc_table *t,
+                                 struct sc_iceberg_version *ret) {
     const struct sc_iceberg_catalog_kind *kind;
     struct sc_namespace ns;
-    *ret = version_of(t);
+    *ret = version_of(a, t);
     if (is_by_path(t))
         return load_path(x, t, ret);
     SC_TRY(open_catalog(x, t, &ns, &kind));
@@ -87,7 +89,7 @@ struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, st
                                   struct sc_str metadata, struct sc_iceberg_version *ret) {
     const struct sc_iceberg_catalog_kind *kind;
     struct sc_namespace ns;
-    *ret = version_of(t);
+    *ret = version_of(x->a, t);
     if (is_by_path(t))
         return stage_path(x, t, ret);
     SC_TRY(open_catalog(x, t, &ns, &kind));
@@ -95,13 +97,40 @@ struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, st
     return kind->stage(x, &ns, t, wanted, metadata, ret);
 }
 
-struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, const struct sc_iceberg_version *base,
-                                 struct sc_str json, bool *ret_won) {
+struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_swap *swap) {
     const struct sc_iceberg_catalog_kind *kind;
     struct sc_namespace ns;
-    *ret_won = false;
     if (is_by_path(t))
-        return sc_iceberg_directory_swap(x, base, json, ret_won);
+        return sc_iceberg_directory_swap(x, swap);
     SC_TRY(open_catalog(x, t, &ns, &kind));
-    return kind->swap(x, &ns, t, base, json, ret_won);
+    return kind->swap(x, &ns, t, swap);
+}
+
+/* ---- for the kinds of catalogs ---- */
+
+struct sc_error *sc_iceberg_swap_base(const struct sc_iceberg_swap *swap, struct sc_iceberg_metadata *ret) {
+    const struct sc_json_tree *tree;
+    *ret = (struct sc_iceberg_metadata){0};
+    if (!swap->base->json.n)
+        return NULL;
+    SC_TRY(sc_iceberg_outline(swap->a, swap->base->json, 0, &tree));
+    return sc_iceberg_metadata_of(swap->a, swap->base->path.p, swap->next->name, tree, ret);
+}
+
+static bool has_snapshot(const struct sc_json_tree *document, struct sc_str id) {
+    SC_JSON_EACH(snapshot, document, "snapshots")
+        if (sc_str_eq(sc_json_get_text(snapshot, "snapshot-id"), id))
+            return true;
+    return false;
+}
+
+enum sc_commit_outcome sc_iceberg_find_commit(const struct sc_json_tree *base, const struct sc_json_tree *next,
+                                              const struct sc_json_tree *now) {
+    const bool is_same_table = sc_json_equal(sc_json_get(now, "table-uuid"), sc_json_get(next, "table-uuid"));
+    struct sc_str added = {0};
+    SC_JSON_EACH(snapshot, next, "snapshots")
+        added = sc_json_get_text(snapshot, "snapshot-id");
+    if (added.n && !has_snapshot(base, added))
+        return has_snapshot(now, added) ? SC_COMMITTED : SC_NOT_COMMITTED;
+    return base ? SC_COMMIT_UNKNOWN : is_same_table ? SC_COMMITTED : SC_NOT_COMMITTED;
 }

@@ -7,6 +7,9 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/tables/provider.h"
 
+struct sc_iceberg_metadata;
+struct sc_json_tree;
+
 struct sc_iceberg_version {
     struct sc_str path;     /* of the metadata file; NUL-terminated */
     struct sc_str json;     /* its text, decompressed */
@@ -17,10 +20,12 @@ struct sc_iceberg_version {
     struct sc_option *options;
     uint32_t n_options;
     const struct sc_storage *storage; /* with those */
+    struct sc_arena *a;               /* for `json`, which can be large */
 };
 
 /* ICEBERG_TABLE_NOT_FOUND if there is none. The text is not parsed. */
-struct sc_error *sc_iceberg_load(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_version *ret);
+struct sc_error *sc_iceberg_load(struct sc_run *x, struct sc_arena *a, const struct sc_table *t,
+                                 struct sc_iceberg_version *ret);
 
 /* For a table that does not exist yet: `json` is empty, and `path` is the table's location. That is `wanted`
  * (LOCATION), unless it is empty or the catalog refuses it. `metadata` is a draft without a location, for catalogs that
@@ -28,11 +33,16 @@ struct sc_error *sc_iceberg_load(struct sc_run *x, const struct sc_table *t, str
 struct sc_error *sc_iceberg_stage(struct sc_run *x, const struct sc_table *t, struct sc_str wanted,
                                   struct sc_str metadata, struct sc_iceberg_version *ret);
 
-/* Makes `json` the version after `base`, which is from one of the two functions above. *ret_won is false if another
- * writer was first. After STORAGE_OUTCOME_UNKNOWN the commit may have happened; after other errors it has not. The
- * function maintains "metadata-log" and removes old metadata files, as the table's properties say. */
-struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, const struct sc_iceberg_version *base,
-                                 struct sc_str json, bool *ret_won);
+struct sc_iceberg_swap {
+    struct sc_arena *a;                    /* for all that does not outlast the attempt */
+    const struct sc_iceberg_version *base; /* from one of the two functions above */
+    struct sc_iceberg_metadata *next;      /* what is put into its document lies in the statement's arena */
+    enum sc_commit_outcome outcome;        /* SC_NOT_COMMITTED at first */
+};
+
+/* The atomic step: makes `next` the version after `base`. If it has neither committed nor failed, another writer was
+ * first. It maintains "metadata-log" and removes old metadata files, as the table's properties say. */
+struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_swap *swap);
 
 /* The catalog's table-default.* or table-override.*, without the prefix: properties that a new or replaced table gets
  * unless its statement has them, or in any case. A table by path has none. */

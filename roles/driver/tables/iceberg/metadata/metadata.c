@@ -220,6 +220,17 @@ struct sc_error *sc_iceberg_metadata_parse(struct sc_arena *a, const char *path,
                                            struct sc_iceberg_metadata *ret) {
     const struct sc_json_tree *tree;
     SC_TRY(sc_json_tree_parse(a, text, &tree));
+    return sc_iceberg_metadata_of(a, path, name, tree, ret);
+}
+
+struct sc_error *sc_iceberg_outline(struct sc_arena *a, struct sc_str text, uint32_t depth,
+                                    const struct sc_json_tree **ret) {
+    const struct sc_str summary = SC_STR("summary");
+    return sc_json_tree_project(a, text, &(struct sc_json_projection){depth + 3, &summary, 1, .omits = true}, ret);
+}
+
+struct sc_error *sc_iceberg_metadata_of(struct sc_arena *a, const char *path, const char *name,
+                                        const struct sc_json_tree *tree, struct sc_iceberg_metadata *ret) {
     *ret = (struct sc_iceberg_metadata){path, name, sc_json_editable(tree)};
     const int64_t version = sc_json_get_integer(tree, "format-version", 0);
     if (version < 1)
@@ -236,11 +247,10 @@ struct sc_error *sc_iceberg_metadata_parse(struct sc_arena *a, const char *path,
     return sc_iceberg_metadata_index(a, ret);
 }
 
-struct sc_error *sc_iceberg_metadata_text(struct sc_arena *a, struct sc_iceberg_metadata *m, struct sc_str *ret) {
+struct sc_error *sc_iceberg_metadata_finish(struct sc_arena *a, struct sc_iceberg_metadata *m) {
     const struct sc_json_tree *schema = NULL;
     SC_JSON_EACH(json, m->version == 1 ? m->document : NULL, "schemas")
         schema = sc_json_get_integer(json, "schema-id", 0) == m->schema->id ? json : schema;
     SC_TRY(sc_json_put_copy(a, m->document, "schema", schema));
-    SC_TRY(sc_json_put_copy(a, m->document, "partition-spec", schema ? sc_json_get(m->spec->json, "fields") : NULL));
-    return sc_json_tree_text(a, m->document, ret);
+    return sc_json_put_copy(a, m->document, "partition-spec", schema ? sc_json_get(m->spec->json, "fields") : NULL);
 }

@@ -54,9 +54,16 @@ struct sc_iceberg_metadata {
 /* `path` and `name` are borrowed. */
 struct sc_error *sc_iceberg_metadata_parse(struct sc_arena *a, const char *path, const char *name, struct sc_str text,
                                            struct sc_iceberg_metadata *ret);
+/* The same for a parsed text, which it takes over; NULL if that was not JSON. */
+struct sc_error *sc_iceberg_metadata_of(struct sc_arena *a, const char *path, const char *name,
+                                        const struct sc_json_tree *tree, struct sc_iceberg_metadata *ret);
+/* Parses a text without the snapshots' summaries, which are most of a long history. The metadata is `depth` objects
+ * below the text's root. */
+struct sc_error *sc_iceberg_outline(struct sc_arena *a, struct sc_str text, uint32_t depth,
+                                    const struct sc_json_tree **ret);
 struct sc_error *sc_iceberg_metadata_index(struct sc_arena *a, struct sc_iceberg_metadata *m);
-/* The document as it is to be stored. */
-struct sc_error *sc_iceberg_metadata_text(struct sc_arena *a, struct sc_iceberg_metadata *m, struct sc_str *ret);
+/* Makes the document as it is to be stored: version 1 repeats its current schema and spec. */
+struct sc_error *sc_iceberg_metadata_finish(struct sc_arena *a, struct sc_iceberg_metadata *m);
 
 /* Each is NULL if there is none. */
 const struct sc_iceberg_schema *sc_iceberg_schema_by_id(const struct sc_iceberg_metadata *m, int64_t id);

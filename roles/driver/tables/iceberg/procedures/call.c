@@ -118,6 +118,5 @@ struct sc_error *sc_iceberg_call(struct sc_run *x, const struct sc_namespace *ns
     SC_TRY(sc_iceberg_begin(x, &change, &c.t));
     SC_TRY(p->run(&c));
     const struct sc_schema columns = {c.columns->n_fields, (struct sc_field *)(uintptr_t)c.columns->fields};
-    const struct sc_ast_rel body = {SC_R_LOCAL, .depth = 1, .local = {columns, c.rows.n, c.rows.v}};
-    return sc_run_query(x, &(struct sc_ast_query){.depth = 2, .body = &body});
+    return sc_run_result(x, columns, c.rows.v, c.rows.n);
 }

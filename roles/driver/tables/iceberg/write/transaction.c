@@ -1,10 +1,9 @@
-#include <poll.h>
-
 #include "base/uuid.h"
 #include "private.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/iceberg/define/define.h"
+#include "roles/driver/tables/snapshot/walk.h"
 
 #define RETRIES 100 /* Iceberg's library stops after 4, which a handful of writers exceed */
 #define RETRY_TIMEOUT_MS 1800000
@@ -47,21 +46,20 @@ struct sc_error *sc_iceberg_put_file(struct sc_iceberg_transaction *t, struct sc
     return e ? e : s->commit(s->self, sink, SC_DURABLE);
 }
 
-/* What cannot be deleted is left for remove_orphan_files. */
+/* Those from this one on. A failed CREATE must leave a location that is empty. */
 static void delete_written(struct sc_iceberg_transaction *t, size_t from) {
-    const struct sc_storage *s = t->table.version.storage;
-    for (size_t i = from; i < t->written.n; i++)
-        sc_error_free(s->remove(s->self, t->written.v[i]));
+    const struct sc_str root = t->table.root;
+    struct sc_str directories[] = {{0}, {0}, root};
+    const bool is_staged = t->is_new && root.n;
+    if (is_staged) {
+        directories[0] = sc_path_join(t->a, root, SC_STR("data"));
+        directories[1] = sc_path_join(t->a, root, SC_STR("metadata"));
+    }
+    if (is_staged || from < t->written.n)
+        sc_table_discard(t->table.x, t->table.version.storage,
+                         (struct sc_texts){t->written.n ? t->written.v + from : NULL, t->written.n - from},
+                         (struct sc_texts){directories, is_staged ? SC_COUNTOF(directories) : 0});
     t->written.n = from;
-}
-
-/* A failed CREATE must leave a location that is empty. */
-static void delete_directories(const struct sc_iceberg_transaction *t, struct sc_texts files) {
-    const struct sc_storage *s = t->table.version.storage;
-    for (size_t i = 0; i < files.n; i++)
-        for (struct sc_str d = sc_path_parent(files.v[i]); sc_path_is_within(d, t->table.root, NULL);
-             d = sc_path_parent(d))
-            sc_error_free(s->remove_empty(s->self, d));
 }
 
 /* ---- the beginning ---- */
@@ -114,8 +112,9 @@ struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const str
         t->prepare = sc_iceberg_remove_all;
     if (!t->is_new)
         return NULL;
+    SC_TRY(sc_iceberg_metadata_finish(t->a, m));
     if (query)
-        SC_TRY(sc_iceberg_metadata_text(t->a, m, &draft));
+        SC_TRY(sc_json_tree_text(t->a, m->document, &draft));
     SC_TRY(sc_iceberg_stage(table->x, table->table, t->change->create->location, draft, &table->version));
     SC_TRY(sc_json_put_text(t->a, m->document, "location", table->version.path));
     SC_TRY(sc_iceberg_metadata_index(t->a, m));
@@ -124,12 +123,23 @@ struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const str
 
 /* ---- the commit ---- */
 
-static struct sc_error *carry_definition(struct sc_iceberg_transaction *t, const struct sc_iceberg_table *lost) {
+struct commit {
+    struct sc_iceberg_transaction *t;
+    struct sc_iceberg_table first; /* as the statement has read and redefined it */
+    struct sc_arena *latest;       /* of the metadata of a later attempt */
+    size_t n_kept;                 /* of the written files: those that all attempts use */
+};
+
+static struct sc_error *carry_definition(const struct commit *c, struct sc_arena *scratch) {
     static const char *const keys[] = {
         "format-version",  "schemas",           "current-schema-id", "last-column-id",        "partition-specs",
         "default-spec-id", "last-partition-id", "sort-orders",       "default-sort-order-id", "properties"};
+    struct sc_iceberg_transaction *t = c->t;
+    const struct sc_iceberg_metadata *wanted = &c->first.metadata;
     struct sc_iceberg_metadata *m = &t->table.metadata, before;
-    SC_TRY(sc_iceberg_metadata_parse(t->a, lost->version.path.p, lost->name, lost->version.json, &before));
+    const struct sc_json_tree *outline;
+    SC_TRY(sc_iceberg_outline(scratch, c->first.version.json, 0, &outline));
+    SC_TRY(sc_iceberg_metadata_of(scratch, c->first.version.path.p, c->first.name, outline, &before));
     if (!sc_json_equal(sc_json_get(before.document, "table-uuid"), sc_json_get(m->document, "table-uuid")))
         return SC_ICEBERG_CONFLICT(t, "the table was dropped and created again");
     if (t->operation && before.version != m->version)
@@ -137,24 +147,29 @@ static struct sc_error *carry_definition(struct sc_iceberg_transaction *t, const
     for (size_t i = 0; t->is_redefined && i < SC_COUNTOF(keys); i++) {
         if (!sc_json_equal(sc_json_get(before.document, keys[i]), sc_json_get(m->document, keys[i])))
             return SC_ICEBERG_CONFLICT(t, "its definition was changed");
-        SC_TRY(sc_json_put_copy(t->a, m->document, keys[i], sc_json_get(lost->metadata.document, keys[i])));
+        SC_TRY(sc_json_put_copy(t->a, m->document, keys[i], sc_json_get(wanted->document, keys[i])));
     }
     if (t->is_replaced) {
         sc_json_remove(sc_json_editable(sc_json_get(m->document, "refs")), SC_STR(SC_ICEBERG_MAIN));
         SC_TRY(sc_json_put_int(t->a, m->document, "current-snapshot-id", -1));
     }
-    return t->is_redefined ? sc_iceberg_set_version(t->a, m, lost->metadata.version) : NULL;
+    return t->is_redefined ? sc_iceberg_set_version(t->a, m, wanted->version) : NULL;
 }
 
-static struct sc_error *reload(struct sc_iceberg_transaction *t) {
-    const struct sc_iceberg_table lost = t->table;
-    struct sc_iceberg_table latest;
-    SC_TRY(sc_iceberg_table_open(lost.x, lost.table, &latest));
-    t->table = latest;
-    SC_TRY(carry_definition(t, &lost));
-    return sc_iceberg_snapshot_by_id(&t->table.metadata, t->snapshot_id)
-               ? SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", latest.version.path.p})
-               : NULL;
+/* However many attempts there are, only the first version and the latest take memory. */
+static struct sc_error *catch_up(struct commit *c, struct sc_arena *scratch) {
+    struct sc_iceberg_transaction *t = c->t;
+    delete_written(t, c->n_kept);
+    if (!c->latest)
+        SC_TRY_ALLOC(c->latest = sc_arena_child(t->a));
+    sc_arena_free(c->latest);
+    struct sc_error *e = sc_iceberg_table_load(&t->table, c->latest);
+    if (e)
+        t->table = c->first; /* for the clean-up */
+    else
+        e = carry_definition(c, scratch);
+    sc_arena_free(scratch);
+    return e;
 }
 
 int64_t sc_iceberg_commit_time_ms(const struct sc_iceberg_transaction *t) {
@@ -162,12 +177,15 @@ int64_t sc_iceberg_commit_time_ms(const struct sc_iceberg_transaction *t) {
     return SC_MAX(sc_iceberg_now_ms(&t->table), t->is_new || last == INT64_MAX ? 0 : last + 1);
 }
 
-static struct sc_error *attempt(struct sc_iceberg_transaction *t) {
+static struct sc_error *swap_pointer(void *arg, struct sc_commit_attempt *attempt) {
+    struct commit *c = arg;
+    struct sc_iceberg_transaction *t = c->t;
     struct sc_iceberg_table *table = &t->table;
-    struct sc_str json;
+    if (attempt->number)
+        SC_TRY(catch_up(c, attempt->a));
     if (t->prepare)
         SC_TRY(t->prepare(t));
-    if (t->is_void)
+    if ((attempt->is_void = t->is_void))
         return NULL;
     const int64_t now_ms = sc_iceberg_commit_time_ms(t);
     if (t->operation) {
@@ -175,48 +193,40 @@ static struct sc_error *attempt(struct sc_iceberg_transaction *t) {
         SC_TRY(sc_iceberg_add_snapshot(t, now_ms));
     }
     SC_TRY(sc_json_put_int(t->a, table->metadata.document, "last-updated-ms", now_ms));
-    SC_TRY(sc_iceberg_metadata_text(t->a, &table->metadata, &json));
+    SC_TRY(sc_iceberg_metadata_finish(t->a, &table->metadata));
     SC_TRY(sc_cancel_check(table->x->r->cancel));
-    struct sc_error *e = sc_iceberg_swap(table->x, table->table, &table->version, json, &t->is_committed);
-    t->is_committed = e ? e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN : t->is_committed;
+    struct sc_iceberg_swap swap = {attempt->a, &table->version, &table->metadata};
+    struct sc_error *e = sc_iceberg_swap(table->x, table->table, &swap);
+    attempt->outcome = swap.outcome;
     return e;
 }
 
-static struct sc_error *commit(void *arg) {
-    struct sc_iceberg_transaction *t = arg;
+static struct sc_error *give_up(void *arg, int64_t n_attempts) {
+    const struct sc_iceberg_transaction *t = ((const struct commit *)arg)->t;
+    return t->is_new
+               ? SC_ERR(TABLE_EXISTS, {"relationName", t->table.name})
+               : SC_ICEBERG_CONFLICT(t, SC_F("other writers were first in %" PRId64 " attempts to commit", n_attempts));
+}
+
+static struct sc_error *commit(struct sc_iceberg_transaction *t) {
     const struct sc_json_tree *properties = t->table.metadata.properties;
-    const struct sc_clock *clock = t->table.x->s->env.clock;
-    const int64_t retries = sc_json_get_integer(properties, "commit.retry.num-retries", RETRIES);
-    const int64_t timeout_ms = sc_json_get_integer(properties, "commit.retry.total-timeout-ms", RETRY_TIMEOUT_MS);
-    const sc_ms begun_ms = sc_now(clock);
-    for (int64_t i = 0;; i++) {
-        const size_t n_kept = t->written.n;
-        SC_TRY(attempt(t));
-        if (t->is_committed || t->is_void)
-            return NULL;
-        if (t->is_new)
-            return SC_ERR(TABLE_EXISTS, {"relationName", t->table.name});
-        const uint64_t pause_ms = (uint64_t)SC_MIN(i * i, PAUSE_MAX_MS) + 1;
-        (void)poll(NULL, 0, (int)(sc_mix64((uint64_t)t->snapshot_id + (uint64_t)i) % pause_ms));
-        struct sc_error *e = reload(t);
-        t->is_committed = e && e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN;
-        SC_TRY(e);
-        delete_written(t, n_kept);
-        if (i >= retries || sc_now(clock) - begun_ms > timeout_ms)
-            return SC_ICEBERG_CONFLICT(t, SC_F("other writers were first in %" PRId64 " attempts to commit", i + 1));
-    }
+    const struct sc_commit_loop loop = {
+        swap_pointer,
+        give_up,
+        &(struct commit){t, t->table, .n_kept = t->written.n},
+        t->is_new ? 0 : sc_json_get_integer(properties, "commit.retry.num-retries", RETRIES),
+        sc_json_get_integer(properties, "commit.retry.total-timeout-ms", RETRY_TIMEOUT_MS),
+        PAUSE_MAX_MS,
+        (uint64_t)t->snapshot_id};
+    const struct sc_str evidence = sc_path_join(t->a, t->table.root, SC_STR("metadata/v1.metadata.json"));
+    SC_TRY_ALLOC(evidence.p);
+    return sc_table_change_commit(t->table.x, t->change, loop, evidence, &t->outcome);
 }
 
 struct sc_error *sc_iceberg_end(struct sc_iceberg_transaction *t, struct sc_error *failure) {
-    const struct sc_str evidence = sc_path_join(t->a, t->table.root, SC_STR("metadata/v1.metadata.json"));
-    struct sc_error *e = failure       ? failure
-                         : !evidence.p ? sc_error_no_memory()
-                                       : sc_table_change_commit(t->table.x, t->change, commit, t, evidence);
-    const struct sc_texts written = t->written;
-    if (!t->is_committed)
+    struct sc_error *e = failure ? failure : commit(t);
+    if (t->outcome == SC_NOT_COMMITTED)
         delete_written(t, 0);
-    if (!t->is_committed && t->is_new)
-        delete_directories(t, written);
     return e;
 }
 

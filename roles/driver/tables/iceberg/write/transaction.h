@@ -44,7 +44,7 @@ struct sc_iceberg_transaction {
     /* ---- the outcome ---- */
     struct sc_texts written; /* resolved paths, which are deleted unless it commits */
     int64_t snapshot_id;
-    bool is_committed; /* or may be */
+    enum sc_commit_outcome outcome;
 };
 
 /* ---- transaction.c ---- */
@@ -54,7 +54,7 @@ struct sc_error *sc_iceberg_begin(struct sc_run *x, const struct sc_table_change
                                   struct sc_iceberg_transaction *ret);
 /* CREATE or REPLACE by change->create; `query` as for sc_iceberg_define. */
 struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const struct sc_type *query);
-/* Commits if `failure` is NULL. Else, or if that fails, it deletes what was written, and returns the error. */
+/* Commits if `failure` is NULL. Else, or if the commit surely fails, it deletes what was written. */
 struct sc_error *sc_iceberg_end(struct sc_iceberg_transaction *t, struct sc_error *failure);
 /* Now, but after the last commit: Iceberg's library refuses logs that go back in time. */
 int64_t sc_iceberg_commit_time_ms(const struct sc_iceberg_transaction *t);

@@ -43,52 +43,53 @@ static bool can_skip_listing(const struct sc_delta_transaction *t, const struct 
            now.version == read->file.version;
 }
 
-static struct sc_error *attempt(struct sc_delta_transaction *t, struct sc_delta_log *log, bool is_first,
-                                struct sc_buf *content) {
-    const struct sc_storage *s = log->env.storage;
+static struct sc_error *put_version(struct sc_delta_transaction *t, struct sc_commit_attempt *attempt,
+                                    struct sc_buf *content) {
+    struct sc_delta_log log = t->table.log;
+    const struct sc_storage *s = log.env.storage;
     int64_t time_ms;
-    SC_TRY(sc_cancel_check(log->env.cancel));
-    if (!is_first || !can_skip_listing(t, log))
-        SC_TRY(sc_delta_log_list(log, t->snapshot ? t->snapshot->version : 0));
-    SC_TRY(check_same_table(t, log));
-    if (log->latest >= t->version)
-        SC_TRY(sc_delta_rebase(t, log));
-    SC_TRY(choose_time(t, log, &time_ms));
+    log.a = attempt->a;
+    if (attempt->number || !can_skip_listing(t, &log))
+        SC_TRY(sc_delta_log_list(&log, t->snapshot ? t->snapshot->version : 0));
+    SC_TRY(check_same_table(t, &log));
+    if (log.latest >= t->version)
+        SC_TRY(sc_delta_rebase(t, &log));
+    SC_TRY(choose_time(t, &log, &time_ms));
     SC_TRY(sc_delta_put_actions(t, time_ms, content));
-    const struct sc_str path = sc_delta_commit_path(log, t->version);
+    const struct sc_str path = sc_delta_commit_path(&log, t->version);
     SC_TRY_ALLOC(path.p);
     if (!t->snapshot) {
-        SC_TRY(s->make_dir(s->self, log->directory));
-        SC_TRY(s->sync(s->self, log->root));
+        SC_TRY(s->make_dir(s->self, log.directory));
+        SC_TRY(s->sync(s->self, log.root));
     }
-    struct sc_error *e =
-        s->put_if_absent(s->self, path, (struct sc_str){(const char *)content->p, content->n}, &t->is_committed);
-    t->is_committed |= e && (e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN || e->cls == SC_E_OUT_OF_MEMORY);
+    return sc_commit_put(s, path, (struct sc_str){(const char *)content->p, content->n}, &attempt->outcome);
+}
+
+struct commit {
+    struct sc_delta_transaction *t;
+    unsigned n_stale; /* listings in a row */
+};
+
+static struct sc_error *take_version(void *arg, struct sc_commit_attempt *attempt) {
+    struct commit *c = arg;
+    struct sc_delta_transaction *t = c->t;
+    const int64_t version = t->version;
+    struct sc_buf content = {0};
+    if ((attempt->is_void = !t->operation))
+        return NULL;
+    if (c->n_stale > STALE_LISTINGS_MAX)
+        return SC_ERR(DELTA_LOG_CORRUPT, {"path", sc_delta_commit_path(&t->table.log, t->version).p},
+                      {"reason", "the name is taken, but is not listed as a file"});
+    struct sc_error *e = put_version(t, attempt, &content);
+    sc_buf_free(&content);
+    c->n_stale = t->version == version ? c->n_stale + 1 : 0;
     return e;
 }
 
-/* Each lost attempt is another writer's progress, so there is no pause. */
-static struct sc_error *take_version(void *arg) {
-    struct sc_delta_transaction *t = arg;
-    const sc_ms deadline = sc_now(t->x->s->env.clock) + (sc_ms)RETRY_MINUTES * 60 * 1000;
-    for (unsigned tries = 0, stale = 0; t->operation && !t->is_committed; tries++) {
-        const int64_t version = t->version;
-        struct sc_delta_log log = t->table.log;
-        struct sc_arena mem = {0};
-        struct sc_buf content = {0};
-        if (sc_now(t->x->s->env.clock) > deadline)
-            return SC_DELTA_ERR(t, COMMIT_RETRIES, SC_F("%d minutes", RETRY_MINUTES));
-        if (stale > STALE_LISTINGS_MAX)
-            return SC_ERR(DELTA_LOG_CORRUPT, {"path", sc_delta_commit_path(&t->table.log, t->version).p},
-                          {"reason", "the name is taken, but is not listed as a file"});
-        log.a = &mem;
-        struct sc_error *e = attempt(t, &log, !tries, &content);
-        sc_buf_free(&content);
-        sc_arena_free(&mem);
-        SC_TRY(e);
-        stale = t->version == version ? stale + 1 : 0;
-    }
-    return NULL;
+static struct sc_error *give_up(void *arg, int64_t n_attempts) {
+    const struct commit *c = arg;
+    (void)n_attempts;
+    return SC_DELTA_ERR(c->t, COMMIT_RETRIES, SC_F("%d minutes", RETRY_MINUTES));
 }
 
 static struct sc_error *maintain_log(struct sc_delta_transaction *t) {
@@ -115,10 +116,15 @@ struct sc_error *sc_delta_commit(struct sc_delta_transaction *t) {
         SC_TRY(sc_delta_add_metric(t, "numRemovedFiles", t->removed.n));
         SC_TRY(sc_delta_add_metric(t, "numRemovedBytes", sc_delta_bytes_of(t->removed)));
     }
-    SC_TRY(sc_table_change_commit(t->x, t->change, take_version, t, path));
-    if (!t->is_committed)
-        return NULL;
-    struct sc_error *e = maintain_log(t);
+    /* Each lost attempt is another writer's progress, so there is no pause. */
+    const struct sc_commit_loop loop = {take_version, give_up, &(struct commit){t}, INT64_MAX,
+                                        (sc_ms)RETRY_MINUTES * 60 * 1000};
+    struct sc_error *e = sc_table_change_commit(t->x, t->change, loop, path, &t->outcome);
+    if (t->is_preliminary && !e)
+        t->x->txn.outcome = SC_NOT_COMMITTED;
+    if (e || t->outcome != SC_COMMITTED)
+        return e;
+    e = maintain_log(t);
     if (!e) {
         sc_delta_note_commit(t->x->s->env.catalog, &t->table.log);
         return NULL;

@@ -11,7 +11,8 @@ static struct sc_error *open_named(struct sc_run *x, const struct sc_open_catalo
                                    &x->s->conf,
                                    .catalog = catalog->name,
                                    .options = catalog->options,
-                                   .n_options = catalog->n_options};
+                                   .n_options = catalog->n_options,
+                                   .warner = x->reader.warner};
     struct sc_metastore *m = SC_NEW(x->a, struct sc_metastore);
     enum sc_metastore_kind kind = SC_METASTORE_GLUE;
     SC_TRY_ALLOC(*ret = m);
@@ -108,7 +109,7 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_names
         return refuse(&d, "a namespace whose name is not one plain part");
     info.name = d.name;
     SC_TRY(info.location.n ? sc_run_absolute(x, &info.location) : default_directory(x, ns, d.name, &info.location));
-    return sc_external_create_schema(d.metastore, &info);
+    return sc_external_create_schema(d.metastore, &info, &x->txn.outcome);
 }
 
 static struct sc_error *change_properties(struct sc_arena *a, const struct sc_ast_alter *how,
@@ -145,7 +146,7 @@ static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namesp
     } else {
         return refuse(&d, "this form of ALTER NAMESPACE");
     }
-    return sc_external_alter_schema(d.metastore, &stored, &info);
+    return sc_external_alter_schema(d.metastore, &stored, &info, &x->txn.outcome);
 }
 
 static struct sc_error *list_all(struct sc_run *x, const struct sc_namespace *ns,
@@ -161,7 +162,7 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespa
     struct sc_iceberg_database d;
     SC_TRY(list_all(x, ns, &d, &all));
     if (!all.n)
-        return d.metastore->ops->drop_database(d.metastore, d.name, false);
+        return sc_metastore_drop_database(d.metastore, d.name, false, &x->txn.outcome);
     return cascade ? refuse(&d, "dropping an Iceberg namespace that is not empty, even with CASCADE,")
                    : sc_namespace_error(x, SC_E_SCHEMA_NOT_EMPTY, ns);
 }
@@ -208,7 +209,7 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     if (purge)
         return ns->catalog->purge(x, ns, t);
     SC_TRY(find_again(x, ns, t, &d, &stored));
-    return d.metastore->ops->drop_table(d.metastore, stored, false);
+    return sc_metastore_drop_table(d.metastore, stored, false, &x->txn.outcome);
 }
 
 static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
@@ -223,7 +224,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     SC_TRY_ALLOC((renamed.name = sc_arena_lower(x->a, name->parts[name->n - 1])).p);
     if (!sc_metastore_is_name(renamed.name))
         return sc_error_at(refuse(&d, "such a name"), name->at);
-    return sc_error_at(d.metastore->ops->rename_table(d.metastore, stored, &renamed), name->at);
+    return sc_error_at(sc_metastore_rename_table(d.metastore, stored, &renamed, &x->txn.outcome), name->at);
 }
 
 static const struct sc_catalog_ops ops = {

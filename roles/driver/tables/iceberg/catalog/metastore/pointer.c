@@ -74,11 +74,14 @@ struct sc_error *sc_iceberg_metastore_stage(struct sc_run *x, const struct sc_na
 struct swap {
     struct sc_run *x;
     struct sc_iceberg_database database;
+    const struct sc_namespace *ns;
     const struct sc_table *table;
     const struct sc_iceberg_version *base;
+    struct sc_arena *a;                       /* the attempt's */
     struct sc_iceberg_metadata before, after; /* a new table has no `before` */
     struct sc_iceberg_next_file next;
     struct sc_str path; /* of that */
+    enum sc_commit_outcome outcome;
 };
 
 static struct sc_error *properties_of(struct sc_arena *a, const struct sc_iceberg_metadata *m,
@@ -150,7 +153,40 @@ static struct sc_error *describe(const struct swap *s, struct sc_metastore_table
     return NULL;
 }
 
-static struct sc_error *create_entry(const struct swap *s, bool *ret_won) {
+/* Whether the pointer names our file or one of its successors. Of two writers with one base, only one can. */
+static struct sc_error *inspect(void *arg, enum sc_commit_outcome *ret) {
+    const struct swap *s = arg;
+    const struct sc_metastore_table *stored;
+    struct sc_iceberg_version now = {.storage = s->base->storage, .a = s->a};
+    const struct sc_json_tree *document;
+    SC_TRY(sc_iceberg_database_find(&s->database, s->table->name, &stored));
+    if (stored)
+        SC_TRY(pointer_of(s->x, stored, &now.path));
+    if (stored ? sc_str_eq(now.path, s->path) || sc_str_eq(now.path, s->base->path) : !s->base->json.n)
+        *ret = sc_str_eq(now.path, s->path) ? SC_COMMITTED : SC_NOT_COMMITTED;
+    if (!stored || *ret != SC_COMMIT_UNKNOWN) /* a table that is gone may have been renamed after the commit */
+        return NULL;
+    SC_TRY(sc_iceberg_metastore_load(s->x, s->ns, s->table, &now));
+    SC_TRY(sc_iceberg_outline(s->a, now.json, 0, &document));
+    if (sc_iceberg_descends_from(document, sc_path_base(s->path), s->next.updated_ms))
+        *ret = SC_COMMITTED;
+    else if (s->base->json.n && sc_iceberg_descends_from(document, sc_path_base(s->base->path), -1))
+        *ret = SC_NOT_COMMITTED;
+    else
+        *ret = sc_iceberg_find_commit(s->before.document, s->after.document, document);
+    return NULL;
+}
+
+/* Takes the error of the call that moves the pointer. */
+static struct sc_error *conclude(struct swap *s, struct sc_error *e) {
+    e = sc_metastore_resolve(s->database.metastore, e, inspect, s, &s->outcome);
+    if (!e || (e->cls != SC_E_WRITE_CONFLICT && e->cls != SC_E_TABLE_EXISTS))
+        return e;
+    sc_error_free(e);
+    return NULL;
+}
+
+static struct sc_error *create_entry(struct swap *s) {
     const struct sc_metastore *m = s->database.metastore;
     struct sc_metastore_table t = {s->database.name, sc_arena_lower(s->x->a, s->table->name),
                                    SC_STR(SC_METASTORE_EXTERNAL)};
@@ -161,16 +197,11 @@ static struct sc_error *create_entry(const struct swap *s, bool *ret_won) {
         t.storage.output_format = SC_STR("org.apache.hadoop.mapred.FileOutputFormat");
     }
     SC_TRY(describe(s, &t));
-    struct sc_error *e = m->ops->create_table(m, &t);
-    *ret_won = !e;
-    if (!e || e->cls != SC_E_TABLE_EXISTS)
-        return e;
-    sc_error_free(e);
-    return NULL;
+    return conclude(s, m->ops->create_table(m, &t));
 }
 
 /* Hive's server compares old and new columns by position, and may refuse what Iceberg allows. */
-static struct sc_error *alter_entry(const struct swap *s, bool *ret_won) {
+static struct sc_error *alter_entry(struct swap *s) {
     const struct sc_metastore *m = s->database.metastore;
     const struct sc_metastore_table *stored;
     struct sc_str current = {0};
@@ -182,17 +213,12 @@ static struct sc_error *alter_entry(const struct swap *s, bool *ret_won) {
     struct sc_metastore_table t = *stored;
     const struct sc_metastore_alteration change = {stored, &t, SC_METASTORE_METADATA};
     SC_TRY(describe(s, &t));
-    struct sc_error *e = m->ops->alter_table(m, &change);
-    if (e && e->cls == SC_E_METASTORE_REFUSED && !t.storage.keeps_columns) {
-        sc_error_free(e);
-        t.storage.keeps_columns = true;
-        e = m->ops->alter_table(m, &change);
-    }
-    *ret_won = !e;
-    if (!e || e->cls != SC_E_WRITE_CONFLICT)
+    struct sc_error *e = conclude(s, m->ops->alter_table(m, &change));
+    if (!e || e->cls != SC_E_METASTORE_REFUSED || t.storage.keeps_columns)
         return e;
     sc_error_free(e);
-    return NULL;
+    t.storage.keeps_columns = true;
+    return conclude(s, m->ops->alter_table(m, &change));
 }
 
 /* Every writer of the table must agree on this, so the table's own word counts first. */
@@ -202,15 +228,15 @@ static bool takes_lock(const struct swap *s) {
     return m->ops->lock && !sc_str_ieqc(sc_iceberg_property(&s->before, LOCK_PROPERTY, setting), "false");
 }
 
-static struct sc_error *update_entry(const struct swap *s, bool *ret_won) {
+static struct sc_error *update_entry(struct swap *s) {
     const struct sc_metastore *m = s->database.metastore;
     const struct sc_str name = sc_arena_lower(s->x->a, s->table->name);
     int64_t lock;
     SC_TRY_ALLOC(name.p);
     if (!takes_lock(s))
-        return alter_entry(s, ret_won);
+        return alter_entry(s);
     SC_TRY(m->ops->lock(m, s->database.name, name, &lock));
-    struct sc_error *e = alter_entry(s, ret_won);
+    struct sc_error *e = alter_entry(s);
     m->ops->unlock(m, lock);
     return e;
 }
@@ -240,39 +266,20 @@ static struct sc_error *write_file(struct swap *s) {
                             e);
 }
 
-/* After a request without an answer. That it is not there yet proves nothing. */
-static bool has_arrived(const struct swap *s, const struct sc_namespace *ns) {
-    struct sc_iceberg_version now = {.storage = s->base->storage};
-    bool descends = false;
-    struct sc_error *e = sc_iceberg_metastore_load(s->x, ns, s->table, &now);
-    if (!e && !sc_str_eq(now.path, s->path))
-        e = sc_iceberg_descends_from(&now, sc_path_base(s->path), s->next.updated_ms, &descends);
-    sc_error_free(e);
-    return !e && (descends || sc_str_eq(now.path, s->path));
-}
-
 struct sc_error *sc_iceberg_metastore_swap(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                                           const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won) {
+                                           struct sc_iceberg_swap *swap) {
+    const struct sc_iceberg_version *base = swap->base;
     const struct sc_storage *storage = base->storage;
-    struct swap s = {x, .table = t, .base = base};
-    const char *name = sc_table_name(x->a, t);
-    SC_TRY_ALLOC(name);
+    struct swap s = {x, .ns = ns, .table = t, .base = base, .a = swap->a, .after = *swap->next};
     SC_TRY(sc_iceberg_database_open(x, ns, &s.database));
-    if (base->json.n)
-        SC_TRY(sc_iceberg_metadata_parse(x->a, base->path.p, name, base->json, &s.before));
-    SC_TRY(sc_iceberg_metadata_parse(x->a, base->path.p, name, json, &s.after));
-    SC_TRY(sc_iceberg_next_file(x, base, json, &s.next));
+    SC_TRY(sc_iceberg_swap_base(swap, &s.before));
+    SC_TRY(sc_iceberg_next_file(x, swap, &s.next));
     SC_TRY(write_file(&s));
-    struct sc_error *e = base->json.n ? update_entry(&s, ret_won) : create_entry(&s, ret_won);
-    if (e && e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN) {
-        if (!(*ret_won = has_arrived(&s, ns)))
-            return e;
-        sc_error_free(e);
-        e = NULL;
-    }
-    if (!*ret_won)
+    struct sc_error *e = base->json.n ? update_entry(&s) : create_entry(&s);
+    swap->outcome = s.outcome;
+    if (s.outcome == SC_NOT_COMMITTED)
         sc_error_free(storage->remove(storage->self, s.path));
-    for (size_t i = 0; *ret_won && i < s.next.obsolete.n; i++)
+    for (size_t i = 0; s.outcome == SC_COMMITTED && i < s.next.obsolete.n; i++)
         sc_error_free(storage->remove(storage->self, s.next.obsolete.v[i]));
     if (x->txn.external)
         sc_external_forget(x->txn.external);

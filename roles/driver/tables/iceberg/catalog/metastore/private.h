@@ -3,6 +3,7 @@
 #define SC_ICEBERG_METASTORE_PRIVATE_H
 
 #include "roles/driver/catalog/external/external.h"
+#include "roles/driver/metastore/changes.h"
 #include "roles/driver/tables/iceberg/catalog/kinds.h"
 
 /* A namespace as a database. */
@@ -27,6 +28,6 @@ struct sc_error *sc_iceberg_metastore_load(struct sc_run *x, const struct sc_nam
 struct sc_error *sc_iceberg_metastore_stage(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                             struct sc_str wanted, struct sc_str metadata, struct sc_iceberg_version *v);
 struct sc_error *sc_iceberg_metastore_swap(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                                           const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won);
+                                           struct sc_iceberg_swap *swap);
 
 #endif

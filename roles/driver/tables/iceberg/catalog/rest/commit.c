@@ -144,44 +144,86 @@ struct commit {
     struct sc_iceberg_rest rest;
     const struct sc_namespace *ns;
     const struct sc_table *table;
-    const char *name;
-    struct sc_iceberg_metadata base, next; /* the base of a new table has no document */
+    struct sc_iceberg_swap *swap;
+    struct sc_iceberg_metadata base; /* that of a new table has no document */
     struct sc_iceberg_rest_difference difference;
+    const struct sc_json_tree *result; /* the server's metadata after the commit */
 };
 
-/* Is it beyond doubt that this metadata of the server's includes the commit? */
-static bool shows_commit(const struct commit *c, const struct sc_json_tree *metadata) {
-    if (!c->difference.snapshot_id.n)
-        return !c->base.document &&
-               sc_json_equal(sc_json_get(metadata, "table-uuid"), sc_json_get(c->next.document, "table-uuid"));
-    SC_JSON_EACH(snapshot, metadata, "snapshots")
-        if (sc_str_eq(sc_json_get_text(snapshot, "snapshot-id"), c->difference.snapshot_id))
-            return true;
-    return false;
+static void free_difference(struct sc_iceberg_rest_difference *d) {
+    sc_buf_free(&d->requirements);
+    sc_buf_free(&d->updates);
 }
 
-/* A commit that does not show may still be on its way, so the doubt remains. */
-static struct sc_error *resolve_doubt(const struct commit *c, struct sc_error *doubt, const struct sc_json_tree **ret) {
-    struct sc_error *e = sc_iceberg_rest_fetch_table(&c->rest, c->ns, c->table->name, true, ret);
-    const bool is_shown = !e && *ret && shows_commit(c, sc_json_get(*ret, "metadata"));
+/* Whether no update would lead from one document to the other. */
+static struct sc_error *are_alike(const struct commit *c, const struct sc_json_tree *p, const struct sc_json_tree *q,
+                                  bool *ret) {
+    struct sc_iceberg_rest_difference d;
+    struct sc_error *e = sc_iceberg_rest_compare(c->swap->a, c->swap->next->name, p, q, &d);
+    *ret = !e && !d.updates.n && !d.updates.failed;
+    free_difference(&d);
+    if (e && e->fixed)
+        return e;
     sc_error_free(e);
-    if (!is_shown)
-        return doubt;
-    sc_error_free(doubt);
     return NULL;
 }
 
-/* The class is the one after which no file is deleted. */
-static struct sc_error *check_result(const struct commit *c, const struct sc_json_tree *metadata) {
-    const char *misfit = c->base.document ? NULL : find_misfit(c->next.document, metadata);
-    if (!misfit && (!c->difference.snapshot_id.n || shows_commit(c, metadata)))
+/* A commit without a snapshot leaves no mark, but also no files: if the table is not as it would make it, it is tried
+ * again on what is there. */
+static struct sc_error *inspect(void *arg, enum sc_commit_outcome *ret) {
+    struct commit *c = arg;
+    const struct sc_json_tree *next = c->swap->next->document, *reply;
+    bool is_as_wanted = false;
+    SC_TRY(sc_iceberg_rest_fetch_table(&c->rest, c->ns, c->table->name, true, &reply));
+    c->result = sc_json_get(reply, "metadata");
+    *ret = sc_iceberg_find_commit(c->base.document, next, c->result);
+    if (*ret != SC_COMMIT_UNKNOWN)
         return NULL;
-    return SC_ERR(STORAGE_OUTCOME_UNKNOWN,
-                  {"path", SC_F("the table %s (its catalog has accepted the commit, but shows %s%s)", c->name,
-                                misfit ? "another " : "no such snapshot", misfit ? misfit : "")});
+    if (c->result)
+        SC_TRY(are_alike(c, c->result, next, &is_as_wanted));
+    *ret = is_as_wanted ? SC_COMMITTED : SC_NOT_COMMITTED;
+    return NULL;
 }
 
-static struct sc_error *send_commit(struct commit *c, bool *ret_won) {
+static struct sc_error *unknown(const struct commit *c, const char *why) {
+    c->swap->outcome = SC_COMMIT_UNKNOWN;
+    return sc_commit_unknown(SC_F("the table %s (%s)", c->swap->next->name, why), NULL);
+}
+
+static struct sc_error *check_result(const struct commit *c) {
+    const struct sc_json_tree *next = c->swap->next->document;
+    const char *misfit = c->base.document ? NULL : find_misfit(next, c->result);
+    if (misfit)
+        return unknown(c, SC_F("its catalog has accepted the commit, but shows another %s", misfit));
+    if (c->difference.snapshot_id.n && sc_iceberg_find_commit(c->base.document, next, c->result) != SC_COMMITTED)
+        return unknown(c, "its catalog has accepted the commit, but shows no such snapshot");
+    return NULL;
+}
+
+/* A server checks who may commit before it does. Any other refusal may answer a proxy's repetition of a request that
+ * has succeeded. */
+static struct sc_error *conclude(struct commit *c, const struct sc_iceberg_rest_reply *reply, struct sc_error *e) {
+    const long status = e ? 0 : reply->response.status;
+    const bool is_refused = !e && !sc_iceberg_rest_is_ok(reply);
+    if (e && !sc_commit_may_be_sent(e))
+        return e;
+    if (is_refused)
+        e = sc_iceberg_rest_refused(&c->rest, COMMIT_ACTION, reply);
+    else if (!e && !(c->result = sc_json_get(reply->json, "metadata"))) /* perhaps a proxy's page */
+        e = unknown(c, "the response has no metadata");
+    c->swap->outcome = e ? SC_NOT_COMMITTED : SC_COMMITTED;
+    if (!e || status == 401 || status == 403)
+        return e;
+    const struct sc_commit_doubt doubt = {SC_F("the table %s", c->swap->next->name), is_refused, inspect, c,
+                                          c->rest.x->reader.warner};
+    e = sc_commit_resolve(&doubt, e, &c->swap->outcome);
+    if (status != 409 || c->swap->outcome != SC_NOT_COMMITTED)
+        return e;
+    sc_error_free(e);
+    return NULL;
+}
+
+static struct sc_error *send_commit(struct commit *c) {
     struct sc_web_service_request request = {COMMIT_ACTION, "POST", .is_change = true};
     struct sc_iceberg_rest_reply reply;
     struct sc_buf b = {0};
@@ -194,54 +236,46 @@ static struct sc_error *send_commit(struct commit *c, bool *ret_won) {
     sc_json_splice(&b, &c->difference.updates);
     sc_json_close(&b, ']');
     sc_json_close(&b, '}');
-    SC_TRY(sc_buf_finish(&b, c->rest.x->a, &request.json));
-    struct sc_error *e = sc_iceberg_rest_send(&c->rest, &request, &reply);
-    if (e && e->cls != SC_E_STORAGE_OUTCOME_UNKNOWN)
-        return e;
-    if (!e && reply.response.status == 409)
-        return NULL;
-    if (!e && !sc_iceberg_rest_is_ok(&reply))
-        return sc_iceberg_rest_refused(&c->rest, COMMIT_ACTION, &reply);
-    if (!e && !sc_json_get(reply.json, "metadata")) /* perhaps a proxy's page */
-        e = SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", SC_F("the table %s (the response has no metadata)", c->name)});
-    if (e)
-        SC_TRY(resolve_doubt(c, e, &reply.json));
-    SC_TRY(check_result(c, sc_json_get(reply.json, "metadata")));
-    *ret_won = true;
-    return NULL;
+    SC_TRY(sc_buf_finish(&b, c->swap->a, &request.json));
+    SC_TRY(conclude(c, &reply, sc_iceberg_rest_send(&c->rest, &request, &reply)));
+    return c->swap->outcome == SC_COMMITTED ? check_result(c) : NULL;
 }
 
-static struct sc_error *create_empty(const struct commit *c, bool *ret_won) {
-    const struct sc_str location = sc_str_eqc(c->next.location, NO_LOCATION) ? SC_STR("") : c->next.location;
+/* The server chooses the UUID, so a table that is there after a failure may be a rival's. */
+static struct sc_error *create_empty(const struct commit *c) {
+    const struct sc_iceberg_metadata *next = c->swap->next;
+    const struct sc_str location = sc_str_eqc(next->location, NO_LOCATION) ? SC_STR("") : next->location;
     struct sc_iceberg_rest_reply reply;
-    SC_TRY(send_draft(&c->rest, c->ns, c->table->name, location, c->next.document, false, &reply));
-    if (!sc_iceberg_rest_is_ok(&reply))
-        return NULL;
+    struct sc_error *e = send_draft(&c->rest, c->ns, c->table->name, location, next->document, false, &reply);
+    if (e && e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN)
+        c->swap->outcome = SC_COMMIT_UNKNOWN;
+    if (e || !sc_iceberg_rest_is_ok(&reply))
+        return e;
     const int64_t version = sc_json_get_integer(sc_json_get(reply.json, "metadata"), "format-version", 0);
     if (!version)
-        return SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", SC_F("the table %s (the response has no metadata)", c->name)});
-    if (version != c->next.version)
+        return unknown(c, "the response has no metadata");
+    if (version != next->version)
         sc_warn(c->rest.x->txn.locker.warner, "The catalog has created %s with format version %" PRId64 ", not %d.",
-                c->name, version, c->next.version);
-    *ret_won = true;
+                next->name, version, next->version);
+    c->swap->outcome = SC_COMMITTED;
     return NULL;
 }
 
 struct sc_error *sc_iceberg_rest_swap(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                                      const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won) {
-    struct commit c = {.ns = ns, .table = t, .name = sc_table_name(x->a, t)};
-    SC_TRY_ALLOC(c.name);
+                                      struct sc_iceberg_swap *swap) {
+    struct sc_json_tree *next = swap->next->document;
+    struct commit c = {.ns = ns, .table = t, .swap = swap};
     SC_TRY(sc_iceberg_rest_open(x, ns->catalog, &c.rest));
-    SC_TRY(sc_iceberg_metadata_parse(x->a, base->path.p, c.name, json, &c.next));
-    if (!base->json.n && !base->staged.n)
-        return create_empty(&c, ret_won);
-    SC_TRY(base->json.n ? sc_iceberg_metadata_parse(x->a, base->path.p, c.name, base->json, &c.base)
-                        : adopt_staged(x->a, base->staged, c.next.document));
-    struct sc_error *e = sc_iceberg_rest_compare(x->a, c.name, c.base.document, c.next.document, &c.difference);
-    *ret_won = !e && !c.difference.updates.n;
-    if (!e && !*ret_won)
-        e = send_commit(&c, ret_won);
-    sc_buf_free(&c.difference.requirements);
-    sc_buf_free(&c.difference.updates);
+    c.rest.replies = swap->a;
+    c.rest.wants_outline = true;
+    if (!swap->base->json.n && !swap->base->staged.n)
+        return create_empty(&c);
+    SC_TRY(swap->base->json.n ? sc_iceberg_swap_base(swap, &c.base) : adopt_staged(x->a, swap->base->staged, next));
+    struct sc_error *e = sc_iceberg_rest_compare(swap->a, swap->next->name, c.base.document, next, &c.difference);
+    if (!e && (c.difference.updates.n || c.difference.updates.failed))
+        e = send_commit(&c);
+    else if (!e)
+        swap->outcome = SC_COMMITTED;
+    free_difference(&c.difference);
     return e;
 }

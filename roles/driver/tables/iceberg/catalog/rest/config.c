@@ -186,7 +186,7 @@ static bool has_tls(const struct sc_iceberg_rest *r) {
 struct sc_error *sc_iceberg_rest_open(struct sc_run *x, const struct sc_open_catalog *catalog,
                                       struct sc_iceberg_rest *ret) {
     const struct sc_json_tree *config;
-    *ret = (struct sc_iceberg_rest){x, *catalog};
+    *ret = (struct sc_iceberg_rest){x, *catalog, .replies = x->a};
     SC_TRY(sc_iceberg_rest_merge(ret, NULL, false));
     SC_TRY(sc_iceberg_rest_configure(ret));
     const bool had_tls = has_tls(ret);

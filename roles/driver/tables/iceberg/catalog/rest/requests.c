@@ -2,6 +2,7 @@
 #include "base/map.h"
 #include "net/http/client/text.h"
 #include "rest.h"
+#include "roles/driver/tables/iceberg/metadata/metadata.h"
 
 #define DEFAULT_SEPARATOR "%1F"
 #define DEPTH_MAX 64u
@@ -128,15 +129,16 @@ static struct sc_error *outcome_unknown(const struct sc_iceberg_rest *r, struct 
     const char *what = sc_arena_printf(r->x->a, "the change to %s (%s)", r->service.name,
                                        reason ? reason : "the request was interrupted");
     sc_error_free(cause);
-    return SC_ERR(STORAGE_OUTCOME_UNKNOWN, {"path", what ? what : r->service.name});
+    return sc_commit_unknown(what ? what : r->service.name, NULL);
 }
 
 struct sc_error *sc_iceberg_rest_send(const struct sc_iceberg_rest *r, const struct sc_web_service_request *request,
                                       struct sc_iceberg_rest_reply *ret) {
     ret->json = NULL;
-    struct sc_error *e = sc_web_service_send(r->x->a, &r->service, request, &ret->response);
+    struct sc_error *e = sc_web_service_send(r->replies, &r->service, request, &ret->response);
     if (!e && ret->response.body.n)
-        e = sc_json_tree_parse(r->x->a, ret->response.body, &ret->json);
+        e = r->wants_outline ? sc_iceberg_outline(r->replies, ret->response.body, 1, &ret->json)
+                             : sc_json_tree_parse(r->replies, ret->response.body, &ret->json);
     if (ret->json && ret->json->kind != JK_OBJECT)
         ret->json = NULL;
     return e && ret->response.is_uncertain ? outcome_unknown(r, e) : e;

@@ -16,6 +16,8 @@ struct sc_iceberg_rest {
     struct sc_web_service service;
     const char *root;                     /* "/v1", and the prefix */
     const struct sc_json_tree *endpoints; /* those that the server lists; may be NULL */
+    struct sc_arena *replies;             /* the statement's at first; one with a table's metadata can be large */
+    bool wants_outline;                   /* of that metadata: sc_iceberg_outline */
 };
 
 struct sc_iceberg_rest_reply {
@@ -105,7 +107,7 @@ struct sc_setting sc_iceberg_rest_delegation(const struct sc_iceberg_rest *r);
 struct sc_error *sc_iceberg_rest_stage(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                        struct sc_str wanted, struct sc_str metadata, struct sc_iceberg_version *v);
 struct sc_error *sc_iceberg_rest_swap(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                                      const struct sc_iceberg_version *base, struct sc_str json, bool *ret_won);
+                                      struct sc_iceberg_swap *swap);
 
 /* ---- updates.c ---- */
 

@@ -82,8 +82,8 @@ static struct sc_error *refuse_view(const struct sc_iceberg_rest *r, const struc
 }
 
 /* The answer to HEAD has no body that would tell a missing table from a missing server, so only its yes counts. */
-static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
-                                   const struct sc_table **ret) {
+static struct sc_error *ask_for_table(struct sc_run *x, struct sc_arena *scratch, const struct sc_namespace *ns,
+                                      struct sc_str name, const struct sc_table **ret) {
     const struct sc_json_tree *found;
     struct sc_iceberg_rest_reply reply = {0};
     struct sc_iceberg_rest r;
@@ -91,6 +91,8 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *
     SC_TRY(sc_iceberg_rest_open(x, ns->catalog, &r));
     if (!ns->name.n)
         return NULL;
+    r.replies = scratch;
+    r.wants_outline = true;
     if (sc_iceberg_rest_has_endpoint(&r, HEAD_TABLE))
         SC_TRY(send_to(&r, ns, TABLES, name, (struct sc_web_service_request){LOAD_ACTION, "HEAD"}, &reply));
     if (sc_iceberg_rest_is_ok(&reply))
@@ -101,6 +103,14 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *
         return NULL;
     SC_TRY(take_table(&r, &reply, &found));
     return found ? sc_namespace_table(x, ns, name, ret) : refuse_view(&r, ns, name);
+}
+
+static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                                   const struct sc_table **ret) {
+    struct sc_arena scratch = {.bank = x->a->bank};
+    struct sc_error *e = ask_for_table(x, &scratch, ns, name, ret);
+    sc_arena_free(&scratch);
+    return e;
 }
 
 static struct sc_error *not_found(struct sc_run *x, const struct sc_table *t) {
@@ -162,18 +172,28 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     return sc_iceberg_rest_is_ok(&reply) ? NULL : sc_iceberg_rest_refused(&r, request.action, &reply);
 }
 
+static struct sc_error *take_version(struct sc_iceberg_rest *r, const struct sc_namespace *ns, const struct sc_table *t,
+                                     struct sc_iceberg_version *v) {
+    struct sc_arena *a = r->x->a;
+    const struct sc_json_tree *result;
+    SC_TRY(sc_iceberg_rest_fetch_table(r, ns, t->name, false, &result));
+    if (!result)
+        return SC_ERR(ICEBERG_TABLE_NOT_FOUND, {"path", sc_table_name(a, t)});
+    const struct sc_str path = sc_json_get_text(result, "metadata-location");
+    SC_TRY_ALLOC((v->path = sc_arena_str(a, path.n ? path : sc_str_c(r->service.name))).p);
+    SC_TRY(sc_json_tree_text(v->a, sc_json_get(result, "metadata"), &v->json));
+    return sc_iceberg_rest_table_storage(r, t, result, v);
+}
+
 static struct sc_error *load(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                              struct sc_iceberg_version *v) {
-    const struct sc_json_tree *result;
+    struct sc_arena scratch = {.bank = x->a->bank};
     struct sc_iceberg_rest r;
     SC_TRY(sc_iceberg_rest_open(x, ns->catalog, &r));
-    SC_TRY(sc_iceberg_rest_fetch_table(&r, ns, t->name, false, &result));
-    if (!result)
-        return SC_ERR(ICEBERG_TABLE_NOT_FOUND, {"path", sc_table_name(x->a, t)});
-    const struct sc_str path = sc_json_get_text(result, "metadata-location");
-    SC_TRY_ALLOC((v->path = sc_arena_str(x->a, path.n ? path : sc_str_c(r.service.name))).p);
-    SC_TRY(sc_json_tree_text(x->a, sc_json_get(result, "metadata"), &v->json));
-    return sc_iceberg_rest_table_storage(&r, t, result, v);
+    r.replies = &scratch;
+    struct sc_error *e = take_version(&r, ns, t, v);
+    sc_arena_free(&scratch);
+    return e;
 }
 
 static struct sc_error *configured(struct sc_run *x, const struct sc_open_catalog *catalog,

@@ -96,6 +96,26 @@ static void choose(const struct comparison *c, const struct list *l, struct sc_s
     require(c, SC_F("assert-%s", l->current), l->current, l->current);
 }
 
+static bool is_empty(const struct sc_json_tree *node) {
+    return !node || node->kind == JK_NULL || (node->kind == JK_ARRAY && !node->first);
+}
+
+/* A server spells an item with or without its empty members. */
+static bool is_alike(const struct sc_json_tree *p, const struct sc_json_tree *q) {
+    if (is_empty(p) || is_empty(q))
+        return is_empty(p) && is_empty(q);
+    if (p->kind != q->kind || !sc_str_eq(p->text, q->text))
+        return false;
+    const struct sc_json_tree *x = p->first, *y = q->first;
+    for (; p->kind == JK_ARRAY && x && y && is_alike(x, y); x = x->next)
+        y = y->next;
+    for (; p->kind == JK_OBJECT && x && is_alike(x, sc_json_member(q, x->key));)
+        x = x->next;
+    for (; p->kind == JK_OBJECT && y && (is_empty(y) || sc_json_member(p, y->key));)
+        y = y->next;
+    return !x && !y;
+}
+
 static struct sc_error *add_items(struct comparison *c, const struct list *l) {
     struct sc_str last_added = {0};
     struct sc_map before;
@@ -103,7 +123,7 @@ static struct sc_error *add_items(struct comparison *c, const struct list *l) {
     SC_JSON_EACH(item, c->next, l->key) {
         const struct sc_str id = sc_json_get_text(item, l->id);
         const struct sc_json_tree *old = id.n ? sc_map_get(&before, id) : NULL;
-        if (sc_json_equal(old, item))
+        if (old && (!strcmp(l->key, "snapshots") || is_alike(old, item))) /* the base's are only outlines */
             continue;
         if (!id.n || (old && !l->replaces))
             return inexpressible(c, "changing one of", sc_str_c(l->key));

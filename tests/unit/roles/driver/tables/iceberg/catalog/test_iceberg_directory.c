@@ -9,6 +9,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/tables/iceberg/catalog/directory.h"
+#include "roles/driver/tables/iceberg/metadata/metadata.h"
 
 #define GZIP "\"write.metadata.compression-codec\":\"gzip\""
 #define FORGETFUL \
@@ -52,7 +53,7 @@ static int tear_down(void **state) {
 }
 
 static struct sc_iceberg_version no_table(void) {
-    return (struct sc_iceberg_version){sc_str_c(root), .storage = &storage};
+    return (struct sc_iceberg_version){sc_str_c(root), .storage = &storage, .a = &arena};
 }
 
 static struct sc_iceberg_version load(void) {
@@ -65,7 +66,13 @@ static struct sc_error *try_swap(struct sc_iceberg_version base, const char *pro
     const char *json = sc_arena_printf(
         &arena, "{\"current-snapshot-id\":9223372036854775807,\"last-updated-ms\":%" PRId64 ",\"properties\":{%s}}",
         ++clock_ms, properties);
-    return sc_iceberg_directory_swap(&run, &base, sc_str_c(json), ret_won);
+    struct sc_json_tree document;
+    assert_null(sc_json_object_parse(&arena, sc_str_c(json), &document));
+    struct sc_iceberg_swap swap = {&arena, &base, &(struct sc_iceberg_metadata){.document = &document}};
+    struct sc_error *e = sc_iceberg_directory_swap(&run, &swap);
+    assert_int_equal(swap.outcome == SC_COMMIT_UNKNOWN, e && e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN);
+    *ret_won = swap.outcome == SC_COMMITTED;
+    return e;
 }
 
 static bool swap(struct sc_iceberg_version base, const char *properties) {
