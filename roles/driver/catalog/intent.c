@@ -2,12 +2,14 @@
 
 #include "base/buf_arena.h"
 #include "base/remote.h"
+#include "relocation.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commit/record.h"
 
 #define MARK "SCI1"
 
-static struct sc_error *write_intent(struct sc_warehouse *w, struct sc_str path, const struct sc_change *c) {
+static struct sc_error *write_intent(struct sc_warehouse *w, struct sc_str path, const struct sc_change *c,
+                                     struct sc_str home) {
     struct sc_buf b = {0};
     struct sc_buf body = {0};
     bool has_secret = false;
@@ -19,7 +21,7 @@ static struct sc_error *write_intent(struct sc_warehouse *w, struct sc_str path,
         body.n = 0;
         has_secret |= sc_entry_secret(e).n > 0;
         if (e->value)
-            sc_store_encode(e, &body);
+            sc_store_encode(e, SC_STR(""), &body);
         sc_put_u8(&b, (uint8_t)e->kind);
         sc_put_str(&b, e->schema);
         sc_put_str(&b, e->name);
@@ -29,6 +31,7 @@ static struct sc_error *write_intent(struct sc_warehouse *w, struct sc_str path,
     for (size_t i = 0; i < c->obsolete.n; i++)
         sc_put_str(&b, c->obsolete.v[i]);
     sc_put_str(&b, c->remove_if_empty);
+    sc_put_str(&b, home);
     b.failed |= body.failed;
     struct sc_error *e =
         (has_secret ? sc_record_write_secret : sc_record_write)(w->store.storage, path, MARK, &b, SC_DURABLE);
@@ -37,7 +40,8 @@ static struct sc_error *write_intent(struct sc_warehouse *w, struct sc_str path,
     return e;
 }
 
-static struct sc_error *parse_intent(struct sc_arena *a, struct sc_str file, struct sc_str path, struct sc_change *c) {
+static struct sc_error *parse_intent(struct sc_arena *a, struct sc_str file, struct sc_str path, struct sc_change *c,
+                                     struct sc_str *ret_home) {
     struct sc_reader r;
     if (!sc_record_open(file, MARK, &r))
         r.failed = true;
@@ -50,12 +54,13 @@ static struct sc_error *parse_intent(struct sc_arena *a, struct sc_str file, str
         struct sc_str body = sc_get_str(&r);
         r.failed |= e.kind > SC_ENTRY_FUNCTION;
         if (body.n && !r.failed)
-            SC_TRY(sc_store_decode(a, sc_reader(body.p, body.n), path, &e));
+            SC_TRY(sc_store_decode(a, sc_reader(body.p, body.n), path, &e, ret_home));
         SC_TRY_ALLOC(sc_vec_push(a, &c->entries, e));
     }
     for (size_t n = sc_get_count(&r, 1); n && !r.failed; n--)
         SC_TRY_ALLOC(sc_vec_push(a, &c->obsolete, sc_get_str(&r)));
     c->remove_if_empty = sc_get_str(&r);
+    *ret_home = sc_get_left(&r) ? sc_get_str(&r) : SC_STR("");
     if (!r.failed)
         return NULL;
     return SC_ERR(FILE_CORRUPT, {"path", path.p}, {"offset", "0"},
@@ -79,10 +84,11 @@ static void warn_if_left(const struct sc_warner *warner, struct sc_error *e) {
     sc_warn(warner, "Files of a dropped table or partition remain; remove them by hand. %s", reason);
 }
 
-static struct sc_error *finish(struct sc_warehouse *w, const struct sc_change *c, const struct sc_locker *l) {
+static struct sc_error *finish(struct sc_warehouse *w, const struct sc_change *c, struct sc_str home,
+                               const struct sc_locker *l) {
     const struct sc_storage *s = l->storage;
     for (size_t i = 0; i < c->entries.n && w->store.folder; i++)
-        SC_TRY(sc_store_write(&w->store, &c->entries.v[i]));
+        SC_TRY(sc_store_write(&w->store, &c->entries.v[i], home));
     for (size_t i = 0; i < c->obsolete.n; i++)
         warn_if_left(l->warner, s->remove(s->self, c->obsolete.v[i]));
     if (c->remove_if_empty.n)
@@ -94,6 +100,7 @@ struct stored_entry {
     struct sc_arena *a;
     const struct sc_store *store;
     const struct sc_entry *entry;
+    struct sc_str home;
 };
 
 static struct sc_error *inspect_entry(void *arg, enum sc_commit_outcome *ret) {
@@ -104,7 +111,7 @@ static struct sc_error *inspect_entry(void *arg, enum sc_commit_outcome *ret) {
     *ret = e && !s->entry->value ? SC_COMMITTED : SC_NOT_COMMITTED;
     if (e || !s->entry->value)
         return sc_ignore_not_found(e);
-    sc_store_encode(s->entry, &body);
+    sc_store_encode(s->entry, s->home, &body);
     SC_TRY(sc_buf_finish(&body, s->a, &wanted));
     *ret = sc_str_ends(file, wanted) ? SC_COMMITTED : SC_NOT_COMMITTED;
     return NULL;
@@ -112,16 +119,16 @@ static struct sc_error *inspect_entry(void *arg, enum sc_commit_outcome *ret) {
 
 /* A change of one step needs no intent. */
 static struct sc_error *run_directly(struct sc_arena *a, struct sc_warehouse *w, const struct sc_change *c,
-                                     const struct sc_locker *l, enum sc_commit_outcome *ret) {
+                                     struct sc_str home, const struct sc_locker *l, enum sc_commit_outcome *ret) {
     if (c->decide)
         SC_TRY(c->decide(c->decide_arg, ret));
-    struct sc_error *e = finish(w, c, l);
+    struct sc_error *e = finish(w, c, home, l);
     *ret = SC_COMMITTED;
     if (!e)
         return NULL;
     const bool is_answered =
         !sc_storage_is_remote(w->store.storage, sc_str_c(w->store.folder)) || e->cls == SC_E_STORAGE_DENIED;
-    struct stored_entry stored = {a, &w->store, c->entries.v};
+    struct stored_entry stored = {a, &w->store, c->entries.v, home};
     return sc_commit_resolve(&(struct sc_commit_doubt){w->store.folder, is_answered, inspect_entry, &stored, l->warner},
                              e, ret);
 }
@@ -140,16 +147,16 @@ static struct sc_error *withdraw(struct sc_warehouse *w, struct sc_str path, con
 }
 
 static struct sc_error *run_with_intent(struct sc_arena *a, struct sc_warehouse *w, const struct sc_change *c,
-                                        const struct sc_locker *l, enum sc_commit_outcome *ret) {
+                                        struct sc_str home, const struct sc_locker *l, enum sc_commit_outcome *ret) {
     const struct sc_str path = sc_warehouse_file(a, w, SC_INTENT_FILE);
     SC_TRY_ALLOC(path.p);
-    struct sc_error *e = write_intent(w, path, c);
+    struct sc_error *e = write_intent(w, path, c, home);
     if (!e && c->decide)
         e = c->decide(c->decide_arg, ret);
     if (e)
         return withdraw(w, path, c, ret, e);
     *ret = SC_COMMITTED;
-    e = finish(w, c, l);
+    e = finish(w, c, home, l);
     if (!e)
         e = remove_intent(w, path);
     return e ? sc_commit_incomplete(w->store.folder, "correct the cause, and the next statement completes it", e)
@@ -160,8 +167,11 @@ struct sc_error *sc_intent_run(struct sc_warehouse *w, const struct sc_change *c
                                enum sc_commit_outcome *ret) {
     const bool has_steps = w->store.folder && change->entries.n + change->obsolete.n + (change->decide != NULL) > 1;
     struct sc_arena a = {0};
+    struct sc_str home = SC_STR("");
     *ret = SC_NOT_COMMITTED;
-    struct sc_error *e = (has_steps ? run_with_intent : run_directly)(&a, w, change, l, ret);
+    struct sc_error *e = w->store.folder ? sc_warehouse_home(&a, &w->store, &home) : NULL;
+    if (!e)
+        e = (has_steps ? run_with_intent : run_directly)(&a, w, change, home, l, ret);
     sc_arena_free(&a);
     return e;
 }
@@ -170,16 +180,17 @@ struct sc_error *sc_intent_recover(struct sc_arena *a, struct sc_warehouse *w, c
                                    struct sc_change *ret_unfinished) {
     struct sc_change c = {0};
     struct sc_str path = sc_warehouse_file(a, w, SC_INTENT_FILE);
-    struct sc_str file;
+    struct sc_str file, home;
     struct sc_error *e = sc_record_load(a, w->store.storage, path, &file);
     if (e)
         return sc_ignore_not_found(e);
-    SC_TRY(parse_intent(a, file, path, &c));
+    SC_TRY(parse_intent(a, file, path, &c, &home));
+    SC_TRY(sc_relocate_change(a, &w->store, home, &c));
     bool decided = !c.evidence[0].n;
     for (size_t i = 0; i < SC_COUNTOF(c.evidence) && !decided; i++)
         if (c.evidence[i].n)
             SC_TRY(sc_path_exists(w->store.storage, c.evidence[i], &decided));
-    e = decided ? finish(w, &c, l) : NULL;
+    e = decided ? finish(w, &c, home, l) : NULL;
     if (e)
         *ret_unfinished = c;
     return e ? e : remove_intent(w, path);

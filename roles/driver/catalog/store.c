@@ -123,6 +123,8 @@ static bool get_annotations(struct sc_arena *a, struct sc_reader *r, struct sc_s
     *metadata = sc_get_str(r);
     *copy = **t;
     copy->udt = sc_get_str(r);
+    if (!metadata->n) *metadata = (struct sc_str){0};
+    if (!copy->udt.n) copy->udt = (struct sc_str){0};
     for (uint32_t i = 0; i < copy->n_fields; i++) {
         fields[i] = copy->fields[i];
         if (!get_annotations(a, r, &fields[i].metadata, &fields[i].type)) return false;
@@ -153,7 +155,7 @@ static bool get_schema(struct sc_arena *a, struct sc_reader *r, struct sc_schema
 enum { IS_VIEW = 1, EXTERNAL = 2, NAMES_GIVEN = 4 };
 enum { TRACKS_PARTITIONS = 1, HIVE = 2 };
 
-static void put_table(struct sc_buf *b, const struct sc_table *t) {
+static void put_table(struct sc_buf *b, const struct sc_table *t, bool has_home) {
     const struct sc_str texts[] = {t->schema, t->name, t->comment, t->format, t->path, t->view_text, t->view_schema};
     sc_put_u8(b, (uint8_t)((t->is_view ? IS_VIEW : 0) | (t->external ? EXTERNAL : 0) | (t->names_given ? NAMES_GIVEN : 0)));
     sc_put_u8(b, t->view_mode);
@@ -193,7 +195,7 @@ static void put_table(struct sc_buf *b, const struct sc_table *t) {
         sc_put_str(b, t->partitions[i].name);
         sc_put_str(b, t->partitions[i].location);
     }
-    if (!is_annotated(t)) return;
+    if (!is_annotated(t) && !has_home) return;
     for (uint32_t i = 0; i < t->n_columns; i++) sc_store_put_annotations(b, t->columns[i].metadata, t->columns[i].type);
 }
 
@@ -316,20 +318,29 @@ static bool get_function(struct sc_arena *a, struct sc_reader *r, struct sc_rout
 
 /* ---- entries ---- */
 
-void sc_store_encode(const struct sc_entry *e, struct sc_buf *body) {
+static bool has_paths(const struct sc_entry *e) {
+    if (e->kind == SC_ENTRY_SCHEMA)
+        return ((const struct sc_schema_info *)e->value)->location.n > 0;
+    return e->kind == SC_ENTRY_TABLE && !((const struct sc_table *)e->value)->is_view;
+}
+
+void sc_store_encode(const struct sc_entry *e, struct sc_str home, struct sc_buf *body) {
+    const bool has_home = home.n && has_paths(e);
     if (e->kind == SC_ENTRY_SCHEMA)
         put_schema(body, e->value);
     else if (e->kind == SC_ENTRY_TABLE)
-        put_table(body, e->value);
+        put_table(body, e->value, has_home);
     else
         put_function(body, e->value);
+    if (has_home)
+        sc_put_str(body, home);
 }
 
 static struct sc_error *corrupt(struct sc_str path, unsigned offset, const char *reason) {
     return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"offset", SC_F("%u", offset)}, {"reason", reason});
 }
 
-struct sc_error *sc_store_decode(struct sc_arena *a, struct sc_reader body, struct sc_str path, struct sc_entry *e) {
+struct sc_error *sc_store_decode(struct sc_arena *a, struct sc_reader body, struct sc_str path, struct sc_entry *e, struct sc_str *ret_home) {
     union value {
         struct sc_schema_info schema;
         struct sc_table table;
@@ -346,6 +357,7 @@ struct sc_error *sc_store_decode(struct sc_arena *a, struct sc_reader body, stru
         SC_TRY_ALLOC(get_function(a, &body, &v->function) ? v : NULL);
         *e = sc_entry_of_function(&v->function);
     }
+    *ret_home = has_paths(e) && sc_get_left(&body) ? sc_get_str(&body) : SC_STR("");
     return body.failed ? corrupt(path, SC_RECORD_HEAD_BYTES, "it was written by an incompatible version of sparkc") : NULL;
 }
 
@@ -368,13 +380,13 @@ struct sc_str sc_entry_secret(const struct sc_entry *e) {
     return found;
 }
 
-struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry *e) {
+struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry *e, struct sc_str home) {
     struct sc_arena a = {0};
     struct sc_buf body = {0};
     struct sc_str path = sc_store_path(&a, s, e);
     struct sc_error *err = path.p ? NULL : sc_error_no_memory();
     if (!err && e->value) {
-        sc_store_encode(e, &body);
+        sc_store_encode(e, home, &body);
         const char *mark = e->kind != SC_ENTRY_TABLE ? MARK : is_annotated(e->value) ? ANNOTATED_TABLE_MARK : TABLE_MARK;
         err = (sc_entry_secret(e).n ? sc_record_write_secret : sc_record_write)(s->storage, path, mark, &body, SC_DURABLE);
     } else if (!err) {
@@ -387,12 +399,12 @@ struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry 
     return err;
 }
 
-struct sc_error *sc_store_read(struct sc_arena *a, const struct sc_store *s, struct sc_str path, struct sc_entry *e) {
+struct sc_error *sc_store_read(struct sc_arena *a, const struct sc_store *s, struct sc_str path, struct sc_entry *e, struct sc_str *ret_home) {
     struct sc_str file;
     struct sc_reader body;
     SC_TRY(sc_record_load(a, s->storage, path, &file));
     if (!sc_record_open(file, MARK, &body) &&
         !(e->kind == SC_ENTRY_TABLE && (sc_record_open(file, TABLE_MARK, &body) || sc_record_open(file, ANNOTATED_TABLE_MARK, &body))))
         return corrupt(path, 0, "it is not valid catalog metadata");
-    return sc_store_decode(a, body, path, e);
+    return sc_store_decode(a, body, path, e, ret_home);
 }

@@ -23,15 +23,16 @@ bool sc_store_kind_of(struct sc_str path, enum sc_entry_kind *ret);
 
 /* What sc_type_encode leaves out of a column: metadata and user-defined types, at every level. */
 void sc_store_put_annotations(struct sc_buf *b, struct sc_str metadata, const struct sc_type *t);
-void sc_store_encode(const struct sc_entry *e, struct sc_buf *body);
+/* `home` (relocation.h) may be empty, here and below: it is not known. */
+void sc_store_encode(const struct sc_entry *e, struct sc_str home, struct sc_buf *body);
 /* The name of a table's first option that holds a credential, or "LOCATION"; borrowed. Empty: the entry has none. */
 struct sc_str sc_entry_secret(const struct sc_entry *e);
 /* e->kind is set; the rest goes into `a` or refers to the body. FILE_CORRUPT names `path`. */
-struct sc_error *sc_store_decode(struct sc_arena *a, struct sc_reader body, struct sc_str path, struct sc_entry *e);
+struct sc_error *sc_store_decode(struct sc_arena *a, struct sc_reader body, struct sc_str path, struct sc_entry *e, struct sc_str *ret_home);
 
 /* Durably; an entry without a value removes its file. */
-struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry *e);
+struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry *e, struct sc_str home);
 /* As sc_store_decode. PATH_NOT_FOUND. */
-struct sc_error *sc_store_read(struct sc_arena *a, const struct sc_store *s, struct sc_str path, struct sc_entry *e);
+struct sc_error *sc_store_read(struct sc_arena *a, const struct sc_store *s, struct sc_str path, struct sc_entry *e, struct sc_str *ret_home);
 
 #endif

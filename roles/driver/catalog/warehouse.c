@@ -2,6 +2,7 @@
 
 #include <sys/random.h>
 
+#include "relocation.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commit/record.h"
 
@@ -103,13 +104,15 @@ struct loader {
 };
 
 static struct sc_error *leave_out(struct loader *l, struct sc_str path, struct sc_error *why) {
-    char reason[512];
-    if (why->cls != SC_E_FILE_CORRUPT && why->cls != SC_E_IO)
+    char reason[1024];
+    const bool is_of_original = why->cls == SC_E_INVALID_ARGUMENT;
+    if (why->cls != SC_E_FILE_CORRUPT && why->cls != SC_E_IO && !is_of_original)
         return why;
     l->retry |= why->cls == SC_E_IO;
     sc_error_message(why, reason, sizeof reason);
     sc_error_free(why);
-    sc_warn(l->warner, "A catalog entry is left out; restore its file from a backup, or remove it. %s", reason);
+    sc_warn(l->warner, "A catalog entry is left out%s. %s",
+            is_of_original ? "" : "; restore its file from a backup, or remove it", reason);
     return sc_map_put(&l->w->mem, &l->w->unreadable, path, l->w) ? NULL : sc_error_no_memory();
 }
 
@@ -131,7 +134,7 @@ static struct sc_error *add_with_schema(struct loader *l, const struct sc_entry 
 static struct sc_error *load(struct loader *l, struct sc_str path, struct sc_entry names) {
     struct sc_entry entry = names;
     SC_TRY_ALLOC(path.p);
-    struct sc_error *e = sc_store_read(&l->scratch, &l->w->store, path, &entry);
+    struct sc_error *e = sc_relocation_read(&l->scratch, &l->w->store, path, &entry);
     if (!e)
         return add_with_schema(l, &entry);
     e = sc_ignore_not_found(e);
@@ -225,7 +228,7 @@ struct sc_error *sc_warehouse_check_missing(struct sc_warehouse *w, struct sc_st
     pthread_mutex_lock(&w->mutex);
     bool left_out = path.p && sc_map_get(&w->unreadable, path);
     pthread_mutex_unlock(&w->mutex);
-    struct sc_error *e = left_out ? sc_store_read(&a, &w->store, path, &entry) : NULL;
+    struct sc_error *e = left_out ? sc_relocation_read(&a, &w->store, path, &entry) : NULL;
     sc_arena_free(&a);
     if (!left_out || e)
         return sc_ignore_not_found(e);
