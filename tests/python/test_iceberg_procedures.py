@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import time
 
 import pytest
@@ -138,3 +139,162 @@ def test_orphans_are_old_unreachable_files_of_the_table(call, tmp_path):
     call("remove_orphan_files")
     assert set(tmp_path.rglob("*")) == before - orphans
     assert call.sql(IDS) == [1, 2]
+
+
+def age(directory):
+    for file in directory.rglob("*"):
+        os.utime(file, (time.time() - 4 * 86400,) * 2)
+
+
+@pytest.mark.parametrize("ansi", ["true", "false"])
+def test_arguments_are_cast_only_implicitly_and_never_to_null(call, tmp_path, ansi):
+    first, _ = append_each(call.sql, 1, 2)
+    call.sql(f"SET spark.sql.ansi.enabled = {ansi}")
+    (tmp_path / "db/t/data/orphan.parquet").touch()
+    age(tmp_path)
+    before = set(tmp_path.rglob("*"))
+    for name, argument, condition in [
+        ("expire_snapshots", "older_than => 1600000000000", "UNEXPECTED_INPUT_TYPE"),
+        ("expire_snapshots", "older_than => 9e9", "UNEXPECTED_INPUT_TYPE"),
+        ("expire_snapshots", "older_than => 'last week'", "CAST_INVALID_INPUT"),
+        ("expire_snapshots", f"{FUTURE}, 'ten'", "CAST_INVALID_INPUT"),
+        ("expire_snapshots", f"{FUTURE}, true", "UNEXPECTED_INPUT_TYPE"),
+        ("expire_snapshots", f"{FUTURE}, 4294967297", "CAST_OVERFLOW"),
+        ("expire_snapshots", f"snapshot_ids => array({first}, NULL)", "has a null"),
+        ("remove_orphan_files", "dry_run => 'maybe'", "CAST_INVALID_INPUT|UNEXPECTED_INPUT_TYPE"),
+        ("remove_orphan_files", "dry_run => 0", "UNEXPECTED_INPUT_TYPE"),
+        ("rollback_to_timestamp", "9000000000", "UNEXPECTED_INPUT_TYPE"),
+    ]:
+        with pytest.raises(PySparkException, match=condition):
+            call(name, argument)
+        assert set(tmp_path.rglob("*")) == before, argument
+    assert call("expire_snapshots", "DATE '2000-01-01'", "snapshot_ids => array(1)") == [(0,) * 6]
+    assert call("rewrite_data_files", "options => map('min-input-files', 9)")[0][0] == 0
+    assert call("rewrite_data_files", "options => map()")[0][0] == 0
+    assert call("expire_snapshots", "'2200-01-01'", "'1'")[0][4] == 1
+
+
+@pytest.mark.parametrize("key", ["max-snapshot-age-ms", "max-ref-age-ms", "min-snapshots-to-keep"])
+def test_a_retention_that_is_no_number_is_not_replaced_by_the_default(call, tmp_path, key):
+    append_each(call.sql, 1, 2)
+    file = latest_metadata(tmp_path / "db/t")  # only another writer stores such a value
+    file.write_text(json.dumps(json.loads(file.read_text()) | {"properties": {f"history.expire.{key}": "30 days"}}))
+    with pytest.raises(PySparkException, match=key):
+        call("expire_snapshots", FUTURE)
+    assert call.sql(f"SELECT count(*) FROM {T}.snapshots") == [2]
+
+
+def test_upkeep_of_a_copy_is_refused(call, tmp_path):
+    append_each(call.sql, 1)
+    shutil.copytree(tmp_path / "db/t", tmp_path / "db/copy")
+    append_each(call.sql, 2)
+    call.sql("INSERT OVERWRITE ice.db.copy VALUES (3)")
+    age(tmp_path)
+    for text in "remove_orphan_files('db.copy')", f"expire_snapshots('db.copy', {FUTURE})":
+        with pytest.raises(PySparkException, match=r"it lies in .*db/copy, but"):
+            call.sql(f"CALL ice.system.{text}")
+    call.sql("DROP TABLE ice.db.copy PURGE")
+    assert call.sql(IDS) == [1, 2]
+
+
+def test_upkeep_through_a_link_to_the_table_is_not_refused(call, tmp_path):
+    append_each(call.sql, 1, 2)
+    (tmp_path / "db/alias").symlink_to("t")
+    assert call.sql(f"CALL ice.system.expire_snapshots('db.alias', {FUTURE})") == [0]
+    assert call.sql(f"SELECT count(*) FROM {T}.snapshots") == [1]
+
+
+def test_files_behind_links_are_no_orphans(call, tmp_path):
+    call.sql(f"CREATE TABLE {T} USING iceberg PARTITIONED BY (p) AS SELECT id, id AS p FROM range(2)")
+    data = tmp_path / "db/t/data"
+    (data / "p=0").symlink_to((data / "p=0").rename(data / "cold").name)
+    (file,) = (data / "p=1").glob("*.parquet")
+    file.symlink_to(file.rename(data / "renamed.parquet"))
+    (data / "cold/orphan.parquet").touch()
+    age(tmp_path)
+    assert call("remove_orphan_files") == [(f"file:{data}/cold/orphan.parquet",)]
+    data.symlink_to(data.rename(tmp_path / "shared"))
+    (data / "theirs.parquet").touch()
+    age(tmp_path)
+    assert call("remove_orphan_files") == []
+    assert call("remove_orphan_files", f"location => '{data}'") == [(f"file:{data}/theirs.parquet",)]
+    assert call.sql(IDS) == [0, 1]
+
+
+@pytest.mark.parametrize(
+    "term, old, new",
+    [
+        ("p", "'2024-05-01'", "DATE '2024-05-02'"),
+        ("p", "DATE '2024-05-01'", "TIMESTAMP '2024-05-02'"),
+        ("p", "TIMESTAMP '2024-05-01'", "DATE '2024-05-02'"),
+        ("p", "5000000000", "1"),
+        ("p", "1.25", "125.5"),
+        ("p", "1", "'one'"),
+        ("truncate(2, p)", "'abc'", "123"),
+        ("bucket(4, p)", "'abc'", "123"),
+        ("days(p)", "DATE '2024-05-01'", "TIMESTAMP '2024-05-02'"),
+    ],
+)
+def test_a_replaced_table_may_retype_its_partition_column(call, term, old, new):
+    sql = call.sql
+    sql(f"CREATE TABLE {T} USING iceberg PARTITIONED BY ({term}) AS SELECT 1 id, {old} p")
+    sql(f"ALTER TABLE {T} CREATE TAG before")
+    assert sql(IDS) == [1]
+    sql(f"REPLACE TABLE {T} USING iceberg PARTITIONED BY ({term}) AS SELECT 2 id, {new} p")
+    for _ in range(2):
+        assert sql(f"SELECT count(partition) FROM {T}.all_files") == [2]
+        assert len(sql(f"SELECT partition_summaries FROM {T}.all_manifests")) == 2
+        assert sql(f"SELECT string(p) FROM {T} VERSION AS OF 'before'") == sql(f"SELECT string({old})")
+        assert sql(f"SELECT id FROM {T}.tag_before WHERE p = {old}") == [1]
+        assert sql(f"SELECT id FROM {T} WHERE p = {new}") == [2]
+        assert call("remove_orphan_files") == []
+        sql(f"REFRESH TABLE {T}")
+    sql(f"ALTER TABLE {T} DROP TAG before")
+    assert call("expire_snapshots", FUTURE)[0][0] == 1
+    assert sql(IDS) == [2]
+
+
+def test_a_branch_with_retyped_partitions_is_refused_not_misread(call):
+    call.sql(f"CREATE TABLE {T} USING iceberg PARTITIONED BY (p) AS SELECT 1 id, DATE '2024-05-01' p")
+    call.sql(f"ALTER TABLE {T} CREATE BRANCH side")
+    call.sql(f"REPLACE TABLE {T} USING iceberg PARTITIONED BY (p) AS SELECT 2 id, TIMESTAMP '2024-05-02' p")
+    with pytest.raises(PySparkException, match="VERSION AS OF"):
+        call.sql(f"SELECT * FROM {T}.branch_side WHERE p > '2024-01-01'")
+
+
+@pytest.mark.parametrize(
+    "meanwhile, expected",
+    [
+        (f"INSERT INTO {T} VALUES (3, 'c')", [2, 3, 9]),
+        (f"DELETE FROM {T} WHERE p = 'b'", [9]),
+        (f"INSERT INTO {T} VALUES (3, 'a')", "new files"),
+        (f"DELETE FROM {T} WHERE p = 'a'", "lost files"),
+    ],
+)
+def test_a_staged_overwrite_is_published_unless_its_partitions_have_changed(spark, call, meanwhile, expected):
+    call.sql(f"""CREATE TABLE {T} USING iceberg PARTITIONED BY (p) TBLPROPERTIES ('write.wap.enabled' = 'true')
+        AS SELECT * FROM VALUES (1, 'a'), (2, 'b') v(id, p)""")
+    call.sql("SET spark.wap.id = job")
+    spark.sql("SELECT 9 id, 'a' p").writeTo(T).overwritePartitions()
+    call.sql("RESET spark.wap.id")
+    call.sql(meanwhile)
+    if isinstance(expected, str):
+        with pytest.raises(PySparkException, match=expected):
+            call("publish_changes", "'job'")
+        return
+    call("publish_changes", "'job'")
+    assert call.sql(IDS) == expected
+    assert call.sql(f"SELECT operation FROM {T}.snapshots ORDER BY committed_at")[-1] == "overwrite"
+
+
+def test_show_table_extended_lists_also_a_table_that_cannot_be_read(spark, call, tmp_path):
+    call.sql(f"CREATE TABLE {T} (id BIGINT, day DATE) USING iceberg COMMENT 'orders'")
+    call.sql("CREATE TABLE ice.db.broken (id INT) USING iceberg")
+    latest_metadata(tmp_path / "db/broken").write_text("{")
+    broken, table = sorted(spark.sql("SHOW TABLE EXTENDED IN ice.db LIKE '*'").collect())
+    assert (broken[:3], table[:3]) == (("db", "broken", False), ("db", "t", False))
+    assert "Provider: iceberg" in broken.information
+    lines = table.information.strip().splitlines()
+    assert lines[:5] == ["Catalog: ice", "Namespace: db", "Table: t", "Type: MANAGED", "Comment: orders"]
+    assert lines[5:7] == [f"Location: file:{tmp_path}/db/t", "Provider: iceberg"]
+    assert lines[-3:] == ["Schema: root", " |-- id: long (nullable = true)", " |-- day: date (nullable = true)"]

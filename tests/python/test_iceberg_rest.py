@@ -96,6 +96,12 @@ def hang_up(request):
 # ---- definitions ----
 
 
+def test_show_table_extended(spark, rest):
+    spark.sql(f"CREATE TABLE {T} (id BIGINT) USING iceberg")
+    (information,) = column(spark, "SHOW TABLE EXTENDED IN ice.db LIKE '*'", 3)
+    assert {"Type: MANAGED", "Provider: iceberg", " |-- id: long (nullable = true)"} <= set(information.splitlines())
+
+
 def test_namespaces(spark, rest):
     spark.sql("CREATE NAMESPACE ice.db.sub COMMENT 'c' LOCATION 's3://b/sub' WITH PROPERTIES ('a' = '1', 'b' = '2')")
     assert rest.namespaces["db", "sub"] == {"a": "1", "b": "2", "comment": "c", "location": "s3://b/sub"}

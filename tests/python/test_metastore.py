@@ -322,6 +322,13 @@ def test_iceberg_writers_lose_no_commit(site, locks):
         assert not site.mock.locks and ("lock" in dict(site.mock.calls)) == (locks == "true")
 
 
+def test_show_table_extended_in_an_iceberg_catalog(site):
+    settings = scenarios.iceberg(site.kind)
+    site.sql("CREATE TABLE t (a INT) USING iceberg", settings)
+    shown = " ".join(site.sql("SHOW TABLE EXTENDED IN ice.default LIKE '*'", settings))
+    assert "Provider: iceberg" in shown and "|-- a: integer" in shown
+
+
 def test_an_iceberg_commit_without_an_answer_is_looked_for(site):
     def lose_the_reply(*request):
         site.mock.answer(*request)

@@ -98,6 +98,14 @@ def wait_until(condition):
 # ---- names ----
 
 
+@pytest.mark.parametrize("using", ["delta", "parquet"])
+def test_show_table_extended(spark, uc, using):
+    create(spark, using)
+    (information,) = values(spark, "SHOW TABLE EXTENDED IN uc.s LIKE '*'", 3)
+    assert {"Type: EXTERNAL", f"Provider: {using}"} <= set(information.splitlines())
+    assert " |-- id: long" in information and "hunter2" not in information and "fs.s3a" not in information
+
+
 def test_schemas(spark, uc):
     for name in "dcba":
         spark.sql(f"CREATE SCHEMA uc.{name} COMMENT 'about \"{name}\"' WITH DBPROPERTIES ('n' = '007')")

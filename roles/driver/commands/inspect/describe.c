@@ -466,7 +466,30 @@ struct sc_error *sc_run_partition_information(struct sc_run *x, const struct sc_
     return take(x, &b, ret);
 }
 
+/* Spark's form for a table of a catalog plugin. t has what is known of it, which may be little more than its name. */
+static struct sc_error *named_information(struct sc_run *x, const struct sc_table *t, struct sc_str *ret) {
+    struct sc_buf b = {0};
+    struct sc_option *o;
+    struct sc_str path;
+    SC_TRY(sc_run_location(x, t->path, &path));
+    SC_TRY(sc_run_sorted(x, t->properties, t->n_properties, &o));
+    const struct sc_option lines[] = {{SC_STR("Catalog"), t->catalog}, {SC_STR("Namespace"), sc_table_namespace(t)}, {SC_STR("Table"), t->name},
+                                      {SC_STR("Type"), sc_run_table_type(t)}, {SC_STR("Comment"), t->comment}, {SC_STR("Location"), path},
+                                      {SC_STR("Provider"), t->format}};
+    for (size_t i = 0; i < SC_COUNTOF(lines); i++)
+        if (lines[i].value.n) sc_put_fmt(&b, SC_STR_FMT ": " SC_STR_FMT "\n", SC_STR_ARG(lines[i].key), SC_STR_ARG(lines[i].value));
+    for (uint32_t i = 0; i < t->n_properties; i++) {
+        const struct sc_str value = sc_redact(x->a, o[i].key, o[i].value);
+        sc_put_fmt(&b, "%s" SC_STR_FMT "=" SC_STR_FMT "%s", i ? ", " : "Table Properties: [", SC_STR_ARG(o[i].key), SC_STR_ARG(value), i + 1 < t->n_properties ? "" : "]\n");
+    }
+    if (t->n_columns) put(&b, "Schema: root\n");
+    for (uint32_t i = 0; i < t->n_columns; i++) put_tree(&b, t->columns[i].type, t->columns[i].name, t->columns[i].nullable, "nullable", 0);
+    put(&b, "\n");
+    return take(x, &b, ret);
+}
+
 struct sc_error *sc_run_table_information(struct sc_run *x, const struct sc_table *t, struct sc_str *ret) {
+    if (t->catalog.n) return named_information(x, t, ret);
     const struct sc_table_column *v;
     const uint32_t columns = x->r->schema.n;
     size_t from = x->r->cells.n;

@@ -25,6 +25,24 @@ static struct sc_error *show_partition(struct sc_run *x, const struct sc_ast_sta
     return sc_run_row(x, (struct sc_str[]){t->schema, t->name, SC_STR("false"), information});
 }
 
+/* Replaces *t, of a named catalog's listing, with its definition; NULL if it has been dropped since. One that cannot be read stays as it is:
+ * dbt takes a failure of the statement for an empty schema, and then replaces the tables that it should add to. */
+static struct sc_error *describe_listed(struct sc_run *x, const struct sc_table **t) {
+    const struct sc_table *described;
+    struct sc_name_parts name;
+    char reason[512];
+    SC_TRY(sc_table_name_parts(x->a, *t, &name));
+    struct sc_error *e = sc_run_find_described(x, &(struct sc_ast_name){.n = name.n, .parts = name.v}, &described);
+    if (!e) *t = described;
+    if (!e || e->cls == SC_E_OUT_OF_MEMORY) return e;
+    sc_error_message(e, reason, sizeof reason);
+    if (e->cls == SC_E_TABLE_NOT_FOUND || e->cls == SC_E_ICEBERG_TABLE_NOT_FOUND) *t = NULL;
+    sc_error_free(e);
+    SC_TRY(sc_cancel_check(x->r->cancel));
+    if (*t) sc_warn(x->reader.warner, "The table " SC_STR_FMT " is listed without its definition. %s", SC_STR_ARG((*t)->name), reason);
+    return NULL;
+}
+
 /* Tables and views of a schema, then the session's temporary views, whose schema is empty. */
 static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_table **v;
@@ -36,12 +54,13 @@ static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statem
     SC_TRY(sc_run_columns(x, (const char *const[]){first, views ? "viewName" : "tableName", "?isTemporary", s->show.extended ? "information" : NULL, NULL}));
     x->r->style = s->show.extended ? SC_RESULT_ROWS : SC_RESULT_NAMES;
     SC_TRY(sc_run_find_namespace(x, &s->show.schema, &ns));
-    if (s->show.extended && sc_namespace_is_named(&ns)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "SHOW TABLE EXTENDED in a named catalog; use DESCRIBE EXTENDED"});
     SC_TRY(ns.catalog->ops->list_tables(x, &ns, &v, &n));
     for (uint32_t i = 0; i < n + x->s->temporary.n; i++) {
         const struct sc_table *t = i < n ? v[i] : x->s->temporary.v[i - n];
         if (!wanted(s, t->name) || (views && !t->is_view && !t->temporary)) continue;
         struct sc_str information = {0};
+        if (s->show.extended && t->catalog.n) SC_TRY(describe_listed(x, &t));
+        if (!t) continue;
         if (s->show.extended) SC_TRY(sc_run_table_information(x, t, &information));
         SC_TRY(sc_run_row(x, (struct sc_str[]){sc_table_namespace(t), t->name, t->temporary ? SC_STR("true") : SC_STR("false"), information}));
     }

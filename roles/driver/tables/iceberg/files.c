@@ -89,7 +89,9 @@ static struct sc_error *parse_manifest(const struct sc_iceberg_table *t, struct 
     struct sc_arena *a = &to->shared.mem;
     int64_t counts[SC_COUNTOF(manifest.files)] = {0};
     SC_TRY(sc_iceberg_manifest_read(a, &t->metadata, &manifest, bytes, &to->entries));
-    SC_TRY_ALLOC(sc_vec_push(a, &to->manifests, ((struct sc_iceberg_manifest){.spec_id = manifest.spec_id})));
+    SC_TRY_ALLOC(sc_vec_push(
+        a, &to->manifests,
+        ((struct sc_iceberg_manifest){.spec_id = manifest.spec_id, .has_other_types = manifest.has_other_types})));
     for (size_t i = 0; i < to->entries.n; i++) {
         struct sc_iceberg_entry *e = (struct sc_iceberg_entry *)(uintptr_t)to->entries.v[i]; /* not yet shared */
         if (e->key_metadata.n)
@@ -122,10 +124,10 @@ static struct sc_error *parse_file(const struct sc_iceberg_table *t, struct sc_s
 static struct sc_error *load(const struct sc_iceberg_table *t, struct sc_str path,
                              const struct sc_iceberg_manifest *manifest, const struct cached **ret) {
     const struct sc_iceberg_manifest facts = manifest ? *manifest : (struct sc_iceberg_manifest){.length = -1};
-    const struct sc_str key =
-        sc_str_c(sc_arena_printf(t->a, "%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " " SC_STR_FMT " " SC_STR_FMT,
-                                 t->root.p, facts.length, facts.sequence, facts.snapshot_id, facts.first_row_id,
-                                 SC_STR_ARG(sc_json_get_text(t->metadata.document, "table-uuid")), SC_STR_ARG(path)));
+    const struct sc_str key = sc_str_c(sc_arena_printf(
+        t->a, "%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " " SC_STR_FMT " " SC_STR_FMT, t->root.p,
+        t->metadata.typing_schema_id, facts.length, facts.sequence, facts.snapshot_id, facts.first_row_id,
+        SC_STR_ARG(sc_json_get_text(t->metadata.document, "table-uuid")), SC_STR_ARG(path)));
     struct cache *c;
     SC_TRY_ALLOC(key.p);
     SC_TRY(sc_cancel_check(t->x->r->cancel));
@@ -189,6 +191,18 @@ struct sc_error *sc_iceberg_manifests_of(const struct sc_iceberg_table *t, const
 
 struct sc_error *sc_iceberg_entries_of(const struct sc_iceberg_table *t, const struct sc_iceberg_manifest *manifest,
                                        struct sc_iceberg_entries *ret) {
+    const struct cached *file;
+    SC_TRY(load(t, manifest->path, manifest, &file));
+    *ret = file->entries;
+    return file->manifests.v->has_other_types
+               ? SC_ICEBERG_ERR(t, "use",
+                                "the snapshot has files from before REPLACE TABLE changed the type of a partition "
+                                "column. Read them with VERSION AS OF the snapshot's ID, or with a tag")
+               : NULL;
+}
+
+struct sc_error *sc_iceberg_any_entries_of(const struct sc_iceberg_table *t, const struct sc_iceberg_manifest *manifest,
+                                           struct sc_iceberg_entries *ret) {
     const struct cached *file;
     SC_TRY(load(t, manifest->path, manifest, &file));
     *ret = file->entries;

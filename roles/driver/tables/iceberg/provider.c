@@ -27,7 +27,9 @@ static struct sc_error *follow_latest(const struct sc_iceberg_table *t, struct s
 static struct sc_error *read_snapshot(const struct sc_iceberg_table *t, struct sc_relation **ret, bool *ret_is_fixed) {
     struct sc_iceberg_point point;
     SC_TRY(sc_iceberg_choose_point(t, &point));
-    SC_TRY(sc_iceberg_relation(t, (struct sc_iceberg_rows){point.schema, point.snapshot}, ret));
+    struct sc_iceberg_table then = *t;
+    SC_TRY(sc_iceberg_type_specs(t->a, &then.metadata, point.schema));
+    SC_TRY(sc_iceberg_relation(&then, (struct sc_iceberg_rows){point.schema, point.snapshot}, ret));
     if ((*ret_is_fixed = point.is_fixed))
         SC_TRY_ALLOC(((*ret)->name = sc_str_c(sc_arena_printf(t->a, "%s@%" PRId64, t->name, point.snapshot->id))).p);
     return NULL;

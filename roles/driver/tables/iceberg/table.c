@@ -5,6 +5,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/catalog/places.h"
 
 struct sc_error *sc_iceberg_resolve(const struct sc_iceberg_table *t, struct sc_arena *a, struct sc_str written,
                                     struct sc_str *ret) {
@@ -19,7 +20,39 @@ struct sc_error *sc_iceberg_resolve(const struct sc_iceberg_table *t, struct sc_
     SC_TRY(sc_run_locate(t->x, &written));
     SC_TRY(sc_run_location(t->x, written, &written));
     SC_TRY(sc_path_normalize(a, &written));
+    struct sc_str rest;
+    if (t->former_root.n && sc_path_is_within(written, t->former_root, &rest))
+        SC_TRY_ALLOC((written = sc_path_join(t->a, t->root, rest)).p);
     SC_TRY_ALLOC((*ret = sc_arena_str(a, written)).p);
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_is_in_place(const struct sc_iceberg_table *t, bool *ret) {
+    const struct sc_str directory = sc_path_parent(sc_path_parent(t->version.path));
+    *ret = sc_str_eq(directory, t->metadata.location); /* the root may have got a host from fs.defaultFS */
+    return *ret ? NULL : sc_place_is_same(t->a, t->version.storage, directory, t->root, ret);
+}
+
+/* The warehouse's catalog follows a copy or a move, but the metadata keeps its absolute paths. Elsewhere they hold, as
+ * they do for Iceberg's library. */
+static struct sc_error *follow_warehouse(struct sc_iceberg_table *t) {
+    const struct sc_table *entry = t->table;
+    const struct sc_str directory = sc_path_parent(sc_path_parent(t->version.path));
+    const struct sc_storage *s = t->version.storage;
+    struct sc_str warehouse = sc_str_c(sc_conf_str(&t->x->s->conf, SC_K_WAREHOUSE_DIR));
+    bool is_ours = !entry->external, is_in_place;
+    if (!entry->schema.n || entry->catalog.n || entry->in_metastore || entry->temporary || t->version.number < 0)
+        return NULL;
+    SC_TRY(sc_iceberg_is_in_place(t, &is_in_place));
+    if (is_in_place)
+        return NULL;
+    SC_TRY(sc_run_absolute(t->x, &warehouse));
+    if (!is_ours)
+        SC_TRY(sc_place_is_within(t->a, s, directory, warehouse, &is_ours, NULL));
+    if (!is_ours)
+        return NULL;
+    t->former_root = t->root;
+    SC_TRY_ALLOC((t->root = sc_arena_str(t->a, directory)).p);
     return NULL;
 }
 
@@ -33,10 +66,11 @@ struct sc_error *sc_iceberg_table_open(struct sc_run *x, const struct sc_table *
 
 struct sc_error *sc_iceberg_table_load(struct sc_iceberg_table *t, struct sc_arena *a) {
     t->metadata = (struct sc_iceberg_metadata){0};
-    t->root = (struct sc_str){0};
+    t->root = t->former_root = (struct sc_str){0};
     SC_TRY(sc_iceberg_load(t->x, a, t->table, &t->version));
     SC_TRY(sc_iceberg_metadata_parse(a, t->version.path.p, t->name, t->version.json, &t->metadata));
-    return sc_iceberg_resolve(t, t->a, t->metadata.location, &t->root);
+    SC_TRY(sc_iceberg_resolve(t, t->a, t->metadata.location, &t->root));
+    return follow_warehouse(t);
 }
 
 struct sc_str sc_iceberg_option(const struct sc_iceberg_table *t, const char *key) {

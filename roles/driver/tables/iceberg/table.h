@@ -14,6 +14,9 @@ struct sc_iceberg_table {
     struct sc_iceberg_version version;
     struct sc_iceberg_metadata metadata;
     struct sc_str root; /* the metadata's location, as to be opened; NUL-terminated */
+    /* Of a table that came with a copied or moved warehouse: that location. `root` is then the directory in which it
+     * lies, and stands for the location in all paths. Else empty. */
+    struct sc_str former_root;
 };
 
 /* "Cannot OPERATION the Iceberg table …: REASON." */
@@ -31,6 +34,8 @@ static inline int64_t sc_iceberg_now_ms(const struct sc_iceberg_table *t) {
 struct sc_error *sc_iceberg_table_open(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_table *ret);
 /* Loads it again, into `a`. Only the metadata and the version's text lie there. */
 struct sc_error *sc_iceberg_table_load(struct sc_iceberg_table *t, struct sc_arena *a);
+/* Is the metadata file in a directory directly below the root? */
+struct sc_error *sc_iceberg_is_in_place(const struct sc_iceberg_table *t, bool *ret);
 /* A path that metadata names, as to be opened; NUL-terminated, in `a`. */
 struct sc_error *sc_iceberg_resolve(const struct sc_iceberg_table *t, struct sc_arena *a, struct sc_str written,
                                     struct sc_str *ret);
@@ -58,9 +63,13 @@ struct sc_error *sc_iceberg_read_file(const struct sc_iceberg_table *t, struct s
 /* None if the snapshot is NULL. */
 struct sc_error *sc_iceberg_manifests_of(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *snapshot,
                                          struct sc_iceberg_manifests *ret);
-/* With the deleted ones. The list must not be changed. */
+/* With the deleted ones. The list must not be changed. An error if the partition values have other types than the
+ * metadata gives them, as after REPLACE TABLE. */
 struct sc_error *sc_iceberg_entries_of(const struct sc_iceberg_table *t, const struct sc_iceberg_manifest *manifest,
                                        struct sc_iceberg_entries *ret);
+/* The same, but such values are null. */
+struct sc_error *sc_iceberg_any_entries_of(const struct sc_iceberg_table *t, const struct sc_iceberg_manifest *manifest,
+                                           struct sc_iceberg_entries *ret);
 
 struct sc_iceberg_files {
     struct sc_iceberg_entries data, deletes;

@@ -100,7 +100,7 @@ static struct sc_error *add_entries(struct sc_iceberg_inspection *in, const stru
             continue;
         if ((in->flags & SC_INSPECT_ALL) && !sc_map_put(in->table.a, seen, m->path, in))
             return sc_error_no_memory();
-        SC_TRY(sc_iceberg_entries_of(&in->table, m, &entries));
+        SC_TRY(sc_iceberg_any_entries_of(&in->table, m, &entries));
         for (size_t k = 0; k < entries.n; k++)
             if (entries.v[k]->status != SC_ICEBERG_DELETED || (in->flags & SC_INSPECT_DELETED))
                 SC_TRY_ALLOC(sc_vec_push(in->table.a, &in->rows, entries.v[k]));

@@ -96,14 +96,20 @@ static struct sc_error *spell_bound(const struct sc_iceberg_table *t, const stru
     if (!bytes.p || f->transform.kind == SC_TRANSFORM_UNKNOWN)
         return NULL;
     if (!sc_single_value_decode(f->type, bytes, &v))
-        return SC_ERR(ICEBERG_METADATA, {"path", m->path.p},
-                      {"reason", SC_F("its list has an invalid bound of %s", f->name.p)});
+        return f->is_retyped ? NULL
+                             : SC_ERR(ICEBERG_METADATA, {"path", m->path.p},
+                                      {"reason", SC_F("its list has an invalid bound of %s", f->name.p)});
     return put_readable(&b, f, &v) ? sc_buf_finish(&b, t->a, ret) : sc_iceberg_partition_text(t->a, f, &v, ret);
 }
 
 static struct sc_error *summary_value(const struct sc_iceberg_table *t, const struct sc_type *type,
                                       const struct sc_iceberg_manifest *m, size_t field, struct sc_value *ret) {
-    const struct sc_iceberg_partition_field *f = &sc_iceberg_spec_by_id(&t->metadata, m->spec_id)->fields.v[field];
+    const struct sc_iceberg_spec *spec = sc_iceberg_spec_by_id(&t->metadata, m->spec_id);
+    const struct sc_iceberg_snapshot *writer =
+        spec->fields.v[field].is_retyped ? sc_iceberg_snapshot_by_id(&t->metadata, m->snapshot_id) : NULL;
+    const struct sc_iceberg_partition_field written = sc_iceberg_partition_field_in(
+        spec, field, writer ? sc_iceberg_schema_by_id(&t->metadata, writer->schema_id) : NULL);
+    const struct sc_iceberg_partition_field *f = &written;
     const struct sc_iceberg_summary *s = &m->summaries.v[field];
     struct sc_value *items = SC_NEW_N(t->a, struct sc_value, SUMMARY_FIELDS);
     SC_TRY_ALLOC(ret->items = items);

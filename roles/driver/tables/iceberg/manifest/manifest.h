@@ -32,6 +32,7 @@ struct sc_iceberg_manifest { /* a row of a manifest list */
     int64_t sequence, min_sequence, snapshot_id, first_row_id;
     int64_t files[3], rows[3]; /* by enum sc_iceberg_status */
     struct sc_iceberg_summaries summaries;
+    bool has_other_types; /* not stored: some partition values do not have their fields' types, and are read as null */
 };
 
 struct sc_iceberg_manifests { /* as SC_VEC */
@@ -62,7 +63,8 @@ struct sc_iceberg_entries { /* as SC_VEC */
 /* Appends the rows of the file with these bytes. */
 struct sc_error *sc_iceberg_list_read(struct sc_arena *a, const char *path, struct sc_str bytes,
                                       struct sc_iceberg_manifests *to);
-/* Likewise; deleted entries too. A manifest that no list names has a spec_id of SC_ICEBERG_NONE, which is then set. */
+/* Likewise; deleted entries too. A manifest that no list names has a spec_id of SC_ICEBERG_NONE, which is then set.
+ * It sets `has_other_types`. */
 struct sc_error *sc_iceberg_manifest_read(struct sc_arena *a, const struct sc_iceberg_metadata *m,
                                           struct sc_iceberg_manifest *manifest, struct sc_str bytes,
                                           struct sc_iceberg_entries *to);

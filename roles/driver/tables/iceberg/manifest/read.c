@@ -20,12 +20,13 @@ struct decoder {
     struct sc_arena *a;
     const char *path;
     struct sc_reader file, r; /* the latter is of the block at hand */
-    struct sc_str schema, spec_id;
+    struct sc_str schema, table_schema, spec_id;
     const unsigned char *sync;
     uint8_t codec;
     int64_t left; /* records of the block */
     size_t unpacked, skips_left;
     const struct sc_iceberg_spec *spec;
+    bool *has_other_type; /* by field of the spec; NULL: none has */
     struct step root;
     bool has_no_memory;
 };
@@ -61,6 +62,7 @@ static struct sc_error *read_header(struct decoder *d) {
         while (n--) {
             const struct sc_str key = get_string(&d->file), value = get_string(&d->file);
             d->schema = sc_str_eqc(key, "avro.schema") ? value : d->schema;
+            d->table_schema = sc_str_eqc(key, "schema") ? value : d->table_schema;
             d->spec_id = sc_str_eqc(key, "partition-spec-id") ? value : d->spec_id;
             while (sc_str_eqc(key, "avro.codec") && d->codec < SC_AVRO_CODECS &&
                    !sc_str_eqc(value, sc_avro_codec_name(d->codec)))
@@ -269,7 +271,9 @@ static const struct sc_value *get_partition(struct decoder *d, const struct step
         values[i].null = true;
     for (const struct step *s = step->children; values && s < step->children + step->n_children; s++) {
         const struct sc_iceberg_partition_field *f =
-            s->position < d->spec->fields.n ? &d->spec->fields.v[s->position] : NULL;
+            s->position < d->spec->fields.n && !(d->has_other_type && d->has_other_type[s->position])
+                ? &d->spec->fields.v[s->position]
+                : NULL;
         const unsigned char *start = d->r.p;
         if (f && f->transform.kind != SC_TRANSFORM_UNKNOWN && f->transform.kind != SC_TRANSFORM_VOID) {
             values[s->position] = get_partition_value(d, get_branch(d, s->type), f);
@@ -378,6 +382,26 @@ static struct sc_error *complete(const struct decoder *d, const struct sc_iceber
     return __builtin_add_overflow(*next_row_id, e->file.rows, next_row_id) ? invalid(d, "its row IDs overflow") : NULL;
 }
 
+/* REPLACE TABLE keeps the ID of a spec whose columns change their types. The header has the schema of the writer. */
+static struct sc_error *find_other_types(struct decoder *d, struct sc_iceberg_manifest *manifest) {
+    const struct sc_json_tree *json = NULL;
+    struct sc_iceberg_schema *schema;
+    manifest->has_other_types = false;
+    if (d->spec->is_retyped && d->table_schema.n)
+        SC_TRY(sc_json_tree_parse(d->a, d->table_schema, &json));
+    if (!json)
+        return NULL;
+    SC_TRY(sc_iceberg_schema_parse(d->a, d->path, json, &schema));
+    SC_TRY_ALLOC(d->has_other_type = SC_NEW_N(d->a, bool, d->spec->fields.n));
+    for (size_t i = 0; i < d->spec->fields.n; i++) {
+        const struct sc_iceberg_partition_field *f = &d->spec->fields.v[i];
+        const struct sc_iceberg_partition_field written = sc_iceberg_partition_field_in(d->spec, i, schema);
+        d->has_other_type[i] = f->is_retyped && !sc_iceberg_partition_fits(&written, f);
+        manifest->has_other_types |= d->has_other_type[i];
+    }
+    return NULL;
+}
+
 struct sc_error *sc_iceberg_manifest_read(struct sc_arena *a, const struct sc_iceberg_metadata *m,
                                           struct sc_iceberg_manifest *manifest, struct sc_str bytes,
                                           struct sc_iceberg_entries *to) {
@@ -389,6 +413,7 @@ struct sc_error *sc_iceberg_manifest_read(struct sc_arena *a, const struct sc_ic
         manifest->spec_id = 0;
     if (!(d.spec = sc_iceberg_spec_by_id(m, manifest->spec_id)))
         return invalid(&d, SC_F("the table has no partition spec %" PRId64, manifest->spec_id));
+    SC_TRY(find_other_types(&d, manifest));
     SC_TRY(match(&d, d.root.type, sc_manifest_entry_fields, &d.root));
     for (bool has_next;;) {
         SC_TRY(next_record(&d, &has_next));

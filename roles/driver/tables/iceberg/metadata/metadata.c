@@ -48,16 +48,14 @@ const struct sc_iceberg_field *sc_iceberg_any_field(const struct sc_iceberg_meta
 
 /* ---- the index ---- */
 
-static struct sc_error *index_partition_field(const struct sc_iceberg_metadata *m, const struct sc_json_tree *json,
-                                              struct sc_iceberg_partition_field *f) {
-    const int64_t id = sc_json_get_integer(json, "field-id", -1);
-    *f = (struct sc_iceberg_partition_field){(int32_t)id, sc_json_get_text(json, "name"),
-                                             sc_transform_parse(sc_json_get_text(json, "transform")),
-                                             sc_iceberg_any_field(m, sc_json_get_integer(json, "source-id", -1))};
-    if (id < 0 || id > INT32_MAX || !f->name.p)
-        return invalid(m, "a partition field lacks its ID or its name");
-    if (f->source && f->source->type->id != SC_T_VOID && !f->source->children.n)
-        f->type = sc_transform_type(f->transform, f->source->type);
+/* Sets all that follows from the source and the transform. */
+static void type_partition_field(const struct sc_json_tree *json, const struct sc_iceberg_field *source,
+                                 struct sc_iceberg_partition_field *f) {
+    f->transform = sc_transform_parse(sc_json_get_text(json, "transform"));
+    f->source = source;
+    f->type = source && source->type->id != SC_T_VOID && !source->children.n
+                  ? sc_transform_type(f->transform, source->type)
+                  : NULL;
     if (!f->type || sc_iceberg_is_in_collection(f->source)) {
         f->transform.kind = f->transform.kind == SC_TRANSFORM_VOID ? SC_TRANSFORM_VOID : SC_TRANSFORM_UNKNOWN;
         f->type = sc_type_of(SC_T_STRING);
@@ -66,6 +64,72 @@ static struct sc_error *index_partition_field(const struct sc_iceberg_metadata *
     f->is_of_time = f->type->id == SC_T_TIME;
     if (f->is_of_uuid || f->is_of_time)
         f->type = sc_type_of(f->is_of_uuid ? SC_T_BINARY : SC_T_LONG);
+}
+
+bool sc_iceberg_partition_fits(const struct sc_iceberg_partition_field *from,
+                               const struct sc_iceberg_partition_field *to) {
+    const struct sc_type *x = from->type, *y = to->type;
+    if (from->transform.kind != to->transform.kind || from->is_of_uuid != to->is_of_uuid ||
+        from->is_of_time != to->is_of_time)
+        return false;
+    if (x->id == SC_T_DECIMAL && y->id == SC_T_DECIMAL)
+        return x->scale == y->scale && x->precision <= y->precision;
+    return x->id == y->id || to->transform.kind == SC_TRANSFORM_VOID || (x->id == SC_T_INT && y->id == SC_T_LONG) ||
+           (x->id == SC_T_FLOAT && y->id == SC_T_DOUBLE);
+}
+
+static struct sc_iceberg_partition_field field_in(const struct sc_json_tree *json, struct sc_iceberg_partition_field f,
+                                                  const struct sc_iceberg_schema *schema) {
+    const struct sc_iceberg_field *source = schema && f.source ? sc_iceberg_field_by_id(schema, f.source->id) : NULL;
+    if (source)
+        type_partition_field(json, source, &f);
+    return f;
+}
+
+struct sc_iceberg_partition_field sc_iceberg_partition_field_in(const struct sc_iceberg_spec *spec, size_t position,
+                                                                const struct sc_iceberg_schema *schema) {
+    size_t i = 0;
+    SC_JSON_EACH(json, spec->json, "fields")
+        if (i++ == position)
+            return field_in(json, spec->fields.v[position], schema);
+    return spec->fields.v[position];
+}
+
+struct sc_error *sc_iceberg_type_specs(struct sc_arena *a, struct sc_iceberg_metadata *m,
+                                       const struct sc_iceberg_schema *schema) {
+    if (m->typing_schema_id == SC_ICEBERG_NONE || m->typing_schema_id == schema->id)
+        return NULL;
+    const struct sc_iceberg_metadata old = *m;
+    m->specs.v = NULL;
+    m->specs.n = m->specs.cap = 0;
+    m->typing_schema_id = schema->id;
+    for (size_t i = 0; i < old.specs.n; i++) {
+        const struct sc_iceberg_spec *from = old.specs.v[i];
+        struct sc_iceberg_spec *spec = SC_NEW(a, struct sc_iceberg_spec);
+        if (!spec || !sc_vec_push(a, &m->specs, spec))
+            return sc_error_no_memory();
+        *spec = (struct sc_iceberg_spec){from->id, from->json, {0}, from->is_partitioned, from->is_retyped};
+        for (size_t k = 0; k < from->fields.n; k++) {
+            const struct sc_iceberg_partition_field f =
+                sc_iceberg_partition_field_in(from, k, from->fields.v[k].is_retyped ? schema : NULL);
+            SC_TRY_ALLOC(sc_vec_push(a, &spec->fields, f));
+        }
+    }
+    m->spec = sc_iceberg_spec_by_id(m, old.spec->id);
+    return NULL;
+}
+
+static struct sc_error *index_partition_field(const struct sc_iceberg_metadata *m, const struct sc_json_tree *json,
+                                              struct sc_iceberg_partition_field *f) {
+    const int64_t id = sc_json_get_integer(json, "field-id", -1);
+    *f = (struct sc_iceberg_partition_field){(int32_t)id, sc_json_get_text(json, "name")};
+    if (id < 0 || id > INT32_MAX || !f->name.p)
+        return invalid(m, "a partition field lacks its ID or its name");
+    type_partition_field(json, sc_iceberg_any_field(m, sc_json_get_integer(json, "source-id", -1)), f);
+    for (size_t i = 0; i < m->schemas.n && !f->is_retyped; i++) {
+        const struct sc_iceberg_partition_field other = field_in(json, *f, m->schemas.v[i]);
+        f->is_retyped = !sc_iceberg_partition_fits(&other, f);
+    }
     return NULL;
 }
 
@@ -82,7 +146,10 @@ static struct sc_error *index_spec(struct sc_arena *a, struct sc_iceberg_metadat
         SC_TRY_ALLOC((f.name = sc_arena_str(a, f.name)).p);
         SC_TRY_ALLOC(sc_vec_push(a, &spec->fields, f));
         spec->is_partitioned |= f.transform.kind != SC_TRANSFORM_VOID;
+        spec->is_retyped |= f.is_retyped;
     }
+    if (spec->is_retyped)
+        m->typing_schema_id = m->schema->id;
     return spec->id < 0 ? invalid(m, "a partition spec has no ID") : NULL;
 }
 
@@ -136,7 +203,8 @@ struct sc_error *sc_iceberg_metadata_index(struct sc_arena *a, struct sc_iceberg
                                       d,
                                       (int)sc_json_get_integer(d, "format-version", 0),
                                       sc_json_get_text(d, "location"),
-                                      .properties = properties};
+                                      .properties = properties,
+                                      .typing_schema_id = SC_ICEBERG_NONE};
     SC_JSON_EACH(json, d, "schemas") {
         struct sc_iceberg_schema *s;
         SC_TRY(sc_iceberg_schema_parse(a, m->path, json, &s));

@@ -20,6 +20,7 @@ struct sc_iceberg_partition_field {
     /* Of its values as manifests have them: BINARY for a UUID, and microseconds as BIGINT for a time. */
     const struct sc_type *type;
     bool is_of_uuid, is_of_time; /* it is the identity of such a column */
+    bool is_retyped;             /* REPLACE TABLE changed its type, so some manifests may have values of another */
 };
 
 struct sc_iceberg_spec {
@@ -27,6 +28,7 @@ struct sc_iceberg_spec {
     const struct sc_json_tree *json;
     SC_VEC(struct sc_iceberg_partition_field) fields;
     bool is_partitioned; /* some transform is not void */
+    bool is_retyped;     /* some field is */
 };
 
 struct sc_iceberg_snapshot {
@@ -49,6 +51,7 @@ struct sc_iceberg_metadata {
     const struct sc_iceberg_spec *spec;
     const struct sc_json_tree *sort_order; /* may be NULL */
     const struct sc_json_tree *properties;
+    int64_t typing_schema_id; /* which gives retyped partition fields their types; SC_ICEBERG_NONE without any */
 };
 
 /* `path` and `name` are borrowed. */
@@ -64,6 +67,15 @@ struct sc_error *sc_iceberg_outline(struct sc_arena *a, struct sc_str text, uint
 struct sc_error *sc_iceberg_metadata_index(struct sc_arena *a, struct sc_iceberg_metadata *m);
 /* Makes the document as it is to be stored: version 1 repeats its current schema and spec. */
 struct sc_error *sc_iceberg_metadata_finish(struct sc_arena *a, struct sc_iceberg_metadata *m);
+/* Gives retyped partition fields the types that they have in `schema`. Copies of *m are not affected. */
+struct sc_error *sc_iceberg_type_specs(struct sc_arena *a, struct sc_iceberg_metadata *m,
+                                       const struct sc_iceberg_schema *schema);
+/* The spec's field at `position` as it is in `schema`, which may be NULL; as it is now if that lacks its source. */
+struct sc_iceberg_partition_field sc_iceberg_partition_field_in(const struct sc_iceberg_spec *spec, size_t position,
+                                                                const struct sc_iceberg_schema *schema);
+/* Are the values of one also values of the other, as they are after a promotion? */
+bool sc_iceberg_partition_fits(const struct sc_iceberg_partition_field *from,
+                               const struct sc_iceberg_partition_field *to);
 
 /* Each is NULL if there is none. */
 const struct sc_iceberg_schema *sc_iceberg_schema_by_id(const struct sc_iceberg_metadata *m, int64_t id);

@@ -2,7 +2,9 @@
 #include "private.h"
 #include "procedures.h"
 #include "roles/common/conf/catalogs.h"
+#include "roles/common/expr/eval/program.h"
 #include "roles/common/plan/table_formats.h"
+#include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/query/query.h"
 
 static const struct procedure {
@@ -35,6 +37,31 @@ struct sc_error *sc_iceberg_add_result(struct sc_iceberg_invocation *c, const st
     return NULL;
 }
 
+/* Only the casts that Spark adds by itself are allowed, so a number is no time. One that fails is an error also without
+ * ANSI mode, since a null would stand for the default: dry_run => 'maybe' would delete. */
+static struct sc_error *convert(struct sc_run *x, const struct sc_iceberg_invocation *c, uint32_t position,
+                                const struct sc_type *type, struct sc_value *v) {
+    const struct sc_field *parameter = &c->parameters->fields[position];
+    struct sc_lattice types = {.a = x->a, .ansi = sc_conf_bool(&x->s->conf, SC_K_ANSI_ENABLED)};
+    if (sc_type_eq(type, parameter->type))
+        return NULL;
+    if (!sc_co_can_store(type, parameter->type) && !sc_co_implicit(&types, type, SC_WANT_TYPE, parameter->type))
+        return types.no_memory ? sc_error_no_memory()
+                               : SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", SC_F("CALL %s", c->name)},
+                                        {"paramIndex", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(parameter->name))},
+                                        {"requiredType", sc_type_sql(x->a, parameter->type)}, {"inputSql", "its value"},
+                                        {"inputType", sc_type_sql(x->a, type)});
+    if (v->null)
+        return NULL;
+    const struct sc_expr *e = sc_expr_literal(x->a, type, *v);
+    SC_TRY_ALLOC(e = e ? sc_expr_cast(x->a, e, parameter->type, SC_ANSI) : NULL);
+    SC_TRY(sc_expr_fold(x->a, e, &(struct sc_eval_env){.time_zone = x->env.time_zone}, &e));
+    if (e->kind != SC_X_LITERAL)
+        return SC_ERR(INTERNAL_ERROR, {"message", "The cast of a procedure's argument was not evaluated."});
+    *v = *e->value;
+    return NULL;
+}
+
 static struct sc_error *bind(struct sc_run *x, const struct sc_ast_procedure_call *call,
                              struct sc_iceberg_invocation *c) {
     const uint32_t n = c->parameters->n_fields;
@@ -54,13 +81,14 @@ static struct sc_error *bind(struct sc_run *x, const struct sc_ast_procedure_cal
                           {"proposal", " that sparkc supports"});
         if (given[at])
             return SC_ERR(PARAMETER_TWICE, {"routineName", c->name}, {"parameterName", sc_arena_str(x->a, name).p});
-        SC_TRY_ALLOC(given[at] = sc_sql_cast(x->a, is_named ? call->args[i]->args[0] : call->args[i],
-                                             c->parameters->fields[at].type));
+        given[at] = is_named ? call->args[i]->args[0] : call->args[i];
     }
     for (uint32_t i = 0; i < n; i++)
         SC_TRY_ALLOC(given[i] = given[i] ? given[i] : sc_sql_null(x->a, c->parameters->fields[i].type));
     SC_TRY(sc_run_values(x, given, n, &schema, &values));
     c->arguments = values;
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY(convert(x, c, i, schema->fields[i].type, &values[i]));
     for (uint32_t i = 0; i < n; i++)
         if (values[i].null && !c->parameters->fields[i].nullable)
             return SC_ERR(PARAMETER_MISSING, {"routineName", c->name},

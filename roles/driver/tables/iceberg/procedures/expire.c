@@ -3,6 +3,7 @@
 #include "base/calendar.h"
 #include "garbage.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/value/text.h"
 #include "roles/driver/tables/snapshot/walk.h"
 
 #define SNAPSHOT_AGE_MS (5 * SC_DAY_US / 1000)
@@ -61,7 +62,9 @@ static struct sc_error *drop_listed(struct sc_iceberg_invocation *c, struct poli
     const struct sc_iceberg_metadata *m = &c->t.table.metadata;
     const struct sc_value *ids = sc_iceberg_argument(c, "snapshot_ids");
     for (uint32_t i = 0; !ids->null && i < ids->n_items; i++) {
-        const struct sc_iceberg_snapshot *s = ids->items[i].null ? NULL : sc_iceberg_snapshot_by_id(m, ids->items[i].i);
+        if (ids->items[i].null)
+            return SC_ICEBERG_REFUSE(c, "snapshot_ids has a null");
+        const struct sc_iceberg_snapshot *s = sc_iceberg_snapshot_by_id(m, ids->items[i].i);
         if (!s)
             continue;
         SC_JSON_EACH(ref, m->document, "refs")
@@ -88,6 +91,18 @@ static bool filter(struct sc_iceberg_metadata *m, const char *key, const struct 
     return is_changed;
 }
 
+/* The default in place of a value such as '30 days' would expire what the table is meant to keep. */
+static struct sc_error *check_retention(const struct sc_iceberg_invocation *c) {
+    static const char *const keys[] = {"history.expire.max-snapshot-age-ms", "history.expire.max-ref-age-ms",
+                                       "history.expire.min-snapshots-to-keep"};
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
+        int64_t number;
+        if (!sc_parse_i64(sc_iceberg_property(&c->t.table.metadata, keys[i], "1"), false, &number) || number < 0)
+            return SC_ICEBERG_REFUSE(c, SC_F("its property %s must be a whole number that is not negative", keys[i]));
+    }
+    return NULL;
+}
+
 static struct sc_error *expire(struct sc_iceberg_transaction *t) {
     struct sc_iceberg_invocation *c = (struct sc_iceberg_invocation *)t;
     struct sc_iceberg_metadata *m = &t->table.metadata;
@@ -97,7 +112,8 @@ static struct sc_error *expire(struct sc_iceberg_transaction *t) {
     const int64_t age_ms = sc_json_get_integer(m->properties, "history.expire.max-snapshot-age-ms", SNAPSHOT_AGE_MS);
     struct policy p = {now_ms, older_than->null ? time_before(now_ms, age_ms) : older_than->i / 1000,
                        n->null ? sc_json_get_integer(m->properties, "history.expire.min-snapshots-to-keep", 1) : n->i};
-    SC_TRY(sc_iceberg_check_collectable(c));
+    SC_TRY(sc_iceberg_check_collectable(&t->table, SC_F("call %s for", c->name)));
+    SC_TRY(check_retention(c));
     if (p.n_kept < 1)
         return SC_ICEBERG_REFUSE(c, "at least one snapshot must be retained");
     t->is_void = true;
@@ -123,9 +139,11 @@ struct sc_error *sc_iceberg_expire_snapshots(struct sc_iceberg_invocation *c) {
         sc_iceberg_metadata_parse(before.a, before.metadata.path, before.name, before.version.json, &before.metadata));
     SC_TRY(sc_iceberg_table_open(before.x, before.table, &now));
     SC_TRY(sc_iceberg_reach(&now, &reached));
+    struct sc_iceberg_live live = {.reached = reached};
     memset(reached.paths, 0, sizeof reached.paths);
     SC_TRY(sc_iceberg_reach(&before, &reached));
     for (size_t i = 0; i < SC_REACHED_KINDS; i++) {
+        SC_TRY(sc_iceberg_spare(&before, &live, &reached.paths[i]));
         counts[i].i = (int64_t)reached.paths[i].n;
         SC_TRY(sc_iceberg_delete_files(&before, reached.paths[i]));
     }

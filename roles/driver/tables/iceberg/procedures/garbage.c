@@ -3,6 +3,7 @@
 #include "base/calendar.h"
 #include "base/remote.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/catalog/places.h"
 #include "roles/driver/tables/snapshot/walk.h"
 
 #define ORPHAN_AGE_MS (3 * SC_DAY_US / 1000)
@@ -39,7 +40,7 @@ static struct sc_error *add_snapshot(const struct sc_iceberg_table *t, const str
         if (!sc_map_put(t->a, read, manifests.v[i].path, to))
             return sc_error_no_memory();
         SC_TRY(add(t, manifests.v[i].path, SC_REACHED_MANIFEST, to));
-        SC_TRY(sc_iceberg_entries_of(t, &manifests.v[i], &entries));
+        SC_TRY(sc_iceberg_any_entries_of(t, &manifests.v[i], &entries));
         for (size_t k = 0; k < entries.n; k++)
             if (entries.v[k]->status != SC_ICEBERG_DELETED)
                 SC_TRY(add(t, entries.v[k]->path, entries.v[k]->content, to));
@@ -76,15 +77,65 @@ struct sc_error *sc_iceberg_delete_files(const struct sc_iceberg_table *t, struc
     return sc_table_delete_entries(t->a, s, &files);
 }
 
-struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_invocation *c) {
-    return sc_iceberg_is_on(&c->t.table.metadata, "gc.enabled", true)
-               ? NULL
-               : SC_ICEBERG_REFUSE(c, "its property gc.enabled is false, so other tables may use its files");
+static struct sc_error *find_places(const struct sc_iceberg_table *t, struct sc_iceberg_live *live) {
+    for (size_t kind = 0; kind < SC_REACHED_KINDS; kind++)
+        for (size_t i = 0; i < live->reached.paths[kind].n; i++) {
+            struct sc_str place = live->reached.paths[kind].v[i];
+            if (sc_storage_is_remote(t->version.storage, place))
+                continue;
+            SC_TRY(sc_place_of(t->a, t->version.storage, place, &place));
+            if (!sc_map_put(t->a, &live->places, place, live))
+                return sc_error_no_memory();
+        }
+    memset(live->reached.paths, 0, sizeof live->reached.paths);
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_spare(const struct sc_iceberg_table *t, struct sc_iceberg_live *live,
+                                  struct sc_texts *paths) {
+    struct sc_str root, place;
+    size_t n = 0;
+    if (!paths->n)
+        return NULL;
+    SC_TRY(find_places(t, live));
+    SC_TRY(sc_place_of(t->a, t->version.storage, t->root, &root));
+    for (size_t i = 0; i < paths->n; i++) {
+        SC_TRY(sc_place_of(t->a, t->version.storage, paths->v[i], &place));
+        if (!sc_map_get(&live->places, place) && (!t->former_root.n || sc_path_is_within(place, root, NULL)))
+            paths->v[n++] = paths->v[i];
+    }
+    paths->n = n;
+    return NULL;
+}
+
+/* Numbered metadata files are always in the table's directory. A catalog's may be where a property or a server says. */
+static bool lies_with_metadata(const struct sc_iceberg_table *t) {
+    return sc_str_eqc(sc_path_base(sc_path_parent(t->version.path)), "metadata") &&
+           (sc_str_starts(sc_path_base(t->version.path), SC_STR("v")) ||
+            !sc_iceberg_property(&t->metadata, "write.metadata.path", "").n);
+}
+
+struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_table *t, const char *operation) {
+    const struct sc_str directory = sc_path_parent(sc_path_parent(t->version.path));
+    bool is_in_place = true;
+    if (!sc_iceberg_is_on(&t->metadata, "gc.enabled", true))
+        return SC_ICEBERG_ERR(t, operation, "its property gc.enabled is false, so other tables may use its files");
+    if (lies_with_metadata(t))
+        SC_TRY(sc_iceberg_is_in_place(t, &is_in_place));
+    if (is_in_place)
+        return NULL;
+    const char *reason =
+        sc_arena_printf(t->a,
+                        "it lies in " SC_STR_FMT ", but its metadata names the files in %s, which may be another "
+                        "table's. Move it back there, or copy its rows with CREATE TABLE … AS SELECT",
+                        SC_STR_ARG(directory), t->root.p);
+    return reason ? SC_ICEBERG_ERR(t, operation, reason) : sc_error_no_memory();
 }
 
 /* ---- orphans ---- */
 
-/* A directory that a property names may be shared with other tables, so it is searched only on request. */
+/* A directory that a property names, or a link leads to, may be shared with other tables, so it is searched only on
+ * request. */
 static struct sc_error *choose_directories(const struct sc_iceberg_invocation *c, struct sc_texts *ret) {
     static const char *const kinds[] = {"data", "metadata"};
     const struct sc_iceberg_table *t = &c->t.table;
@@ -97,8 +148,10 @@ static struct sc_error *choose_directories(const struct sc_iceberg_invocation *c
         struct sc_iceberg_path own;
         SC_TRY(sc_iceberg_place(&c->t, kinds[i], SC_STR(""), &own));
         const bool is_inside = !location->null && sc_path_is_within(wanted, own.resolved, NULL);
+        bool is_own;
+        SC_TRY(sc_place_is_within(t->a, t->version.storage, own.resolved, t->root, &is_own, NULL));
         if (!sc_str_eq(own.resolved, t->root) && (is_inside || sc_path_is_within(own.resolved, wanted, NULL)) &&
-            (is_inside || sc_path_is_within(own.resolved, t->root, NULL)))
+            (is_inside || is_own))
             SC_TRY_ALLOC(sc_vec_push(t->a, ret, is_inside ? wanted : own.resolved));
     }
     return ret->n ? NULL : SC_ICEBERG_REFUSE(c, "the location is not in its directory for data or for metadata");
@@ -119,25 +172,27 @@ struct sc_error *sc_iceberg_remove_orphan_files(struct sc_iceberg_invocation *c)
     const int64_t now_ms = sc_iceberg_now_ms(t),
                   before_us = older_than->null ? (now_ms - ORPHAN_AGE_MS) * 1000 : older_than->i;
     const struct sc_table_walker walker = {t->a, t->version.storage, t->x->r->cancel};
-    struct sc_iceberg_reached reached = {0};
+    struct sc_iceberg_live live = {0};
     struct sc_table_entries orphans = {0}, all;
-    struct sc_texts directories = {0};
-    SC_TRY(sc_iceberg_check_collectable(c));
+    struct sc_texts directories = {0}, paths = {0};
+    SC_TRY(sc_iceberg_check_collectable(t, SC_F("call %s for", c->name)));
     if (before_us / 1000 > now_ms - ORPHAN_AGE_MIN_MS)
         return SC_ICEBERG_REFUSE(c,
                                  "older_than must be at least 24 hours ago, since writers may yet commit newer files");
     SC_TRY(choose_directories(c, &directories));
-    SC_TRY(sc_iceberg_reach(t, &reached));
+    SC_TRY(sc_iceberg_reach(t, &live.reached));
     for (size_t i = 0; i < directories.n; i++) {
         SC_TRY(sc_table_walk(&walker, directories.v[i], &all));
-        for (size_t k = 0; k < all.found.n; k++) {
-            struct sc_value shown = {0};
-            if (!is_orphan(&reached, &all.found.v[k], before_us))
-                continue;
-            SC_TRY_ALLOC(sc_vec_push(t->a, &orphans.found, all.found.v[k]));
-            SC_TRY(sc_run_location(t->x, all.found.v[k].path, &shown.s));
-            SC_TRY(sc_iceberg_add_result(c, &shown));
-        }
+        for (size_t k = 0; k < all.found.n; k++)
+            if (is_orphan(&live.reached, &all.found.v[k], before_us))
+                SC_TRY_ALLOC(sc_vec_push(t->a, &paths, all.found.v[k].path));
+    }
+    SC_TRY(sc_iceberg_spare(t, &live, &paths));
+    for (size_t i = 0; i < paths.n; i++) {
+        struct sc_value shown = {0};
+        SC_TRY_ALLOC(sc_vec_push(t->a, &orphans.found, ((struct sc_file_info){paths.v[i]})));
+        SC_TRY(sc_run_location(t->x, paths.v[i], &shown.s));
+        SC_TRY(sc_iceberg_add_result(c, &shown));
     }
     return !dry_run->null && dry_run->i ? NULL : sc_table_delete_entries(t->a, walker.storage, &orphans);
 }

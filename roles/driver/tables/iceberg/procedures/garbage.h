@@ -16,7 +16,18 @@ struct sc_iceberg_reached {                  /* zeroed: none */
 struct sc_error *sc_iceberg_reach(const struct sc_iceberg_table *t, struct sc_iceberg_reached *to);
 /* Those of these resolved paths that are files. */
 struct sc_error *sc_iceberg_delete_files(const struct sc_iceberg_table *t, struct sc_texts paths);
-/* An error if the property gc.enabled says that other tables may have these files too. */
-struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_invocation *c);
+
+struct sc_iceberg_live {               /* the files that must stay */
+    struct sc_iceberg_reached reached; /* only its paths are used */
+    struct sc_map places;              /* to which those lead; filled when it is first needed */
+};
+
+/* Takes from `paths` those that a live path leads to through links and, if the table came with a copied warehouse,
+ * those outside its directory, which the original has too. */
+struct sc_error *sc_iceberg_spare(const struct sc_iceberg_table *t, struct sc_iceberg_live *live,
+                                  struct sc_texts *paths);
+/* An error, which names `operation`, if the files that the metadata names may be another table's: because gc.enabled
+ * says so, or because the table does not lie at its location. */
+struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_table *t, const char *operation);
 
 #endif

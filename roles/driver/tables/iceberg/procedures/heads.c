@@ -1,4 +1,5 @@
 /* The procedures that move the head of a branch. Each decides anew at every attempt to commit. */
+#include "base/buf_arena.h"
 #include "private.h"
 
 #define WAP_ID "wap.id"
@@ -164,20 +165,87 @@ static struct sc_error *append_again(struct sc_iceberg_transaction *t, const str
     return sc_json_put_text(t->a, &t->summary, SOURCE_ID, sc_str_c(SC_F("%" PRId64, picked->id)));
 }
 
+static struct sc_error *index_paths(struct sc_arena *a, struct sc_iceberg_entries files, struct sc_map *to) {
+    for (size_t i = 0; i < files.n; i++)
+        if (!sc_map_put(a, to, files.v[i]->path, (void *)(uintptr_t)files.v[i]))
+            return sc_error_no_memory();
+    return NULL;
+}
+
+static struct sc_error *partition_key(const struct sc_iceberg_transaction *t, const struct sc_iceberg_entry *e,
+                                      struct sc_str *ret) {
+    struct sc_buf b = {0};
+    sc_iceberg_put_partition_key(&b, sc_iceberg_spec_by_id(&t->table.metadata, e->spec_id), e->partition);
+    return sc_buf_finish(&b, t->a, ret);
+}
+
+/* Refuses if a file that is not in `known` is in a partition that t->added replaces. */
+static struct sc_error *check_partitions(struct sc_iceberg_invocation *c, struct sc_iceberg_entries files,
+                                         const struct sc_map *known) {
+    const struct sc_iceberg_transaction *t = &c->t;
+    struct sc_map replaced = {0};
+    struct sc_str key;
+    bool replaces_all = false;
+    for (size_t i = 0; i < t->added.n; i++) {
+        SC_TRY(partition_key(t, t->added.v[i], &key));
+        if (!sc_map_put(t->a, &replaced, key, c))
+            return sc_error_no_memory();
+        replaces_all |= !sc_iceberg_spec_by_id(metadata_of(c), t->added.v[i]->spec_id)->is_partitioned;
+    }
+    for (size_t i = 0; i < files.n; i++) {
+        if (sc_map_get(known, files.v[i]->path))
+            continue;
+        SC_TRY(partition_key(t, files.v[i], &key));
+        if (replaces_all || sc_map_get(&replaced, key))
+            return SC_ICEBERG_REFUSE(c, "a partition that the snapshot replaces has got new files since");
+    }
+    return NULL;
+}
+
+/* After append_again, for an overwrite of partitions: these must be as they were when it was staged. */
+static struct sc_error *remove_again(struct sc_iceberg_invocation *c, const struct sc_iceberg_snapshot *picked) {
+    struct sc_iceberg_transaction *t = &c->t;
+    struct sc_iceberg_files before, after, now;
+    struct sc_map had = {0}, kept = {0}, has = {0};
+    if (picked->parent_id != SC_ICEBERG_NONE && !descends(metadata_of(c), sc_iceberg_branch_head(t), picked->parent_id))
+        return SC_ICEBERG_REFUSE(c, "the snapshot overwrites one that is not an ancestor of the current one");
+    SC_TRY(sc_iceberg_live_files(&t->table, sc_iceberg_parent(metadata_of(c), picked), &before));
+    SC_TRY(sc_iceberg_live_files(&t->table, picked, &after));
+    SC_TRY(sc_iceberg_live_files(&t->table, sc_iceberg_branch_head(t), &now));
+    SC_TRY(index_paths(t->a, before.data, &had));
+    SC_TRY(index_paths(t->a, after.data, &kept));
+    SC_TRY(index_paths(t->a, now.data, &has));
+    SC_TRY(check_partitions(c, now.data, &had));
+    for (size_t i = 0; i < before.data.n; i++) {
+        const struct sc_iceberg_entry *live = sc_map_get(&has, before.data.v[i]->path);
+        if (sc_map_get(&kept, before.data.v[i]->path))
+            continue;
+        if (!live)
+            return SC_ICEBERG_REFUSE(c, "a partition that the snapshot replaces has lost files since");
+        SC_TRY_ALLOC(sc_vec_push(t->a, &t->removed, live));
+    }
+    t->operation = SC_ICEBERG_OVERWRITE;
+    return NULL;
+}
+
 static struct sc_error *pick(struct sc_iceberg_transaction *t) {
     struct sc_iceberg_invocation *c = (struct sc_iceberg_invocation *)t;
     const struct sc_value *id = sc_iceberg_argument(c, "wap_id");
     const struct sc_iceberg_snapshot *head = sc_iceberg_branch_head(t), *picked;
     t->operation = SC_ICEBERG_NO_SNAPSHOT;
-    t->added.n = c->rows.n = 0;
+    t->added.n = t->removed.n = c->rows.n = 0;
     SC_TRY(id->null ? find_given(c, &picked) : find_staged(c, id->s, &picked));
     if (is_published(c, picked))
         return SC_ICEBERG_REFUSE(c, "the main branch has that snapshot's changes already");
     if (picked->parent_id == (head ? head->id : SC_ICEBERG_NONE))
         return move(c, t->branch, picked, (struct sc_value[]){id_of(picked), id_of(picked)});
-    if (!sc_str_eqc(picked->operation, "append"))
-        return SC_ICEBERG_REFUSE(c, "the main branch has changed since, and the snapshot is not an append");
+    const bool replaces_partitions = sc_str_ieqc(sc_json_get_text(picked->summary, "replace-partitions"), "true");
+    if (!replaces_partitions && !sc_str_eqc(picked->operation, "append"))
+        return SC_ICEBERG_REFUSE(c, "the main branch has changed since, and the snapshot is not an append or a dynamic "
+                                    "overwrite of partitions");
     SC_TRY(append_again(t, picked));
+    if (replaces_partitions)
+        SC_TRY(remove_again(c, picked));
     return sc_iceberg_add_result(c, (struct sc_value[]){id_of(picked), {.i = t->snapshot_id}});
 }
 

@@ -20,8 +20,7 @@ struct sc_error *sc_iceberg_purge(struct sc_run *x, const struct sc_namespace *n
     struct sc_texts metadata_files = {0};
     struct sc_iceberg_table t;
     SC_TRY(sc_iceberg_table_open(x, table, &t));
-    if (!sc_iceberg_is_on(&t.metadata, "gc.enabled", true))
-        return SC_ICEBERG_ERR(&t, "purge", "gc.enabled is false, so its files may belong to other tables");
+    SC_TRY(sc_iceberg_check_collectable(&t, "purge"));
     SC_TRY(sc_iceberg_reach(&t, &reached));
     SC_TRY(list_metadata_files(&t, &metadata_files));
     SC_TRY(ns->catalog->ops->drop_table(x, ns, table, false));

@@ -38,7 +38,7 @@ static struct sc_col_stats of_summary(const struct sc_iceberg_spec *spec, const 
                                       size_t field) {
     const struct sc_type *type = spec->fields.v[field].type;
     struct sc_col_stats s = {0};
-    if (m->summaries.n != spec->fields.n)
+    if (m->summaries.n != spec->fields.n || spec->fields.v[field].is_retyped)
         return s;
     const struct sc_iceberg_summary *summary = &m->summaries.v[field];
     s.nulls = summary->contains_null && !summary->lower.p && (!is_floating(type) || !summary->contains_nan);
