@@ -3,6 +3,7 @@
  * where they are its own. */
 #include "base/map.h"
 #include "base/remote.h"
+#include "partitions.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
@@ -138,6 +139,7 @@ static struct sc_error *mark_dropped(struct alter *c, const struct sc_ast_parts 
     struct sc_str name;
     uint32_t n = 0;
     SC_TRY(sc_run_require_values(spec->v, spec->n));
+    SC_TRY(sc_run_check_partition_values(c->x, c->old, spec->v, spec->n));
     listed.tracks_partitions = true;
     listed.partitions = c->had;
     listed.n_partitions = c->n_had;

@@ -1,4 +1,6 @@
 /* Partitions in statements: PARTITION (a = 1, b = 'x') and the folders that hold them. */
+#include "partitions.h"
+
 #include "base/buf_arena.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/expr/eval/program.h"
@@ -6,7 +8,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
 
-/* With `as_text`, a number is read as its text would be: 3.5 is no INT. */
+/* With `as_text`, a value is read as its text would be: 3.5, true and a timestamp are no INT. */
 static struct sc_error *value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type,
                                    bool as_text, struct sc_str *ret) {
     const struct sc_ast_expr *items[] = {value};
@@ -18,7 +20,7 @@ static struct sc_error *value_text(struct sc_run *x, const struct sc_ast_expr *v
     SC_TRY(sc_run_analyze(x, &q, &plan));
     const struct sc_expr *e = plan->op == SC_L_PROJECT ? plan->exprs.exprs[0] : NULL;
     if (!e) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a non-constant value in a PARTITION clause"}), value->at);
-    if (as_text && sc_type_is_numeric(e->type))
+    if (as_text && (sc_type_is_numeric(e->type) || (sc_type_is_numeric(type) && !sc_type_is_string(e->type))))
         SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, sc_type_of(SC_T_STRING), SC_ANSI));
     if (!sc_type_eq(e->type, type)) SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, type, SC_ANSI));
     if (!sc_type_is_string(type)) SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, sc_type_of(SC_T_STRING), SC_ANSI));
@@ -43,6 +45,16 @@ static struct sc_error *partition_value(struct sc_run *x, const struct sc_ast_pa
         return NULL;
     const char *details = SC_F("the PARTITION clause has an empty value for `" SC_STR_FMT "`", SC_STR_ARG(p->name));
     return sc_error_at(SC_ERR(PARTITION_VALUE_EMPTY, {"details", details}), p->at);
+}
+
+struct sc_error *sc_run_check_partition_values(struct sc_run *x, const struct sc_table *t,
+                                               const struct sc_ast_partition *v, uint32_t n) {
+    struct sc_str text;
+    for (uint32_t c = t->n_columns - t->n_partition; c < t->n_columns; c++)
+        for (uint32_t i = 0; i < n; i++)
+            if (v[i].value && sc_str_ieq(v[i].name, t->columns[c].name))
+                SC_TRY(value_text(x, v[i].value, t->columns[c].type, true, &text));
+    return NULL;
 }
 
 struct sc_error *sc_run_require_values(const struct sc_ast_partition *v, uint32_t n) {
@@ -134,6 +146,7 @@ struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, c
     struct sc_partition *all;
     uint32_t n_all;
     SC_TRY(sc_run_check_partition_columns(x, t, v, n));
+    SC_TRY(sc_run_check_partition_values(x, t, v, n));
     for (uint32_t i = 0; i < n; i++) {
         uint32_t c = partition_column(t, v[i].name);
         if (v[i].value) SC_TRY(partition_value(x, &v[i], t->columns[t->n_columns - t->n_partition + c].type, &wanted[c]));

@@ -204,6 +204,11 @@ static struct sc_error *create_external(struct sc_run *x, const struct sc_ast_cr
         SC_TRY(check_empty(x, entry));
     if (exists && !is_named && !c->or_replace)
         return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, t)});
+    if (exists && c->query && !c->or_replace && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES))
+        return SC_ERR(ICEBERG_OPERATION, {"operation", "create"}, {"tableName", sc_table_name(x->a, t)},
+                      {"reason", SC_F("its location " SC_STR_FMT " already holds a table. Choose another one, leave "
+                                      "out the query to use that table, or use CREATE OR REPLACE",
+                                      SC_STR_ARG(t->path))});
     if (!exists || c->query || c->clone || c->like.n || c->must_exist ||
         (c->or_replace && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)))
         return define(x, c, entry, is_named);

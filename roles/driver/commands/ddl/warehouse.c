@@ -3,6 +3,7 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/tables/provider.h"
 
 /* ---- schemas ---- */
 
@@ -53,10 +54,39 @@ static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namesp
     return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
 }
 
+/* Iceberg's gc.enabled=false says that other tables may use the files. A table whose metadata is missing, damaged or
+ * too new can still be dropped. */
+static struct sc_error *shares_files(struct sc_run *x, const struct sc_table *t, bool *ret) {
+    struct sc_table described;
+    *ret = false;
+    if (t->in_metastore || !sc_table_format_has(t->format, SC_TABLE_SPARK_RULES))
+        return NULL;
+    struct sc_error *e = sc_table_format_of(x->s, t->format)->describe(x, t, &described);
+    if (e && e->cls != SC_E_ICEBERG_TABLE_NOT_FOUND && e->cls != SC_E_ICEBERG_METADATA &&
+        e->cls != SC_E_ICEBERG_UNSUPPORTED)
+        return e;
+    for (uint32_t i = 0; !e && i < described.n_properties; i++)
+        *ret |= sc_str_eqc(described.properties[i].key, "gc.enabled") &&
+                !sc_str_ieqc(described.properties[i].value, "true");
+    sc_error_free(e);
+    return NULL;
+}
+
 static struct sc_error *add_dropped(struct sc_run *x, const struct sc_table *t, struct sc_change *change) {
+    bool is_shared;
     SC_TRY_ALLOC(sc_vec_push(x->a, &change->entries, ((struct sc_entry){SC_ENTRY_TABLE, t->schema, t->name})));
     if (t->is_view || t->external)
         return NULL;
+    SC_TRY(shares_files(x, t, &is_shared));
+    if (is_shared && change->purges)
+        return SC_ERR(
+            ICEBERG_OPERATION, {"operation", "purge"}, {"tableName", sc_table_name(x->a, t)},
+            {"reason", "gc.enabled is false, so its files may belong to other tables. Drop it without PURGE"});
+    if (is_shared) {
+        sc_warn(x->reader.warner, "The files in " SC_STR_FMT " stay, since the table has gc.enabled=false.",
+                SC_STR_ARG(t->path));
+        return NULL;
+    }
     SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, t->path));
     struct sc_table listed = sc_table_borrow(t);
     SC_TRY(sc_external_list_partitions(x->txn.external, NULL, &listed));
