@@ -1,4 +1,4 @@
-/* Finding elements of an array by name, ASCII case ignored, in constant time. Callers that tell cases apart compare
+/* Finding elements of an array by name, in lower case, in constant time. Callers that tell cases apart compare
  * again:
  *
  *     struct sc_names names = SC_NAMES(schema->fields, schema->n, name);
@@ -10,30 +10,22 @@
 #define SC_BASE_NAME_INDEX_H
 
 #include "base/hash_index.h"
+#include "base/names/name.h"
 
-struct sc_names {
-    const struct sc_str *first;
-    size_t stride; /* bytes from one name to the next */
-    uint32_t n;
-};
-
-#define SC_NAMES(array, count, member) \
-    ((struct sc_names){(count) ? &(array)->member : NULL, sizeof *(array), (uint32_t)(count)})
-
-static inline struct sc_str sc_names_at(struct sc_names names, uint32_t i) {
-    return *(const struct sc_str *)(const void *)((const char *)names.first + i * names.stride);
-}
-
+/* The same for names that are equal in lower case. */
 static inline uint32_t sc_name_hash(struct sc_str name) {
-    uint64_t h = name.n;
-    for (size_t i = 0; i < name.n; i++)
-        h = (h ^ ((unsigned char)name.p[i] | 0x20u)) * 0x100000001b3u; /* that bit tells the cases apart */
-    return (uint32_t)sc_mix64(h);
+    uint64_t h = 0;
+    unsigned all = 0;
+    for (size_t i = 0; i < name.n; i++) {
+        h = (h ^ ((unsigned char)name.p[i] | 0x20u)) * SC_NAME_HASH_PRIME; /* that bit tells the cases apart */
+        all |= (unsigned char)name.p[i];
+    }
+    return (uint32_t)sc_mix64(all & 0x80 ? sc_name_hash_unicode(name) : h);
 }
 
-static inline uint32_t sc_names_match_(const struct sc_hash_index *x, struct sc_names names, struct sc_str name,
-                                       uint32_t i) {
-    while (i < names.n && !sc_str_ieq(sc_names_at(names, i), name))
+static inline uint32_t sc_names_skip_(const struct sc_hash_index *x, struct sc_names names, struct sc_str name,
+                                      uint32_t i) {
+    while (i < names.n && !sc_name_lower_eq(sc_names_at(names, i), name))
         i = x->n >= names.n ? sc_hash_index_next(x, i) : i + 1;
     return SC_MIN(i, names.n);
 }
@@ -44,12 +36,22 @@ static inline uint32_t sc_names_first(struct sc_arena *a, struct sc_hash_index *
     while (names.n >= SC_HASH_INDEX_MIN && x->n < names.n)
         if (!sc_hash_index_add(a, x, sc_name_hash(sc_names_at(names, x->n))))
             break;
-    return sc_names_match_(x, names, name, x->n >= names.n ? sc_hash_index_first(x, sc_name_hash(name)) : 0);
+    return sc_names_skip_(x, names, name, x->n >= names.n ? sc_hash_index_first(x, sc_name_hash(name)) : 0);
 }
 
 /* The next position with the name of position i, or names.n. */
 static inline uint32_t sc_names_next(const struct sc_hash_index *x, struct sc_names names, uint32_t i) {
-    return sc_names_match_(x, names, sc_names_at(names, i), x->n >= names.n ? sc_hash_index_next(x, i) : i + 1);
+    return sc_names_skip_(x, names, sc_names_at(names, i), x->n >= names.n ? sc_hash_index_next(x, i) : i + 1);
+}
+
+/* As sc_names_find. */
+static inline uint32_t sc_names_best(struct sc_arena *a, struct sc_hash_index *x, struct sc_names names,
+                                     struct sc_str name) {
+    const uint32_t first = sc_names_first(a, x, names, name);
+    uint32_t i = first;
+    while (i < names.n && !sc_str_ieq(sc_names_at(names, i), name))
+        i = sc_names_next(x, names, i);
+    return i < names.n ? i : first;
 }
 
 /* The first position with exactly that name, or names.n. */

@@ -1,6 +1,7 @@
 #include "base/json.h"
 #include "file_index.h"
 #include "private.h"
+#include "base/names/name.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 
@@ -297,9 +298,9 @@ void sc_cache_remove(struct sc_cache *c, struct sc_digest plan, enum sc_cache_sc
 
 static bool reads_view(const struct sc_cache_entry *entry, struct sc_str name, enum sc_cache_scope scope) {
     for (size_t i = 0; i < entry->views.n && scope == SC_CACHE_WITH_DEPENDENTS; i++)
-        if (sc_str_ieq(entry->views.v[i], name))
+        if (sc_name_lower_eq(entry->views.v[i], name))
             return true;
-    return sc_str_ieq(entry->root_view, name);
+    return sc_name_lower_eq(entry->root_view, name);
 }
 
 void sc_cache_remove_view(struct sc_cache *c, struct sc_str name, struct sc_digest plan, enum sc_cache_scope scope) {

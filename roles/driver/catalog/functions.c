@@ -1,6 +1,9 @@
 /* Functions written in SQL: those of the schemas, shared by all sessions, and a session's temporary ones. */
 #include "functions.h"
 
+#include "base/names/name.h"
+#include "roles/common/value/string/utf8.h"
+
 static uint32_t place(const struct sc_function_set *s, struct sc_str schema, struct sc_str name, bool *found) {
     uint32_t lo = 0, hi = s->n;
     while (lo < hi) {
@@ -92,11 +95,16 @@ struct sc_function *sc_function_set_get(const struct sc_function_set *s, struct 
     struct sc_str in = sc_arena_lower(&a, schema), low = sc_arena_lower(&a, name);
     uint32_t at = in.p && low.p ? place(s, in, low, &found) : (found = false, 0);
     sc_arena_free(&a);
-    return found ? s->v[at] : NULL;
+    if (found) return s->v[at];
+    for (at = sc_is_ascii(name) ? s->n : 0; at < s->n; at++) /* releases up to 0.3.0 stored capitals beyond ASCII */
+        if (sc_str_ieq(s->v[at]->routine.schema, schema) && sc_name_lower_eq(s->v[at]->routine.name, name)) return s->v[at];
+    return NULL;
 }
 
 bool sc_function_set_remove(struct sc_function_set *s, struct sc_str schema, struct sc_str name) {
     const struct sc_function *f = sc_function_set_get(s, schema, name);
+    /* The removal of a stored entry may be applied twice, and must not take its namesake then. */
+    if (f && schema.n && !sc_str_ieq(f->routine.name, name)) return false;
     for (uint32_t i = 0; f && i < s->n; i++) {
         if (s->v[i] != f) continue;
         sc_shared_unref(s->v[i]);

@@ -1,8 +1,10 @@
 /* Tables as counted, immutable values, and sorted sets of them. */
 #include "base/error.h"
 #include "catalog.h"
+#include "base/names/name.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/value/string/utf8.h"
 
 void *sc_shared_new(size_t size, void (*release)(struct sc_shared *s)) {
     struct sc_arena a = {0};
@@ -140,7 +142,8 @@ struct sc_table *sc_table_copy(const struct sc_table *from) {
     *t = *from;
     t->listing = NULL;
     bool (*copy_name)(struct sc_arena *, struct sc_str *) = t->catalog.n ? copy_str : lower;
-    if (!copy_name(&a, &t->schema) || !copy_name(&a, &t->name) || !copy_str(&a, &t->catalog) || !copy_str(&a, &t->comment) || !copy_str(&a, &t->format) || !copy_str(&a, &t->path) ||
+    if (t->temporary) t->name = sc_name_lower(&a, t->name); /* a stored name keeps other capitals: its file is named after it */
+    if ((t->temporary && !t->name.p) || !copy_name(&a, &t->schema) || !copy_name(&a, &t->name) || !copy_str(&a, &t->catalog) || !copy_str(&a, &t->comment) || !copy_str(&a, &t->format) || !copy_str(&a, &t->path) ||
         !copy_str(&a, &t->view_text) || !copy_str(&a, &t->view_schema) || !copy_str(&a, &t->view_settings) || !copy_str(&a, &t->metric_text) || !copy_options(&a, &t->options, t->n_options) ||
         !copy_options(&a, &t->properties, t->n_properties) || !copy_options(&a, &t->part_facts, t->n_part_facts) || !copy_columns(&a, &t->columns, t->n_columns) ||
         !copy_names(&a, &t->bucket_columns, t->n_bucket_columns) || !copy_names(&a, &t->sort_columns, t->n_sort_columns) ||
@@ -177,6 +180,15 @@ static bool find(const struct sc_table_set *s, struct sc_str name, uint32_t *at)
     return false;
 }
 
+/* Likewise, in any case of the letters beyond ASCII too; *at counts only if it is found. Temporary views may have such
+ * letters, and so may tables that release 0.1.0 renamed. */
+static bool find_similar(const struct sc_table_set *s, struct sc_str name, uint32_t *at) {
+    if (find(s, name, at)) return true;
+    for (*at = sc_is_ascii(name) ? s->n : 0; *at < s->n; ++*at)
+        if (sc_name_lower_eq(s->v[*at]->name, name)) return true;
+    return false;
+}
+
 void sc_table_set_free(struct sc_table_set *s) {
     for (uint32_t i = 0; i < s->n; i++) sc_shared_unref(s->v[i]);
     free(s->v);
@@ -185,12 +197,13 @@ void sc_table_set_free(struct sc_table_set *s) {
 
 struct sc_table *sc_table_set_get(const struct sc_table_set *s, struct sc_str name) {
     uint32_t at;
-    return s && find(s, name, &at) ? s->v[at] : NULL;
+    return s && find_similar(s, name, &at) ? s->v[at] : NULL;
 }
 
 bool sc_table_set_remove(struct sc_table_set *s, struct sc_str name) {
     uint32_t at;
-    if (!find(s, name, &at)) return false;
+    /* The removal of a stored entry may be applied twice, and must not take its namesake then. */
+    if (!find(s, name, &at) && !(find_similar(s, name, &at) && s->v[at]->temporary)) return false;
     sc_shared_unref(s->v[at]);
     memmove(&s->v[at], &s->v[at + 1], (s->n - at - 1) * sizeof *s->v);
     s->n--;
@@ -199,7 +212,11 @@ bool sc_table_set_remove(struct sc_table_set *s, struct sc_str name) {
 
 struct sc_error *sc_table_set_put(struct sc_table_set *s, const struct sc_table *t, bool or_replace, bool if_not_exists) {
     uint32_t at;
-    bool there = find(s, t->name, &at);
+    struct sc_arena scratch = {0};
+    const struct sc_str key = t->temporary ? sc_name_lower(&scratch, t->name) : t->name; /* as in its copy */
+    const bool has_key = key.p || !t->temporary, there = has_key && find(s, key, &at);
+    sc_arena_free(&scratch);
+    if (!has_key) return sc_error_no_memory();
     if (there && !or_replace) {
         if (if_not_exists) return NULL;
         struct sc_arena a = {0};

@@ -6,6 +6,7 @@
 #ifndef SC_COMPILER_PYTHON_H
 #define SC_COMPILER_PYTHON_H
 
+#include "base/names/name.h"
 #include "roles/common/column/type.h"
 #include "roles/common/plan/record.h"
 
@@ -52,7 +53,7 @@ struct sc_python_session {
 static inline const struct sc_python_function *sc_python_registered(const struct sc_python_session *s,
                                                                     struct sc_str name, bool is_table) {
     for (uint32_t i = 0; s && i < s->n_functions; i++)
-        if (sc_str_ieq(s->functions[i]->name, name) && (s->functions[i]->kind == SC_PYTHON_TABLE) == is_table)
+        if (sc_name_lower_eq(s->functions[i]->name, name) && (s->functions[i]->kind == SC_PYTHON_TABLE) == is_table)
             return s->functions[i];
     return NULL;
 }

@@ -63,9 +63,15 @@ struct sc_error *sc_plan_to_df(struct sc_df_planner *p, const Connect__ToDF *m, 
     return renamed(p, &in, names, ret);
 }
 
-static void rename_one(const struct sc_df_planner *p, const char *from, const char *to, struct sc_str *name) {
-    if (sc_tree_same_name(p, *name, sc_str_c(from)))
-        *name = sc_str_c(to);
+static void rename_one(const struct sc_df_planner *p, const char *from, const char *to, struct sc_str *names,
+                       uint32_t n) {
+    const struct sc_str old = sc_str_c(from);
+    bool is_spelt_so = false; /* then the others yield, as in sc_names_yield */
+    for (uint32_t i = 0; i < n && !is_spelt_so; i++)
+        is_spelt_so = sc_str_ieq(names[i], old);
+    for (uint32_t i = 0; i < n; i++)
+        if (sc_tree_same_name(p, names[i], old) && (!is_spelt_so || sc_str_ieq(names[i], old)))
+            names[i] = sc_str_c(to);
 }
 
 struct sc_error *sc_plan_rename(struct sc_df_planner *p, const Connect__WithColumnsRenamed *m,
@@ -74,13 +80,12 @@ struct sc_error *sc_plan_rename(struct sc_df_planner *p, const Connect__WithColu
     SC_TRY(sc_plan_input(p, m->input, &in));
     struct sc_str *names = SC_NEW_N(&p->scratch, struct sc_str, in.schema->n);
     SC_TRY_ALLOC(names);
-    for (uint32_t i = 0; i < in.schema->n; i++) {
+    for (uint32_t i = 0; i < in.schema->n; i++)
         names[i] = in.schema->fields[i].name;
-        for (size_t k = 0; k < m->n_renames; k++) /* one after another: a to b and b to c makes a c */
-            rename_one(p, m->renames[k]->col_name, m->renames[k]->new_col_name, &names[i]);
-        for (size_t k = 0; k < m->n_rename_columns_map && !m->n_renames; k++)
-            rename_one(p, m->rename_columns_map[k]->key, m->rename_columns_map[k]->value, &names[i]);
-    }
+    for (size_t k = 0; k < m->n_renames; k++) /* one after another: a to b and b to c makes a c */
+        rename_one(p, m->renames[k]->col_name, m->renames[k]->new_col_name, names, in.schema->n);
+    for (size_t k = 0; k < m->n_rename_columns_map && !m->n_renames; k++)
+        rename_one(p, m->rename_columns_map[k]->key, m->rename_columns_map[k]->value, names, in.schema->n);
     return renamed(p, &in, names, ret);
 }
 
@@ -149,7 +154,7 @@ struct sc_error *sc_plan_drop(struct sc_df_planner *p, const Connect__Drop *m, c
         SC_TRY(mark_dropped(p, &in, m->columns[k], dropped));
     for (uint32_t i = 0; i < in.schema->n; i++) {
         for (size_t k = 0; k < m->n_column_names; k++)
-            dropped[i] |= sc_tree_same_name(p, in.schema->fields[i].name, sc_str_c(m->column_names[k]));
+            dropped[i] |= sc_plan_is_named(p, in.schema->fields, in.schema->n, i, sc_str_c(m->column_names[k]));
         if (!dropped[i])
             sc_tree_add(p, &items, sc_tree_column(p, &in, i));
     }

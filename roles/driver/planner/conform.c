@@ -1,12 +1,25 @@
 /* Matching columns and fields by name, for unionByName() and to(). */
 #include "step.h"
 
+#include "base/names/name.h"
+
+bool sc_plan_is_named(const struct sc_df_planner *p, const struct sc_field *fields, uint32_t n, uint32_t i,
+                      struct sc_str name) {
+    return sc_tree_same_name(p, fields[i].name, name) && !sc_names_yield(SC_NAMES(fields, n, name), i, name);
+}
+
 uint32_t sc_plan_find_field(const struct sc_df_planner *p, const struct sc_field *fields, uint32_t n,
                             struct sc_str name) {
     uint32_t i = 0;
-    while (i < n && !sc_tree_same_name(p, fields[i].name, name))
+    while (i < n && !sc_plan_is_named(p, fields, n, i, name))
         i++;
     return i;
+}
+
+uint32_t sc_plan_pair_field(const struct sc_df_planner *p, const struct sc_field *fields, uint32_t n,
+                            const struct sc_field *wanted, uint32_t n_wanted, uint32_t i) {
+    const uint32_t k = sc_plan_find_field(p, fields, n, wanted[i].name);
+    return k < n && sc_names_yield(SC_NAMES(wanted, n_wanted, name), i, fields[k].name) ? n : k;
 }
 
 struct sc_error *sc_plan_no_column(struct sc_df_planner *p, const struct sc_schema *s, struct sc_str name) {
@@ -23,7 +36,7 @@ struct sc_error *sc_plan_no_column(struct sc_df_planner *p, const struct sc_sche
 
 struct sc_error *sc_plan_check_distinct(struct sc_df_planner *p, const struct sc_field *fields, uint32_t n) {
     for (uint32_t i = 1; i < n; i++)
-        if (sc_plan_find_field(p, fields, i, fields[i].name) < i)
+        if (sc_plan_find_field(p, fields, n, fields[i].name) < i)
             return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(fields[i].name))});
     return NULL;
 }
@@ -45,7 +58,7 @@ static sc_tree_expr conform_struct(struct sc_df_planner *p, sc_tree_expr x, bool
     struct sc_tree_list args = {0};
     for (uint32_t i = 0; i < to->n_fields; i++) {
         const struct sc_field *wanted = &to->fields[i];
-        uint32_t k = sc_plan_find_field(p, from->fields, from->n_fields, wanted->name);
+        uint32_t k = sc_plan_pair_field(p, from->fields, from->n_fields, to->fields, to->n_fields, i);
         sc_tree_add(p, &args, sc_tree_string(p, wanted->name));
         if (k == from->n_fields) {
             sc_tree_add(p, &args, sc_tree_null(p, wanted->type));

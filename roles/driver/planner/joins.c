@@ -132,7 +132,8 @@ static struct sc_error *merge_by_name(struct sc_df_planner *p, const struct sc_t
     bool by_name = left->id == SC_T_STRUCT;
     for (uint32_t i = 0; i < left->n_fields; i++) {
         fields[i] = left->fields[i];
-        uint32_t k = by_name ? sc_plan_find_field(p, right->fields, right->n_fields, fields[i].name) : i;
+        uint32_t k =
+            by_name ? sc_plan_pair_field(p, right->fields, right->n_fields, left->fields, left->n_fields, i) : i;
         if (k < right->n_fields)
             SC_TRY(merge_by_name(p, fields[i].type, right->fields[k].type, allow_missing, &fields[i].type));
         else if (!allow_missing)
@@ -140,7 +141,7 @@ static struct sc_error *merge_by_name(struct sc_df_planner *p, const struct sc_t
                 p, &(struct sc_schema){right->n_fields, (struct sc_field *)(uintptr_t)right->fields}, fields[i].name);
     }
     for (uint32_t k = 0; by_name && k < right->n_fields; k++)
-        if (sc_plan_find_field(p, left->fields, left->n_fields, right->fields[k].name) == left->n_fields)
+        if (sc_plan_pair_field(p, left->fields, left->n_fields, right->fields, right->n_fields, k) == left->n_fields)
             fields[merged->n_fields++] = right->fields[k];
     *ret = merged;
     return NULL;
@@ -151,7 +152,7 @@ static const struct sc_ast_rel *conformed(struct sc_df_planner *p, const struct 
     struct sc_tree_list items = {0};
     for (uint32_t i = 0; i < row->n_fields; i++) {
         const struct sc_field *wanted = &row->fields[i];
-        uint32_t k = sc_plan_find_field(p, in->schema->fields, in->schema->n, wanted->name);
+        uint32_t k = sc_plan_pair_field(p, in->schema->fields, in->schema->n, row->fields, row->n_fields, i);
         sc_tree_expr x = sc_tree_null(p, wanted->type);
         if (k < in->schema->n)
             x = sc_plan_conform(p, sc_tree_column(p, in, k), in->schema->fields[k].nullable, in->schema->fields[k].type,

@@ -172,7 +172,7 @@ static struct sc_error *mark_keys(struct sc_df_planner *p, const Connect__Dedupl
         if (sc_plan_find_field(p, s->fields, s->n, name) == s->n)
             return sc_plan_no_column(p, s, name);
         for (uint32_t i = 0; i < s->n; i++)
-            is_key[i] |= sc_tree_same_name(p, s->fields[i].name, name);
+            is_key[i] |= sc_plan_is_named(p, s->fields, s->n, i, name);
     }
     return NULL;
 }

@@ -86,9 +86,15 @@ sc_tree_expr sc_plan_of_side(struct sc_df_planner *p, sc_tree_expr column, const
  * that it lacks are null. The types of the leaves do not change. */
 sc_tree_expr sc_plan_conform(struct sc_df_planner *p, sc_tree_expr x, bool nullable, const struct sc_type *from,
                              const struct sc_type *to);
+/* Whether `name` means field i of the n (see sc_names_yield). */
+bool sc_plan_is_named(const struct sc_df_planner *p, const struct sc_field *fields, uint32_t n, uint32_t i,
+                      struct sc_str name);
 /* The position of the first field of that name, or n. */
 uint32_t sc_plan_find_field(const struct sc_df_planner *p, const struct sc_field *fields, uint32_t n,
                             struct sc_str name);
+/* Likewise for the name of field i of `wanted`, unless what is found belongs to another one of those. */
+uint32_t sc_plan_pair_field(const struct sc_df_planner *p, const struct sc_field *fields, uint32_t n,
+                            const struct sc_field *wanted, uint32_t n_wanted, uint32_t i);
 /* UNRESOLVED_COLUMN_AMONG_FIELD_NAMES */
 struct sc_error *sc_plan_no_column(struct sc_df_planner *p, const struct sc_schema *s, struct sc_str name);
 /* COLUMN_ALREADY_EXISTS, if two have the same name. */

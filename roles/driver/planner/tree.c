@@ -1,5 +1,7 @@
 #include "tree.h"
 
+#include "base/names/name.h"
+
 void *sc_tree_fail(struct sc_df_planner *p, struct sc_error *e) {
     if (p->error)
         sc_error_free(e);
@@ -168,7 +170,7 @@ sc_tree_expr sc_tree_column(struct sc_df_planner *p, const struct sc_plan_input 
 }
 
 bool sc_tree_same_name(const struct sc_df_planner *p, struct sc_str x, struct sc_str y) {
-    if (!sc_str_ieq(x, y))
+    if (!sc_name_eq(x, y))
         return false;
     return sc_str_eq(x, y) || !sc_conf_bool(sc_session_conf(p->session), SC_K_CASE_SENSITIVE);
 }

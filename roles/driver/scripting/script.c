@@ -5,6 +5,7 @@
  * meanwhile; after an EXIT handler the block is left, after a CONTINUE handler the statement behind the one that failed is next.
  * The script answers with the rows of its last query. */
 #include "scripting.h"
+#include "base/names/name.h"
 #include "roles/common/expr/eval/program.h"
 
 struct cursor {
@@ -163,7 +164,7 @@ static enum flow branches(struct script *s, const struct sc_ast_step *step) {
 
 /* What a round of a loop means for the next one: NEXT goes on. */
 static enum flow round_ended(const struct script *s, const struct sc_ast_step *step, enum flow flow) {
-    return flow == ITERATE && sc_str_ieq(s->label, step->label) ? NEXT : flow;
+    return flow == ITERATE && sc_name_lower_eq(s->label, step->label) ? NEXT : flow;
 }
 
 static enum flow loop(struct script *s, const struct sc_ast_step *step) {
@@ -189,7 +190,7 @@ static struct sc_error *row_variables(struct script *s, const struct sc_schema *
     for (uint32_t c = 0; c < schema->n && !e; c++) {
         const struct sc_field *f = &schema->fields[c];
         for (uint32_t i = 0; i < c && !e; i++)
-            if (sc_str_ieq(schema->fields[i].name, f->name)) e = SC_ERR(VARIABLE_EXISTS, {"variableName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(f->name))});
+            if (sc_name_lower_eq(schema->fields[i].name, f->name)) e = SC_ERR(VARIABLE_EXISTS, {"variableName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(f->name))});
         if (!e) e = sc_value_read(&a, &b->cols[c], row, &v);
         if (!e) e = sc_var_add(s->x, to, f->name, f->type, &v, NULL, SC_STR(""));
     }
@@ -229,7 +230,7 @@ static enum flow for_each(struct script *s, const struct sc_ast_step *step) {
 static struct sc_error *find_cursor(const struct script *s, const struct sc_ast_step *step, struct cursor **ret) {
     for (struct frame *f = s->frame; f; f = f->up)
         for (uint32_t i = 0; f->block && i < f->block->n_cursors; i++)
-            if (sc_str_ieq(f->cursors[i].name, step->name) && (!step->of.n || sc_str_ieq(f->block->label, step->of))) {
+            if (sc_name_lower_eq(f->cursors[i].name, step->name) && (!step->of.n || sc_name_lower_eq(f->block->label, step->of))) {
                 *ret = &f->cursors[i];
                 return NULL;
             }
@@ -352,7 +353,7 @@ static enum flow dispatch(struct script *s, const struct sc_ast_step *step) {
 
 static enum flow run_step(struct script *s, const struct sc_ast_step *step) {
     enum flow flow = dispatch(s, step);
-    return flow == LEAVE && step->label.n && sc_str_ieq(s->label, step->label) ? NEXT : flow;
+    return flow == LEAVE && step->label.n && sc_name_lower_eq(s->label, step->label) ? NEXT : flow;
 }
 
 struct sc_error *sc_run_script(struct sc_run *x, const struct sc_ast_statement *st) {

@@ -1,5 +1,6 @@
 /* Analysis, which is repeated until the analyzer has all facts; and the columns of an analyzed plan. */
 #include "dispatcher.h"
+#include "base/names/name.h"
 #include "roles/driver/compiler/subplan.h"
 
 #define ROUNDS_MAX 1000u /* as deep as views may be nested */
@@ -113,7 +114,7 @@ const struct sc_type *sc_run_declared_type(const struct sc_logical *plan, uint32
 struct sc_error *sc_run_view_columns(struct sc_run *x, const struct sc_ast_column *given, const struct sc_logical *plan,
                                      struct sc_error_place at, struct sc_table *t) {
     bool (*same)(struct sc_str, struct sc_str) =
-        sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) ? sc_str_eq : sc_str_ieq;
+        sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) ? sc_str_eq : sc_name_lower_eq;
     t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out);
     SC_TRY_ALLOC(t->columns);
     t->names_given = given != NULL;

@@ -1,5 +1,6 @@
 /* Variables of the session and of scripts: DECLARE, SET VARIABLE, DROP TEMPORARY VARIABLE. */
 #include "run.h"
+#include "base/names/name.h"
 #include "roles/common/expr/cast.h"
 #include "roles/common/expr/eval/program.h"
 
@@ -26,7 +27,7 @@ struct sc_error *sc_vars_of(struct sc_arena *a, const struct sc_var_scope *s, co
 
 static struct sc_variable *find_in(const struct sc_var_scope *s, struct sc_str name) {
     for (uint32_t i = 0; i < s->n; i++)
-        if (sc_str_ieq(s->v[i].v.name, name)) return &s->v[i];
+        if (sc_name_lower_eq(s->v[i].v.name, name)) return &s->v[i];
     return NULL;
 }
 
@@ -95,7 +96,7 @@ static struct sc_variable *find_var(struct sc_run *x, const struct sc_ast_name *
     bool qualified = n->n == 2 || (n->n == 3 && sc_str_ieqc(n->parts[0], "system"));
     for (struct sc_var_scope *s = x->s->scope; s; s = s->up) {
         struct sc_variable *v = find_in(s, n->parts[n->n - 1]);
-        if (v && (n->n == 1 || (qualified && sc_str_ieq(s->label, n->parts[n->n - 2]) && (n->n == 2 || !s->up)))) return v;
+        if (v && (n->n == 1 || (qualified && sc_name_lower_eq(s->label, n->parts[n->n - 2]) && (n->n == 2 || !s->up)))) return v;
     }
     return NULL;
 }
@@ -201,7 +202,7 @@ static struct sc_error *check_declared(struct sc_run *x, const struct sc_ast_sta
     if (!known) return sc_error_at(SC_ERR(VARIABLE_UNRESOLVED, {"variableName", full_name(x, n, true)}, {"searchPath", "`SYSTEM`.`SESSION`"}), n->at);
     if (exists && !s->declare.or_replace) return sc_error_at(SC_ERR(VARIABLE_EXISTS, {"variableName", name}), n->at);
     for (uint32_t j = 0; j < i; j++)
-        if (sc_str_ieq(s->declare.names[j].parts[s->declare.names[j].n - 1], last))
+        if (sc_name_lower_eq(s->declare.names[j].parts[s->declare.names[j].n - 1], last))
             return sc_error_at(SC_ERR(DUPLICATE_VARIABLE, {"variableName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(last))}), n->at);
     return NULL;
 }

@@ -1,4 +1,5 @@
 /* What CREATE TABLE and ALTER TABLE ask of names, columns and their defaults before the catalog learns of them. */
+#include "base/names/name.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/format.h"
 #include "columns.h"
@@ -77,9 +78,7 @@ static struct sc_error *not_defined(struct sc_run *x, const struct sc_table *t, 
 }
 
 static uint32_t find(const struct sc_table *t, struct sc_str name) {
-    uint32_t i = 0;
-    while (i < t->n_columns && !sc_str_ieq(t->columns[i].name, name)) i++;
-    return i;
+    return sc_names_find(SC_NAMES(t->columns, t->n_columns, name), name);
 }
 
 /* PARTITIONED BY (a, bucket(4, b)): the names alone; a bucket is CLUSTERED BY. */
@@ -116,7 +115,7 @@ static struct sc_error *check_buckets(struct sc_run *x, const struct sc_ast_crea
         uint32_t at = find(t, name);
         if (at == t->n_columns) return not_defined(x, t, sorts ? "sort" : "bucket", name, c->name.at);
         for (uint32_t i = 0; i < k && !sorts; i++)
-            if (sc_str_ieq(t->bucket_columns[i], name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", QUOTED(name)}), c->name.at);
+            if (sc_name_lower_eq(t->bucket_columns[i], name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", QUOTED(name)}), c->name.at);
         if (at < t->n_columns - t->n_partition) continue;
         return sorts ? SC_ERR(BUCKET_PARTITION_SORT, {"sortCol", QUOTED(name)}) : SC_ERR(BUCKET_PARTITION, {"bucketCol", QUOTED(name)});
     }
@@ -141,7 +140,7 @@ struct sc_error *sc_run_partition_by(struct sc_run *x, const struct sc_ast_creat
     for (uint32_t i = 0; i < n; i++) {
         uint32_t at = find(t, names[i]);
         for (uint32_t k = 0; k < i; k++)
-            if (sc_str_ieq(names[k], names[i])) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", QUOTED(names[i])}), c->name.at);
+            if (sc_name_lower_eq(names[k], names[i])) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", QUOTED(names[i])}), c->name.at);
         if (at == t->n_columns) return not_defined(x, t, "partition", names[i], c->name.at);
         struct sc_table_column moved = t->columns[at];
         memmove(&t->columns[at], &t->columns[at + 1], (t->n_columns - at - 1) * sizeof moved);

@@ -2,6 +2,8 @@
 #include "columns.h"
 #include "provider.h"
 
+#include "base/names/name.h"
+
 /* The columns of a view that follows its tables are what its query gives now; when it gives none any more, what it had.
  */
 static struct sc_error *evolved(struct sc_run *x, const struct sc_table *t, const struct sc_table_column **ret,
@@ -21,7 +23,7 @@ static struct sc_error *evolved(struct sc_run *x, const struct sc_table *t, cons
         if (t->view_mode == SC_VIEW_EVOLUTION && v[i].comment.n)
             continue;
         for (uint32_t k = 0; k < t->n_columns; k++)
-            if (sc_str_ieq(t->columns[k].name, v[i].name) && t->columns[k].comment.n)
+            if (sc_names_match(SC_NAMES(t->columns, t->n_columns, name), k, v[i].name) && t->columns[k].comment.n)
                 v[i].comment = t->columns[k].comment;
     }
     *ret = v;
@@ -89,7 +91,7 @@ struct sc_error *sc_run_arrange(struct sc_run *x, const struct sc_table *t, cons
     uint32_t *v = SC_NEW_N(x->a, uint32_t, plan->n_out);
     SC_TRY_ALLOC(v);
     for (uint32_t i = 0; i < plan->n_out; i++)
-        while (!sc_str_ieq(plan->out[v[i]].name, t->columns[i].name))
+        while (!sc_names_match(SC_NAMES(plan->out, plan->n_out, name), v[i], t->columns[i].name))
             v[i]++; /* names are the plan's own, each once */
     return pick(x, plan, v, plan->n_out, ret);
 }

@@ -1,6 +1,7 @@
 #include "sink.h"
 
 #include "options.h"
+#include "base/names/name.h"
 #include "roles/common/formats/names.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 
@@ -29,7 +30,7 @@ struct sc_error *sc_sink_definition(struct sc_run *x, const struct sc_stream_spe
         columns[i] = (struct sc_ast_column){schema->fields[i].name, sc_co_with_nulls(x->a, schema->fields[i].type)};
         SC_TRY_ALLOC(columns[i].type);
         for (uint32_t k = 0; k < i; k++)
-            if (sc_str_ieq(columns[k].name, columns[i].name))
+            if (sc_name_lower_eq(columns[k].name, columns[i].name))
                 return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(columns[i].name))});
     }
     for (uint32_t i = 0; i < spec->n_partition_by; i++) {

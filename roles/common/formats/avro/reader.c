@@ -1,3 +1,4 @@
+#include "base/names/name.h"
 #include "roles/common/formats/scan/stages.h"
 #include "roles/common/formats/io/window.h"
 #include "avro.h"
@@ -83,7 +84,7 @@ static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *
 
 /* ---- a file ---- */
 
-static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted, bool lenient);
+static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted, const struct sc_avro_options *o);
 
 /* What SC_AVRO_ALLOW_INCOMPATIBLE adds: types whose bytes are alike, but whose meaning is not. */
 static bool is_stored_alike(uint8_t from, uint8_t to) {
@@ -99,10 +100,10 @@ static bool is_stored_alike(uint8_t from, uint8_t to) {
 }
 
 /* A struct's fields are matched by name, as sc_avro_resolve does; those that the file lacks are null. */
-static bool children_may_be(const struct sc_type *in_file, const struct sc_type *wanted, bool lenient) {
+static bool children_may_be(const struct sc_type *in_file, const struct sc_type *wanted, const struct sc_avro_options *o) {
     for (uint32_t i = 0, guess = 0; i < in_file->n_fields; i++) {
-        uint32_t k = wanted->id == SC_T_STRUCT ? sc_avro_find_field(wanted, in_file->fields[i].name, &guess) : i;
-        if (k != SC_AVRO_NOWHERE && !may_be(in_file->fields[i].type, wanted->fields[k].type, lenient))
+        uint32_t k = wanted->id == SC_T_STRUCT ? sc_avro_find_field(wanted, in_file->fields[i].name, o->has_namesakes, &guess) : i;
+        if (k != SC_AVRO_NOWHERE && !may_be(in_file->fields[i].type, wanted->fields[k].type, o))
             return false;
     }
     return true;
@@ -110,12 +111,12 @@ static bool children_may_be(const struct sc_type *in_file, const struct sc_type 
 
 /* In a table that says so, numbers may get wider, structs gain and lose fields, and dates and timestamps be the integers
  * that store them. */
-static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted, bool lenient) {
+static bool may_be(const struct sc_type *in_file, const struct sc_type *wanted, const struct sc_avro_options *o) {
     uint8_t from = in_file->id, to = wanted->id;
-    if (from == SC_T_VOID || (lenient && is_stored_alike(from, to)))
+    if (from == SC_T_VOID || (o->allow_incompatible && is_stored_alike(from, to)))
         return true;
     if (from == to && (to == SC_T_STRUCT || to == SC_T_ARRAY || to == SC_T_MAP))
-        return children_may_be(in_file, wanted, lenient);
+        return children_may_be(in_file, wanted, o);
     if ((from == SC_T_INT && to == SC_T_DATE) || (from == SC_T_DATE && to == SC_T_INT))
         return true;
     if ((from == SC_T_TIMESTAMP || from == SC_T_TIMESTAMP_NTZ) && to == SC_T_LONG)
@@ -140,7 +141,8 @@ static struct sc_error *plan(struct reader *r) {
     for (uint32_t i = 0; i < r->row.n_fields; i++)
         for (uint32_t k = 0; k < t->n_fields; k++) {
             const struct sc_field *f = &r->row.fields[i];
-            if (!sc_str_ieq(t->fields[k].name, f->name) || may_be(t->fields[k].type, f->type, r->options.allow_incompatible)) continue;
+            const bool is_its = r->options.has_namesakes ? sc_str_ieq(t->fields[k].name, f->name) : sc_names_match(SC_NAMES(t->fields, t->n_fields, name), k, f->name);
+            if (!is_its || may_be(t->fields[k].type, f->type, &r->options)) continue;
             return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(r->file->path))},
                           {"feature", SC_F("%s for the column " SC_STR_FMT ", where the query expects %s", sc_type_sql(&r->plan, t->fields[k].type), SC_STR_ARG(f->name), sc_type_sql(&r->plan, f->type))});
         }

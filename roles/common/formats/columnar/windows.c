@@ -1,5 +1,6 @@
 #include "windows.h"
 
+#include "base/names/name.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/formats/snapshot/mapped_values.h"
@@ -11,14 +12,14 @@ struct sc_error *sc_file_unsupported(struct sc_str path, const char *feature) {
 }
 
 struct sc_error *sc_find_file_field(struct sc_str path, const struct sc_field *fields, uint32_t n, struct sc_str name,
-                                    uint32_t guess, uint32_t *ret) {
+                                    uint32_t guess, bool has_namesakes, uint32_t *ret) {
     uint32_t similar = 0;
     *ret = guess;
     if (guess < n && sc_str_eq(fields[guess].name, name))
         return NULL;
     *ret = n;
     for (uint32_t i = 0; i < n; i++) {
-        if (!sc_str_ieq(fields[i].name, name))
+        if (has_namesakes ? !sc_str_ieq(fields[i].name, name) : !sc_names_match(SC_NAMES(fields, n, name), i, name))
             continue;
         *ret = i;
         if (sc_str_eq(fields[i].name, name))

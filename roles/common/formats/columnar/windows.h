@@ -100,9 +100,9 @@ void sc_windows_start(struct sc_scan_windows *w, uint64_t group_start, struct sc
 struct sc_error *sc_windows_next(struct sc_scan_windows *w, struct sc_batch **ret);
 
 /* The field of that name: spelt exactly so, else in another case if only one is; n if there is none. `guess` is tried
- * first. */
+ * first. `has_namesakes`: scan/namesakes.h. */
 struct sc_error *sc_find_file_field(struct sc_str path, const struct sc_field *fields, uint32_t n, struct sc_str name,
-                                    uint32_t guess, uint32_t *ret);
+                                    uint32_t guess, bool has_namesakes, uint32_t *ret);
 /* FORMAT_UNSUPPORTED: "… because it uses <feature>". */
 struct sc_error *sc_file_unsupported(struct sc_str path, const char *feature);
 

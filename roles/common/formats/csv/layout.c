@@ -1,5 +1,6 @@
 #include "layout.h"
 
+#include "base/names/name.h"
 #include "roles/common/serde/detected.h"
 
 #define RECORDS_MAX 100u
@@ -187,9 +188,15 @@ uint32_t sc_csv_find_column(struct sc_arena *a, struct sc_hash_index *index, con
             break;
     bool indexed = index->n >= s->n;
     uint32_t i = indexed ? sc_hash_index_first(index, sc_name_hash(name)) : 0;
-    while (i < s->n && !sc_str_ieq(sc_str_trim(s->fields[i].name), name))
-        i = indexed ? sc_hash_index_next(index, i) : i + 1;
-    return i < s->n ? i : UINT32_MAX;
+    uint32_t similar = UINT32_MAX; /* yields as in sc_names_yield */
+    for (; i < s->n; i = indexed ? sc_hash_index_next(index, i) : i + 1) {
+        const struct sc_str own = sc_str_trim(s->fields[i].name);
+        if (sc_str_ieq(own, name))
+            return i;
+        if (similar == UINT32_MAX && sc_name_lower_eq(own, name))
+            similar = i;
+    }
+    return similar;
 }
 
 enum sc_csv_style sc_csv_style_of(const struct sc_option *options, uint32_t n, struct sc_str column) {

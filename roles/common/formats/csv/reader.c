@@ -3,9 +3,12 @@
 #include <ctype.h>
 
 #include "layout.h"
+#include "base/names/name.h"
+#include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/formats/scan/stages.h"
 #include "roles/common/serde/csv/index.h"
 #include "roles/common/value/numeral.h"
+#include "roles/common/value/string/utf8.h"
 
 #define NO_COLUMN UINT32_MAX
 
@@ -74,7 +77,7 @@ static struct sc_error *check_header(struct reader *r) {
     for (uint32_t i = 0; i < r->scan->table.n; i++) {
         if (r->cols[i].at == NO_COLUMN) continue;
         struct sc_str name = r->cols[i].at < r->records.scan.n_fields ? sc_csv_text(&r->records.scan, &r->records.scan.fields[r->cols[i].at]) : SC_STR("");
-        if (!sc_str_ieq(name, r->scan->table.fields[i].name))
+        if (!sc_name_lower_eq(name, r->scan->table.fields[i].name))
             return sc_window_refuse(&r->records.window, SC_F("the CSV header does not conform to the schema: it has '" SC_STR_FMT "' where the schema has '" SC_STR_FMT "'", SC_STR_ARG(name), SC_STR_ARG(r->scan->table.fields[i].name)));
     }
     return NULL;
@@ -104,9 +107,18 @@ static struct sc_error *match_header(struct reader *r) {
     struct sc_schema header = {0};
     struct sc_hash_index by_name = {0};
     struct sc_error *e = sc_csv_name_columns(&scratch, &r->options, &r->records.scan, &header);
-    for (uint32_t i = 0; i < r->scan->table.n && !e; i++)
-        if (i != r->corrupt)
-            r->cols[i].at = sc_csv_find_column(&scratch, &by_name, &header, r->scan->table.fields[i].name, r->cols[i].at);
+    const bool has_namesakes = sc_scan_has_namesakes(r->scan);
+    for (uint32_t i = 0; has_namesakes && !e && i < header.n; i++) { /* they are no duplicates, and get no numbers */
+        const struct sc_str given = sc_csv_text(&r->records.scan, &r->records.scan.fields[i]);
+        if (!sc_is_ascii(given) && !(header.fields[i].name = sc_arena_str(&scratch, given)).p) e = sc_error_no_memory();
+    }
+    for (uint32_t i = 0; i < r->scan->table.n && !e; i++) {
+        const struct sc_str name = r->scan->table.fields[i].name;
+        if (i == r->corrupt) continue;
+        const uint32_t at = sc_csv_find_column(&scratch, &by_name, &header, name, r->cols[i].at);
+        const bool is_anothers = has_namesakes && at != NO_COLUMN && !sc_str_ieq(sc_str_trim(header.fields[at].name), sc_str_trim(name));
+        r->cols[i].at = is_anothers ? NO_COLUMN : at;
+    }
     if (r->n_fields)
         r->n_fields = header.n;
     sc_arena_free(&scratch);

@@ -1,6 +1,7 @@
 #include "folders.h"
 
 #include "files.h"
+#include "base/names/name.h"
 #include "roles/common/formats/snapshot/entry.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
@@ -294,19 +295,23 @@ static struct sc_error *set_up(struct reader *r, const struct sc_reader_env *env
 static struct sc_error *find_text(struct reader *r, const struct sc_split *split, struct sc_str name, struct sc_str *ret) {
     struct sc_str path = split->partition.n ? split->partition : split->path;
     size_t end = path.n + (split->partition.n > 0); /* which ends without a slash */
+    bool is_found = false;
     while (!split->partition.n && end && path.p[end - 1] != '/') end--;
     while (end) {
         size_t from = --end; /* at a slash */
         while (from && path.p[from - 1] != '/') from--;
         struct sc_str n, v;
         bool no_memory = false;
-        if (sc_partition_parse(&r->folder, sc_str_sub(path, from, end), &n, &v, &no_memory) && sc_str_ieq(n, name)) {
-            *ret = v;
-            return NULL;
+        if (sc_partition_parse(&r->folder, sc_str_sub(path, from, end), &n, &v, &no_memory) && sc_name_lower_eq(n, name)) {
+            const bool is_best = sc_str_ieq(n, name); /* others yield as in sc_names_yield */
+            if (is_best || !is_found) *ret = v;
+            if (is_best) return NULL;
+            is_found = true;
         }
         if (no_memory) return sc_error_no_memory();
         end = from;
     }
+    if (is_found) return NULL;
     return SC_ERR(INTERNAL_ERROR, {"message", SC_F("No partition directory of " SC_STR_FMT " has a value for the column " SC_STR_FMT ".", SC_STR_ARG(path), SC_STR_ARG(name))});
 }
 

@@ -15,7 +15,8 @@ enum sc_verdict {
 enum sc_verdict sc_prune(const struct sc_expr *filter, const struct sc_col_stats *stats, uint64_t rows);
 
 /* The file's column that a reader takes for that name: the one spelt exactly so, else one in another case; f->schema.n
- * when there is none. `guess` is tried first. */
+ * when there is none. `guess` is tried first. A reader may also take one whose letters beyond ASCII have another case
+ * (namesakes.h), so f->schema.n means that nothing is known, not that the column is NULL. */
 uint32_t sc_file_column(const struct sc_file_facts *f, struct sc_str name, uint32_t guess);
 
 /* Three-way, in SQL's order; neither is null. The values are of physical type `phys`. */

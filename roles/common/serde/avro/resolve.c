@@ -2,6 +2,8 @@
 
 #include "default.h"
 
+#include "base/names/name.h"
+
 struct resolver {
     struct sc_arena *a;
     const struct sc_avro_options *o;
@@ -83,7 +85,7 @@ static bool is_field(const struct sc_avro_field *f, struct sc_str name) {
     return is;
 }
 
-uint32_t sc_avro_find_field(const struct sc_type *t, struct sc_str name, uint32_t *guess) {
+uint32_t sc_avro_find_field(const struct sc_type *t, struct sc_str name, bool has_namesakes, uint32_t *guess) {
     for (uint32_t k = 0, i = *guess; k < t->n_fields; k++, i++) {
         if (i >= t->n_fields) i = 0;
         if (!sc_str_eq(t->fields[i].name, name)) continue;
@@ -91,7 +93,7 @@ uint32_t sc_avro_find_field(const struct sc_type *t, struct sc_str name, uint32_
         return i;
     }
     for (uint32_t i = 0; i < t->n_fields; i++) /* columns of tables, whose case does not count */
-        if (sc_str_ieq(t->fields[i].name, name)) return i;
+        if (has_namesakes ? sc_str_ieq(t->fields[i].name, name) : sc_names_match(SC_NAMES(t->fields, t->n_fields, name), i, name)) return i;
     return SC_AVRO_NOWHERE;
 }
 
@@ -102,7 +104,7 @@ static struct sc_error *places(struct resolver *r, const struct sc_avro *to, con
     struct sc_avro_step *null;
     if (!at || !there) return sc_error_no_memory();
     for (uint32_t i = 0; i < to->n; i++) {
-        uint32_t k = sc_avro_find_field(t, to->fields[i].name, &guess);
+        uint32_t k = sc_avro_find_field(t, to->fields[i].name, r->o->has_namesakes, &guess);
         at[i] = k != SC_AVRO_NOWHERE && !there[k] ? k : SC_AVRO_NOWHERE;
         if (at[i] != SC_AVRO_NOWHERE) there[k] = true;
     }
@@ -164,7 +166,7 @@ static struct sc_error *into_union(struct resolver *r, const struct sc_avro *fro
     for (uint32_t i = 0; i < best; i++) number += to->of[i]->kind != SC_AVRO_NULL;
     SC_TRY(sc_avro_branch_name(r->a, r->o, b, number, &name));
     for (uint32_t i = 0; i < t->n_fields; i++) {
-        if (!sc_str_ieq(t->fields[i].name, name)) continue;
+        if (!sc_names_match(SC_NAMES(t->fields, t->n_fields, name), i, name)) continue;
         SC_TRY(resolve(r, from, b, t->fields[i].type, s));
         s->wrap = i;
         return NULL;

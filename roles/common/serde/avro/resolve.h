@@ -50,6 +50,6 @@ struct sc_error *sc_avro_resolve(struct sc_arena *a, const struct sc_avro *writt
                                  const struct sc_type *t, const struct sc_avro_step **ret);
 
 /* Which of the struct's fields a record's field is, or SC_AVRO_NOWHERE. *guess, 0 at first, is where the search starts. */
-uint32_t sc_avro_find_field(const struct sc_type *t, struct sc_str name, uint32_t *guess);
+uint32_t sc_avro_find_field(const struct sc_type *t, struct sc_str name, bool has_namesakes, uint32_t *guess);
 
 #endif

@@ -1,6 +1,7 @@
 #include "write.h"
 
 #include "base/calendar.h"
+#include "base/names/name.h"
 
 struct planner {
     struct sc_arena *a;
@@ -61,7 +62,7 @@ static uint32_t find(const struct sc_type *t, struct sc_str name) {
     for (uint32_t i = 0; i < t->n_fields; i++)
         if (sc_str_eq(t->fields[i].name, name)) return i;
     for (uint32_t i = 0; i < t->n_fields; i++)
-        if (sc_str_ieq(t->fields[i].name, name)) return i;
+        if (sc_names_match(SC_NAMES(t->fields, t->n_fields, name), i, name)) return i;
     return SC_AVRO_LACKS;
 }
 

@@ -3,6 +3,8 @@
 #include "type.h"
 #include "wire.h"
 
+#include "base/names/name.h"
+
 struct planner {
     struct sc_arena *a;
     const struct sc_pb_message *top;
@@ -50,7 +52,7 @@ static uint32_t find(const struct sc_type *t, struct sc_str name) {
     for (uint32_t i = 0; i < t->n_fields; i++)
         if (sc_str_eq(t->fields[i].name, name)) found = i;
     for (uint32_t i = 0; i < t->n_fields && found == t->n_fields; i++)
-        if (sc_str_ieq(t->fields[i].name, name)) found = i;
+        if (sc_names_match(SC_NAMES(t->fields, t->n_fields, name), i, name)) found = i;
     return found;
 }
 
@@ -72,7 +74,7 @@ static struct sc_error *plan_message(struct planner *p, const struct sc_pb_messa
     o->n = n;
     for (uint32_t i = 0; i < t->n_fields; i++) {
         uint32_t k = 0;
-        while (k < m->n && !sc_str_ieq(m->fields[k].name, t->fields[i].name)) k++;
+        while (k < m->n && !sc_name_lower_eq(m->fields[k].name, t->fields[i].name)) k++;
         if (k == m->n) return unlike(p, SC_F("the message has no field %.*s", (int)SC_MIN(t->fields[i].name.n, (size_t)100), t->fields[i].name.p));
     }
     return NULL;

@@ -17,7 +17,8 @@ static uint32_t field_of(const struct sc_xml_options *o, struct sc_build *to, co
     to->failed |= !name.p;
     const uint32_t f = sc_build_field(to, name);
     if (f < to->n_child || o->is_case_sensitive || !to->by_name) return f;
-    return sc_names_first(to->a, to->by_name, SC_NAMES(to->type->fields, to->n_child, name), name);
+    const uint32_t similar = sc_names_best(to->a, to->by_name, SC_NAMES(to->type->fields, to->n_child, name), name);
+    return o->has_namesakes && similar < to->n_child && !sc_str_ieq(to->type->fields[similar].name, name) ? to->n_child : similar;
 }
 
 static struct sc_str text_of(const struct sc_xml_options *o, struct sc_str s) { return o->keep_blanks ? s : sc_str_trim(s); }

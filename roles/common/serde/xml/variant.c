@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "../variant/build.h"
+#include "base/names/name.h"
 #include "base/vec.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/value/text.h"
@@ -84,12 +85,7 @@ static void put_leaf(const struct sc_xml_options *o, struct sc_variant_build *b,
 static int compare_keys(const struct member *left, const struct member *right) {
     const struct sc_str a = left->key;
     const struct sc_str b = right->key;
-    if (left->is_case_sensitive)
-        return sc_str_cmp(a, b);
-    for (size_t i = 0; i < a.n && i < b.n; i++)
-        if (sc_lower(a.p[i]) != sc_lower(b.p[i]))
-            return sc_lower(a.p[i]) - sc_lower(b.p[i]);
-    return (a.n > b.n) - (a.n < b.n);
+    return left->is_case_sensitive ? sc_str_cmp(a, b) : sc_name_compare(a, b);
 }
 
 static int by_key_and_position(const void *left, const void *right) {

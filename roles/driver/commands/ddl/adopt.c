@@ -30,9 +30,9 @@ static bool has_same_partitioning(const struct sc_ast_create *c, const struct sc
     bool is_same = c->n_partition + c->n_partition_columns == existing->n_partition_names;
     for (uint32_t i = 0; is_same && i < c->n_partition; i++)
         is_same = c->partition[i]->kind == SC_A_COLUMN && c->partition[i]->name.n == 1 &&
-                  sc_str_ieq(c->partition[i]->name.parts[0], existing->partition_names[i]);
+                  sc_name_lower_eq(c->partition[i]->name.parts[0], existing->partition_names[i]);
     for (uint32_t i = 0; is_same && i < c->n_partition_columns; i++)
-        is_same = sc_str_ieq(c->partition_columns[i].name, existing->partition_names[i]);
+        is_same = sc_name_lower_eq(c->partition_columns[i].name, existing->partition_names[i]);
     return is_same;
 }
 

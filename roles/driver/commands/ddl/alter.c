@@ -1,4 +1,5 @@
 /* ALTER, COMMENT ON and MSCK REPAIR: a table changes by a new description of it in the place of the old one. */
+#include "base/names/name.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/scan/folders.h"
@@ -39,7 +40,7 @@ static struct sc_error *find_column(struct alter *c, const struct sc_ast_name *n
     const char *all = "";
     for (uint32_t i = 0; i < c->t.n_columns; i++) {
         *ret = &c->t.columns[i];
-        if (name->n == 1 && sc_str_ieq((*ret)->name, name->parts[0])) return NULL;
+        if (name->n == 1 && sc_names_match(SC_NAMES(c->t.columns, c->t.n_columns, name), i, name->parts[0])) return NULL;
         SC_TRY_ALLOC(all = sc_arena_printf(c->x->a, "%s%s`" SC_STR_FMT "`", all, i ? ", " : "", SC_STR_ARG((*ret)->name)));
     }
     return sc_error_at(SC_ERR(COLUMN_NOT_FOUND, {"objectName", quoted(c->x->a, name->n ? name->parts[name->n - 1] : SC_STR(""))}, {"proposal", all}), name->at);
@@ -68,7 +69,7 @@ static struct sc_error *add_columns(struct alter *c) {
         const struct sc_ast_column *from = &s->columns[i];
         uint32_t at = c->t.n_columns - c->t.n_partition;
         for (uint32_t k = 0; k < c->t.n_columns; k++)
-            if (sc_str_ieq(c->t.columns[k].name, from->name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", quoted(c->x->a, from->name)}), from->at);
+            if (sc_name_lower_eq(c->t.columns[k].name, from->name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", quoted(c->x->a, from->name)}), from->at);
         if (from->not_null) return sc_error_at(SC_ERR(NOT_NULL_ADDED), from->at);
         if (sc_ast_column_beyond(from)) return cannot(c, sc_ast_column_beyond(from));
         memmove(&c->t.columns[at + 1], &c->t.columns[at], c->t.n_partition * sizeof *c->t.columns);
@@ -98,7 +99,7 @@ static struct sc_error *change_column(struct alter *c, const struct sc_ast_state
     if (to->set_not_null || to->drop_not_null) return cannot(c, to->set_not_null ? "ALTER COLUMN ... SET NOT NULL" : "ALTER COLUMN ... DROP NOT NULL");
     if (col >= c->t.columns + c->t.n_columns - c->t.n_partition)
         return sc_error_at(SC_ERR(ALTER_PARTITION_COLUMN, {"tableName", sc_table_name(c->x->a, c->old)}, {"columnName", quoted(c->x->a, col->name)}), st->at);
-    bool renamed = to->new_name.n && !sc_str_ieq(to->new_name, col->name);
+    bool renamed = to->new_name.n && !sc_name_lower_eq(to->new_name, col->name);
     bool text = to->type && to->type->id == SC_T_STRING && col->type->id == SC_T_STRING; /* another collation changes nothing in the files */
     if (text && !renamed) col->type = to->type;
     if (renamed || (to->type && !sc_type_eq(to->type, col->type))) {

@@ -1,5 +1,6 @@
 /* CLUSTER BY: which columns rows should lie together by. Kept and shown as Spark does for tables of files, whose files are not arranged by it. */
 #include "base/json.h"
+#include "base/names/name.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/commands/shared.h"
 
@@ -8,11 +9,11 @@
 /* The column's type, or that of its field that the rest of the name says; NULL: there is none. */
 static const struct sc_type *type_of(const struct sc_table *t, const struct sc_ast_name *name) {
     uint32_t at = 0;
-    while (at < t->n_columns && !sc_str_ieq(t->columns[at].name, name->parts[0])) at++;
+    while (at < t->n_columns && !sc_names_match(SC_NAMES(t->columns, t->n_columns, name), at, name->parts[0])) at++;
     const struct sc_type *type = at < t->n_columns ? t->columns[at].type : NULL;
     for (uint32_t i = 1; i < name->n && type; i++) {
         uint32_t k = 0;
-        while (k < type->n_fields && !sc_str_ieq(type->fields[k].name, name->parts[i])) k++;
+        while (k < type->n_fields && !sc_names_match(SC_NAMES(type->fields, type->n_fields, name), k, name->parts[i])) k++;
         type = type->id == SC_T_STRUCT && k < type->n_fields ? type->fields[k].type : NULL;
     }
     return type;
@@ -55,7 +56,7 @@ struct sc_error *sc_run_cluster_by(struct sc_run *x, const struct sc_ast_name *v
         e = add(x, &v[i], &b, &t->cluster[i]);
         if (!e && !type_of(t, &v[i])) e = sc_error_at(SC_ERR(CLUSTER_COLUMN, {"columnName", SC_F(SC_STR_FMT, SC_STR_ARG(t->cluster[i]))}, {"tableName", sc_table_name(x->a, t)}), at);
         for (uint32_t k = 0; k < i && !e; k++)
-            if (sc_str_ieq(t->cluster[k], t->cluster[i])) e = sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->cluster[i]))}), at);
+            if (sc_name_lower_eq(t->cluster[k], t->cluster[i])) e = sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->cluster[i]))}), at);
     }
     t->n_cluster = n;
     sc_put_u8(&b, ']');

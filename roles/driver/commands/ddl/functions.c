@@ -1,4 +1,5 @@
 /* CREATE FUNCTION and DROP FUNCTION. */
+#include "base/names/name.h"
 #include "roles/common/conf/catalogs.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/commands/commands.h"
@@ -24,7 +25,7 @@ static struct sc_error *columns(struct sc_run *x, const struct sc_ast_statement 
             return sc_error_at(SC_ERR(FUNCTION_DEFAULT_PLACE, {"functionName", function}, {"parameterName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i - 1].name))},
                                       {"nextParameterName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name))}), from[i].at);
         for (uint32_t j = 0; j < i; j++) {
-            if (!sc_str_ieq(v[i].name, v[j].name)) continue;
+            if (!sc_name_lower_eq(v[i].name, v[j].name)) continue;
             const char *name = SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name));
             return sc_error_at(params ? SC_ERR(DUPLICATE_PARAMETERS, {"routineName", function}, {"names", name})
                                       : SC_ERR(DUPLICATE_RETURNS, {"routineName", function}, {"columns", name}), from[i].at);
@@ -154,8 +155,9 @@ struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_st
     SC_TRY(columns(x, s, f->params, f->n_params, name, true, &r.params));
     SC_TRY(columns(x, s, f->columns, f->n_columns, name, false, &r.columns));
     SC_TRY(check_defaults(x, f, name, r.params));
-    if (!f->temporary && f->if_not_exists) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, r.schema, r.name, &there));
-    if (there) return NULL;
+    if (!f->temporary) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, r.schema, r.name, &there));
+    if (there && f->if_not_exists) return NULL;
+    SC_TRY_ALLOC((r.name = there ? there->name : sc_name_lower(x->a, r.name)).p); /* an older entry keeps its spelling */
     SC_TRY(f->java_class.p ? java_routine(x, f, &r) : try_out(x, &r, f->or_replace, f->name.at));
     if (f->temporary) return sc_error_at(sc_function_set_put(&x->s->functions, &r, f->or_replace), f->name.at);
     SC_TRY(sc_txn_lock(&x->txn)); /* what was checked above may have changed */

@@ -2,6 +2,7 @@
 #include "partitions.h"
 
 #include "base/buf_arena.h"
+#include "base/names/name.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/storage/partition.h"
@@ -75,7 +76,7 @@ struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_table
     for (uint32_t c = to->n - t->n_partition; c < to->n && !e; c++) {
         const struct sc_ast_partition *p = NULL;
         for (uint32_t i = 0; i < n; i++)
-            if (sc_str_ieq(v[i].name, to->columns[c].name)) p = &v[i];
+            if (sc_names_match(SC_NAMES(to->columns, to->n, name), c, v[i].name)) p = &v[i];
         if (!p || !p->value) {
             open = true;
             continue;
@@ -97,9 +98,7 @@ struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_table
 /* ---- those that there are ---- */
 
 static uint32_t partition_column(const struct sc_table *t, struct sc_str name) {
-    uint32_t c = 0;
-    while (c < t->n_partition && !sc_str_ieq(t->columns[t->n_columns - t->n_partition + c].name, name)) c++;
-    return c;
+    return sc_names_find(SC_NAMES(t->columns + t->n_columns - t->n_partition, t->n_partition, name), name);
 }
 
 struct sc_error *sc_run_check_partition_columns(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n) {
@@ -188,7 +187,7 @@ struct sc_error *sc_run_partition_error(struct sc_run *x, enum sc_error_class cl
     for (uint32_t i = 0; i < n && list; i++) {
         struct sc_str value = SC_STR("");
         uint32_t c = 0;
-        while (c + 1 < t->n_columns && !sc_str_ieq(t->columns[c].name, v[i].name)) c++;
+        while (c + 1 < t->n_columns && !sc_names_match(SC_NAMES(t->columns, t->n_columns, name), c, v[i].name)) c++;
         if (v[i].value) SC_TRY(partition_value(x, &v[i], t->columns[c].type, &value));
         list = sc_arena_printf(x->a, "%s%s`" SC_STR_FMT "` = " SC_STR_FMT, list, i ? ", " : "", SC_STR_ARG(v[i].name), SC_STR_ARG(value));
     }

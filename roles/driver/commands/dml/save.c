@@ -1,5 +1,6 @@
 /* DataFrameWriter: save, saveAsTable and insertInto, as the statements that they amount to. */
 #include "base/map.h"
+#include "base/names/name.h"
 #include "base/remote.h"
 #include "base/uuid.h"
 #include "roles/common/formats/names.h"
@@ -82,13 +83,13 @@ static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_crea
     bool exact = sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) && !c->n_partition;
     for (uint32_t i = 0; i < t->n_columns; i++)
         for (uint32_t k = 0; k < i; k++)
-            if ((exact ? sc_str_eq : sc_str_ieq)(t->columns[i].name, t->columns[k].name))
+            if ((exact ? sc_str_eq : sc_name_lower_eq)(t->columns[i].name, t->columns[k].name))
                 return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->columns[i].name))});
     for (uint32_t i = 0; i < c->n_partition; i++) {
         struct sc_str name = c->partition[i]->name.parts[0];
         bool found = false;
         for (uint32_t k = 0; k < t->n_columns; k++)
-            found |= sc_str_ieq(t->columns[k].name, name);
+            found |= sc_name_lower_eq(t->columns[k].name, name);
         if (found)
             continue;
         const char *all = joined_columns(x->a, t->columns, t->n_columns);
@@ -238,7 +239,7 @@ static struct sc_error *check_same(struct sc_run *x, const struct sc_table *t, e
     const char *name = sc_table_name(x->a, t);
     if (!name || !specified.value || !existing.value)
         return sc_error_no_memory();
-    if (sc_str_ieq(sc_str_c(specified.value), sc_str_c(existing.value)))
+    if (sc_name_lower_eq(sc_str_c(specified.value), sc_str_c(existing.value)))
         return NULL;
     const struct sc_param params[] = {{"tableName", name}, specified, existing};
     return sc_error_new(cls, params, SC_COUNTOF(params));

@@ -1,4 +1,5 @@
 /* ANALYZE TABLE: counts rows and values once, for the optimiser. */
+#include "base/names/name.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
@@ -7,7 +8,7 @@ static struct sc_error *wanted_columns(struct sc_run *x, const struct sc_ast_sta
     for (uint32_t i = 0; i < t->n_columns; i++) ret[i] = s->analyze.all_columns && t->columns[i].type->n_fields == 0;
     for (uint32_t i = 0; i < s->analyze.n_columns; i++) {
         uint32_t c = 0;
-        while (c < t->n_columns && !sc_str_ieq(t->columns[c].name, s->analyze.columns[i])) c++;
+        while (c < t->n_columns && !sc_names_match(SC_NAMES(t->columns, t->n_columns, name), c, s->analyze.columns[i])) c++;
         if (c == t->n_columns)
             return SC_ERR(DESCRIBED_COLUMN, {"colName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(s->analyze.columns[i]))}, {"caseSensitiveConfig", "\"spark.sql.caseSensitive\""});
         if (t->columns[c].type->n_fields) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "column statistics for arrays, maps and structs"});

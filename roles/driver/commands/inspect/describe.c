@@ -1,6 +1,7 @@
 /* DESCRIBE and SHOW CREATE TABLE. */
 #include <time.h>
 
+#include "base/names/name.h"
 #include "roles/common/conf/redact.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/storage.h"
@@ -255,7 +256,7 @@ static struct sc_error *find_partition(struct sc_run *x, const struct sc_ast_par
     if (!said || !names) return sc_error_no_memory();
     for (uint32_t i = 0; i < n; i++) {
         uint32_t k = t->n_columns - t->n_partition;
-        while (k < t->n_columns && !sc_str_ieq(t->columns[k].name, v[i].name)) k++;
+        while (k < t->n_columns && !sc_name_lower_eq(t->columns[k].name, v[i].name)) k++;
         if (k == t->n_columns) return sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, t, v, n);
     }
     if (n != t->n_partition) return SC_ERR(PARTITION_SPEC, {"specKeys", said}, {"partitionColumnNames", names}, {"tableName", sc_table_name(x->a, t)});
@@ -286,9 +287,9 @@ static struct sc_error *column_facts(struct sc_run *x, const struct sc_table_col
 static struct sc_error *describe_column(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, const struct sc_table_column *v, uint32_t n) {
     const struct sc_ast_name *name = &s->describe.column;
     bool exact = sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE);
-    uint32_t own = name->n > 1 && sc_str_ieq(name->parts[0], t->name) ? 1 : name->n > 2 && sc_str_ieq(name->parts[0], t->schema) && sc_str_ieq(name->parts[1], t->name) ? 2 : 0;
+    uint32_t own = name->n > 1 && sc_name_lower_eq(name->parts[0], t->name) ? 1 : name->n > 2 && sc_name_lower_eq(name->parts[0], t->schema) && sc_name_lower_eq(name->parts[1], t->name) ? 2 : 0;
     for (uint32_t i = 0; name->n == own + 1 && i < n; i++) {
-        if (exact ? !sc_str_eq(v[i].name, name->parts[own]) : !sc_str_ieq(v[i].name, name->parts[own])) continue;
+        if (exact ? !sc_str_eq(v[i].name, name->parts[own]) : !sc_names_match(SC_NAMES(v, n, name), i, name->parts[own])) continue;
         const char *type = sc_type_name(x->a, v[i].type);
         SC_TRY_ALLOC(type);
         SC_TRY(sc_run_columns(x, name_info));

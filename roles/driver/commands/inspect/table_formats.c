@@ -1,4 +1,5 @@
 /* DESCRIBE and SHOW for tables whose logs have their definitions. */
+#include "base/names/name.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/tables/provider.h"
@@ -79,7 +80,7 @@ static struct sc_error *add_conditions(struct sc_run *x, const struct sc_ast_sta
     SC_TRY(sc_run_require_values(s->show.partition, s->show.n_partition));
     for (uint32_t i = 0; i < s->show.n_partition; i++) {
         uint32_t at = 0;
-        while (at < t->n_partition_names && !sc_str_ieq(t->partition_names[at], s->show.partition[i].name))
+        while (at < t->n_partition_names && !sc_name_lower_eq(t->partition_names[at], s->show.partition[i].name))
             at++;
         if (at == t->n_partition_names || i == t->n_partition_names)
             return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Invalid PARTITION clause"},

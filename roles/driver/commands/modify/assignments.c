@@ -1,5 +1,7 @@
 #include "modify.h"
 
+#include "base/names/name.h"
+
 #define QUALIFIERS_MAX 3u /* catalog, schema and table */
 #define TEXT(text) SC_F(SC_STR_FMT, SC_STR_ARG(text))
 
@@ -14,10 +16,7 @@ struct assignments { /* as SC_VEC */
 };
 
 uint32_t sc_modify_find_field(const struct sc_type *type, struct sc_str name) {
-    uint32_t i = 0;
-    while (i < type->n_fields && !sc_str_ieq(type->fields[i].name, name))
-        i++;
-    return i;
+    return sc_names_find(SC_NAMES(type->fields, type->n_fields, name), name);
 }
 
 static bool is_column(const struct sc_modify *m, struct sc_str name) {
@@ -58,7 +57,7 @@ static struct sc_error *strip_qualifiers(struct sc_modify *m, struct sc_ast_name
         if (!is_column(m, name->parts[0]) || is_column(m, name->parts[n]))
             SC_TRY(is_qualifier(m, (struct sc_ast_name){n, .parts = name->parts}, &is_found));
         /* In db.db.column, the first part alone names the table too. */
-        if (is_found && (is_column(m, name->parts[n]) || !sc_str_ieq(name->parts[n], name->parts[n - 1]))) {
+        if (is_found && (is_column(m, name->parts[n]) || !sc_name_lower_eq(name->parts[n], name->parts[n - 1]))) {
             name->parts += n;
             name->n -= n;
             break;
@@ -111,7 +110,8 @@ static struct sc_error *keep_assigned(struct sc_arena *a, struct assignments all
         struct assignments inside = {0};
         bool is_whole = false;
         for (size_t k = 0; k < all.n && !is_whole; k++)
-            if (sc_str_ieq(all.v[k].column.parts[depth], field.name) && !(is_whole = all.v[k].column.n == depth + 1))
+            if (sc_names_match(SC_NAMES(from->fields, from->n_fields, name), i, all.v[k].column.parts[depth]) &&
+                !(is_whole = all.v[k].column.n == depth + 1))
                 SC_TRY_ALLOC(sc_vec_push(a, &inside, all.v[k]));
         if (!is_whole)
             SC_TRY(keep_assigned(a, inside, depth + 1, &field.type));

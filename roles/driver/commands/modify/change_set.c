@@ -1,5 +1,6 @@
 /* An analyzed branch keeps its expressions. Its two inputs are replaced by plans that have the same attributes. */
 #include "modify.h"
+#include "base/names/name.h"
 #include "roles/driver/cache/materialize.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 
@@ -57,7 +58,7 @@ static struct sc_error *begin(struct sc_modify *m, enum sc_ast_match match, stru
 
 static uint32_t find_scanned(const struct planner *p, const struct sc_attr *column) {
     uint32_t i = 0;
-    while (i < p->scan->n_out && !sc_str_ieq(p->scan->out[i].name, column->name))
+    while (i < p->scan->n_out && !sc_names_match(SC_NAMES(p->scan->out, p->scan->n_out, name), i, column->name))
         i++;
     return i;
 }

@@ -1,4 +1,5 @@
 #include "modify.h"
+#include "base/names/name.h"
 #include "roles/common/formats/options/options.h"
 
 /* Is each column that of the child with the same position and name? */
@@ -6,7 +7,7 @@ static bool changes_no_column(const struct sc_logical *n) {
     const struct sc_logical *child = n->children[0];
     for (uint32_t i = 0; i < n->n_out && !n->exprs.pads_chars; i++)
         if (i == child->n_out || n->exprs.exprs[i]->kind != SC_X_COLUMN || n->exprs.exprs[i]->col != child->out[i].id ||
-            !sc_str_ieq(n->out[i].name, child->out[i].name))
+            !sc_name_eq(n->out[i].name, child->out[i].name))
             return false;
     return true;
 }
@@ -40,7 +41,7 @@ static struct sc_error *find_named(const struct sc_modify *m, struct sc_ast_name
         SC_TRY(sc_analyze_name(m->a, &(struct sc_ast_statement){.text = m->x->text}, &m->s->target->table.name,
                                &m->x->env, &name));
     for (uint32_t i = 0; with && name.n == 1 && i < with->n_ctes; i++)
-        if (sc_str_ieq(with->ctes[i].alias.name, name.parts[0]))
+        if (sc_name_eq(with->ctes[i].alias.name, name.parts[0]))
             return sc_error_at(SC_ERR(MODIFY_TARGET, {"name", sc_modify_operation(m->s)}), name.at);
     return sc_run_find(m->x, &name, ret);
 }

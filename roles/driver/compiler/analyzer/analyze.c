@@ -181,7 +181,11 @@ const char *sc_an_ordinal(uint32_t i) {
 }
 
 bool sc_an_name_eq(const struct sc_an *an, struct sc_str x, struct sc_str y) {
-    return an->types.case_sensitive ? sc_str_eq(x, y) : sc_str_ieq(x, y);
+    return an->types.case_sensitive ? sc_str_eq(x, y) : sc_name_eq(x, y);
+}
+
+bool sc_an_name_means(const struct sc_an *an, struct sc_names names, uint32_t i, struct sc_str name) {
+    return sc_an_name_eq(an, sc_names_at(names, i), name) && !sc_names_yield(names, i, name);
 }
 
 struct sc_error_place sc_an_place(const struct sc_frame *f, struct sc_error_place at) {

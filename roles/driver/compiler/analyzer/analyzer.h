@@ -331,6 +331,8 @@ const char *sc_an_type(struct sc_an *an, const struct sc_type *t);              
 const char *sc_an_sql(struct sc_an *an, const struct sc_label *l);                 /* "(a + 1)", likewise */
 const char *sc_an_ordinal(uint32_t i);                                             /* from 0: first, second … */
 bool sc_an_name_eq(const struct sc_an *an, struct sc_str x, struct sc_str y);
+/* Whether `name` means position i: as above, unless that yields to another (sc_names_yield). */
+bool sc_an_name_means(const struct sc_an *an, struct sc_names names, uint32_t i, struct sc_str name);
 struct sc_error_place sc_an_place(const struct sc_frame *f, struct sc_error_place at); /* for errors while running */
 
 /* ---- needs.c ---- */

@@ -91,7 +91,7 @@ static bool is_changes_call(const struct sc_an *an, const struct sc_around *arou
     if (name->identifier || name->n != 1 || !sc_an_is_table_changes(name->parts[0]))
         return false;
     for (uint32_t i = 0; an->env->python && i < an->env->python->n_functions; i++)
-        if (sc_str_ieq(an->env->python->functions[i]->name, name->parts[0]))
+        if (sc_name_lower_eq(an->env->python->functions[i]->name, name->parts[0]))
             return false;
     sc_an_routine_request(around, name, &routine);
     const struct sc_fact *fact = sc_an_fact(an, &routine);

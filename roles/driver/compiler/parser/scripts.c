@@ -1,6 +1,8 @@
 /* Variables, EXECUTE IMMEDIATE, and scripts: BEGIN … END with what may stand inside. */
 #include "parser.h"
 
+#include "base/names/name.h"
+
 /* ---- variables ---- */
 
 typedef SC_VEC(struct sc_ast_name) name_list;
@@ -113,7 +115,7 @@ static bool begins_labelled(const struct sc_parser *p) {
 bool sc_p_begins_script(const struct sc_parser *p) { return sc_p_is_kw(p, SC_KW_BEGIN); }
 
 static const struct label *find_label(const struct label *l, struct sc_str name) {
-    while (l && !sc_str_ieq(l->name, name)) l = l->up;
+    while (l && !sc_name_lower_eq(l->name, name)) l = l->up;
     return l;
 }
 
@@ -366,7 +368,7 @@ struct block {
 };
 
 static bool same_condition(const struct sc_ast_condition *a, const struct sc_ast_condition *b) {
-    return a->kind == b->kind && sc_str_ieq(a->name, b->name) && sc_str_eq(a->state, b->state);
+    return a->kind == b->kind && sc_name_lower_eq(a->name, b->name) && sc_str_eq(a->state, b->state);
 }
 
 /* Condition i of a handler, against those before it. */
@@ -432,7 +434,7 @@ static struct sc_error *declare_condition(struct sc_parser *p, struct block *b) 
     }
     c.at = sc_p_place(p, from);
     for (size_t i = 0; i < b->declared.n; i++)
-        if (sc_str_ieq(b->declared.v[i].name, c.name)) return sc_error_at(SC_ERR(CONDITION_TWICE, {"condition", name}), c.at);
+        if (sc_name_lower_eq(b->declared.v[i].name, c.name)) return sc_error_at(SC_ERR(CONDITION_TWICE, {"condition", name}), c.at);
     SC_TRY_ALLOC(sc_vec_push(p->a, &b->declared, c));
     return NULL;
 }
@@ -450,7 +452,7 @@ static struct sc_error *declare_cursor(struct sc_parser *p, struct block *b) {
     if (!sc_p_is_word(p, 0, "cursor")) return sc_p_unexpected(p);
     sc_p_next(p);
     for (size_t i = 0; i < b->cursors.n; i++)
-        if (sc_str_ieq(b->cursors.v[i].name, c.name)) return sc_error_at(SC_ERR(CURSOR_EXISTS, {"cursorName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(c.name))}), sc_p_place(p, from));
+        if (sc_name_lower_eq(b->cursors.v[i].name, c.name)) return sc_error_at(SC_ERR(CURSOR_EXISTS, {"cursorName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(c.name))}), sc_p_place(p, from));
     SC_TRY(sc_p_expect_kw(p, SC_KW_FOR));
     from = p->at;
     SC_TRY(sc_p_query(p, &q)); /* only to know where it ends: it is read again with a text of its own */
@@ -541,7 +543,7 @@ static struct sc_error *labelled(struct sc_parser *p, const struct label *around
     if (sc_p_is(p, SC_TK_SEMICOLON) || sc_p_is(p, SC_TK_END)) return NULL;
     from = p->at;
     SC_TRY(sc_p_ident(p, &end));
-    if (sc_str_ieq(end, own.name)) return NULL;
+    if (sc_name_lower_eq(end, own.name)) return NULL;
     return sc_error_at(SC_ERR(LABELS_MISMATCH, {"beginLabel", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(own.name))}, {"endLabel", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(end))}),
                        sc_p_place(p, from));
 }

@@ -1,5 +1,6 @@
 /* Leaves, operators with one input, and the dispatch over all. */
 #include "physical.h"
+#include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/plan/optimizations.h"
 
 #include <math.h>
@@ -187,6 +188,7 @@ static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, d
     }
     ret->spread = p->gang ? SC_SPREAD_ONE : SC_SPREAD_SPLITS;
     SC_TRY(mark_folders(p, r, s));
+    SC_TRY(sc_scan_note_namesakes(p->o.a, &r->schema, s));
     const uint64_t address = (uintptr_t)s->table.fields;
     if (!p->gang && !sc_map_put(p->o.a, &p->relations, sc_map_key_u64(&address), (void *)(uintptr_t)n))
         return sc_error_no_memory();

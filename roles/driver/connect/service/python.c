@@ -1,6 +1,8 @@
 /* A session's Python state: the functions that it has registered for SQL, and what its jobs are told about it. */
 #include "service.h"
 
+#include "base/names/name.h"
+
 #define FUNCTIONS_MAX 10000u
 
 /* A function in memory of its own. */
@@ -77,7 +79,7 @@ static void unregister(const struct sc_python_session *python, struct sc_str nam
     struct sc_connect_session *s = SC_CONTAINER_OF((void *)(uintptr_t)python, struct sc_connect_session, python);
     size_t kept = 0;
     for (size_t i = 0; i < s->functions.n; i++) {
-        if (sc_str_ieq(s->functions.v[i]->name, name))
+        if (sc_name_lower_eq(s->functions.v[i]->name, name))
             registered_free(s->functions.v[i]);
         else
             s->functions.v[kept++] = s->functions.v[i];

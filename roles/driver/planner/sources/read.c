@@ -1,4 +1,5 @@
 /* DataFrameReader and DataStreamReader: tables, files and streaming sources. */
+#include "base/names/name.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/plan/jdbc.h"
@@ -143,7 +144,7 @@ static struct sc_error *order_columns(struct sc_df_planner *p, const struct sc_t
     if (!given || given->n_fields > in->schema->n)
         return NULL;
     for (uint32_t i = 0; i < given->n_fields; i++)
-        is_moved |= !sc_str_ieq(given->fields[i].name, in->schema->fields[i].name);
+        is_moved |= !sc_name_lower_eq(given->fields[i].name, in->schema->fields[i].name);
     if (is_moved)
         SC_TRY(sc_session_reads_stream_output(p->session, in->df, p->cancel, &is_output));
     if (!is_output)

@@ -122,7 +122,7 @@ static struct sc_error *find_partition_columns(const struct parser *p) {
             return invalid(p, "its schema has two columns named", m->schema.fields[i].name);
     SC_TRY_ALLOC(m->partition = SC_NEW_N(p->a, uint32_t, sc_json_count(name)));
     for (; name; name = name->next) {
-        const uint32_t at = sc_names_first(p->a, &index, names, name->text);
+        const uint32_t at = sc_names_best(p->a, &index, names, name->text);
         if (at == names.n || !name->text.n || sc_phys_of(m->schema.fields[at].type) > SC_P_STR)
             return invalid(p, "its schema has no column of a primitive type for the partition column", name->text);
         m->partition[m->n_partition++] = at;

@@ -1,6 +1,7 @@
 #include "deferred.h"
 
 #include "base/map.h"
+#include "base/names/name.h"
 #include "base/remote.h"
 #include "files.h"
 #include "folders.h"
@@ -147,7 +148,7 @@ static struct sc_error *estimate(const struct opening *o, const struct sc_file_i
     for (uint32_t i = 0; i < r->schema.n; i++) {
         distinct[i] = i < o->table->n_columns ? o->table->columns[i].facts.distinct : 0;
         for (uint32_t c = 0; c < o->folders.n && !distinct[i]; c++)
-            if (sc_str_ieq(o->folders.fields[c].name, r->schema.fields[i].name))
+            if (sc_names_match(SC_NAMES(r->schema.fields, r->schema.n, name), i, o->folders.fields[c].name))
                 distinct[i] = d->layout.fan_out ? d->layout.fan_out[c] : o->table->n_partitions;
     }
     r->distinct = distinct;

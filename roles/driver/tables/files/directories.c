@@ -3,6 +3,7 @@
 #include "deferred.h"
 #include "files.h"
 #include "partitions.h"
+#include "base/names/name.h"
 #include "roles/driver/compiler/analyzer/relation/origin.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/formats/scan/prune.h"
@@ -29,10 +30,11 @@ struct sc_col_stats sc_partition_value(const struct sc_type *type, struct sc_str
 static void describe(struct pruner *p, const struct sc_field *columns, const struct sc_str *values, uint32_t n) {
     const struct sc_logical *scan = p->request->relation;
     for (uint32_t i = 0; i < scan->n_out; i++) {
-        struct sc_str name = scan->relation.rel->schema.fields[scan->relation.columns[i]].name;
         struct sc_col_stats *s = &p->stats[i];
+        const struct sc_schema *all = &scan->relation.rel->schema;
         uint32_t c = 0;
-        while (c < n && !sc_str_ieq(columns[c].name, name))
+        while (c < n &&
+               !sc_names_match(SC_NAMES(all->fields, all->n, name), scan->relation.columns[i], columns[c].name))
             c++;
         *s = (struct sc_col_stats){0};
         if (c < n && sc_type_eq(columns[c].type, scan->out[i].type))

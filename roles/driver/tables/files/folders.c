@@ -2,6 +2,7 @@
 
 #include "acid.h"
 #include "base/buf.h"
+#include "base/names/name.h"
 #include "base/remote.h"
 #include "base/vec.h"
 #include "partitions.h"
@@ -92,7 +93,7 @@ static struct sc_error *collect(struct sc_arena *a, const struct sc_file_info *f
             for (uint32_t c = 0; c < p->n; c++) ret->fields[c] = (struct sc_field){.name = p->names[c], .nullable = true};
         }
         bool same = p->n == ret->n;
-        for (uint32_t c = 0; same && c < p->n; c++) same = sc_str_ieq(p->names[c], ret->fields[c].name);
+        for (uint32_t c = 0; same && c < p->n; c++) same = sc_name_lower_eq(p->names[c], ret->fields[c].name);
         if (!same) return conflict(files[i].path, p, ret);
         if (p->n) memcpy(ret->texts + (size_t)i * p->n, p->texts, p->n * sizeof *p->texts);
     }
@@ -108,7 +109,7 @@ struct sc_error *sc_folders_choose_types(struct sc_arena *a, const struct sc_sco
     for (uint32_t c = 0; c < x->n; c++) {
         const struct sc_type *type = NULL;
         for (uint32_t i = 0; i < t->n_columns; i++)
-            if (sc_str_ieq(t->columns[i].name, x->fields[c].name)) type = sc_type_copy(a, t->columns[i].type);
+            if (sc_names_match(SC_NAMES(t->columns, t->n_columns, name), i, x->fields[c].name)) type = sc_type_copy(a, t->columns[i].type);
         bool declared = type != NULL;
         for (uint32_t i = 0; guess && !declared && i < n_files; i++) {
             struct sc_str text = x->texts[(size_t)i * x->n + c];
@@ -318,6 +319,11 @@ struct sc_error *sc_folders_of_chosen(struct sc_arena *a, const struct sc_scope 
 
 /* ---- the relation ---- */
 
+/* Is position `at` the column of the directories at depth c, and not that of a namesake at another depth? */
+static bool is_column_of(const struct sc_folders *x, uint32_t c, struct sc_names names, uint32_t at) {
+    return sc_names_match(names, at, x->fields[c].name) && !sc_names_yield(SC_NAMES(x->fields, x->n, name), c, sc_names_at(names, at));
+}
+
 struct sc_error *sc_folders_describe(struct sc_arena *a, const struct sc_scope *s, const struct sc_folders *x, uint32_t number, struct sc_file_facts *f) {
     uint32_t n = f->schema.n;
     if (!x->n) return NULL;
@@ -333,7 +339,7 @@ struct sc_error *sc_folders_describe(struct sc_arena *a, const struct sc_scope *
     for (uint32_t c = 0; c < x->n; c++) {
         struct sc_str text = x->texts[(size_t)number * x->n + c];
         uint32_t at = 0; /* a file's own column of that name is not looked at */
-        while (at < n && !sc_str_ieq(fields[at].name, x->fields[c].name)) at++;
+        while (at < n && !is_column_of(x, c, SC_NAMES(fields, n, name), at)) at++;
         if (at == n) n++;
         fields[at] = (struct sc_field){sc_arena_str(a, x->fields[c].name), sc_type_copy(a, x->fields[c].type), true};
         if (text.p) text = sc_arena_str(a, text);
@@ -362,7 +368,7 @@ struct sc_error *sc_folders_add(struct sc_arena *a, const struct sc_table *t, co
     for (uint32_t i = 0; i < t->n_partition && i < s.n; i++) in[s.n - 1 - i] = true;
     for (uint32_t c = 0; c < x->n; c++) {
         uint32_t at = 0;
-        while (at < s.n && !sc_str_ieq(s.fields[at].name, x->fields[c].name)) at++;
+        while (at < s.n && !is_column_of(x, c, SC_NAMES(s.fields, s.n, name), at)) at++;
         if (at == s.n && t->n_columns) continue; /* the table was declared without it */
         if (at == s.n) s.n++;
         in[at] = true;

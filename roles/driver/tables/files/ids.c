@@ -1,5 +1,6 @@
 #include "ids.h"
 
+#include "base/names/name.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/formats/snapshot/data_file.h"
 #include "roles/common/formats/snapshot/entry.h"
@@ -13,7 +14,7 @@ static struct sc_str name_of(const struct sc_file_facts *first, const struct sc_
     for (uint32_t k = 0; k < first->schema.n; k++) {
         if (first->ids[k] == SC_NO_ID) continue;
         if (f->ids && f->ids[i] == first->ids[k]) return first->schema.fields[k].name;
-        if (sc_str_ieq(name, first->schema.fields[k].name)) name = SC_STR("");
+        if (sc_names_match(SC_NAMES(first->schema.fields, first->schema.n, name), k, name)) name = SC_STR("");
     }
     return name;
 }

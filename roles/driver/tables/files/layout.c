@@ -1,5 +1,6 @@
 #include "layout.h"
 
+#include "base/names/name.h"
 #include "base/remote.h"
 #include "folders.h"
 #include "partitions.h"
@@ -71,7 +72,7 @@ static struct sc_error *list_children(struct sc_arena *a, struct level *l, const
             struct sc_partition_directory child;
             struct sc_str name;
             SC_TRY(make_child(a, &l->open.v[i], entry->path, &name, &child));
-            if (!entry->is_dir || (name.n && !sc_str_ieq(name, columns->fields[child.depth - 1].name)))
+            if (!entry->is_dir || (name.n && !sc_name_lower_eq(name, columns->fields[child.depth - 1].name)))
                 return sc_layout_conflict(columns, entry->path);
             SC_TRY_ALLOC(sc_vec_push(a, ret, child));
         }
@@ -123,7 +124,7 @@ static struct sc_error *choose_type(const struct discovery *d, uint32_t c,
 
 static bool is_declared(const struct sc_table *t, struct sc_str name) {
     for (uint32_t i = 0; i < t->n_columns; i++)
-        if (sc_str_ieq(t->columns[i].name, name))
+        if (sc_name_lower_eq(t->columns[i].name, name))
             return true;
     return false;
 }
@@ -139,7 +140,7 @@ static struct sc_error *add_column(struct discovery *d, const struct sc_partitio
         struct sc_partition_directory child;
         struct sc_str name;
         SC_TRY(make_child(d->mem, above, entries->v[i].path, &name, &child));
-        if (!entries->v[i].is_dir || !name.n || (i && !sc_str_ieq(name, column->name)))
+        if (!entries->v[i].is_dir || !name.n || (i && !sc_name_lower_eq(name, column->name)))
             return NULL;
         *column = (struct sc_field){i ? column->name : name, .nullable = true};
         has_value |= child.values[above->depth].p != NULL;

@@ -2,6 +2,7 @@
 #include "files.h"
 #include "partitions.h"
 #include "relations.h"
+#include "base/names/name.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
@@ -51,7 +52,7 @@ struct sc_error *sc_run_discover_partitioning(struct sc_run *x, struct sc_table 
     n = 0;
     for (uint32_t i = 0; i < t->n_columns; i++) {
         uint32_t k = 0;
-        while (k < named.n && !sc_str_ieq(named.fields[k].name, t->columns[i].name))
+        while (k < named.n && !sc_names_match(SC_NAMES(t->columns, t->n_columns, name), i, named.fields[k].name))
             k++;
         *(k < named.n ? &last[k] : &v[n++]) = t->columns[i];
     }
@@ -101,7 +102,7 @@ static struct sc_error *set_locations(struct sc_run *x, const struct sc_file_sou
 /* Files may hold nulls whatever the schema promises. */
 static struct sc_error *set_columns(struct sc_run *x, const struct sc_type *schema, struct sc_table *t) {
     bool (*same)(struct sc_str, struct sc_str) =
-        sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) ? sc_str_eq : sc_str_ieq;
+        sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) ? sc_str_eq : sc_str_ieq; /* as in relations.c */
     SC_TRY(sc_unchecked_type(x->a, &x->s->conf, &schema, (struct sc_error_place){0}));
     SC_TRY_ALLOC(schema = sc_co_with_nulls(x->a, schema));
     SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, schema->n_fields));

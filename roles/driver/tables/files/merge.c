@@ -1,5 +1,7 @@
 #include "merge.h"
 
+#include "base/names/name.h"
+
 struct merger {
     struct sc_arena *a;
     bool case_sensitive;
@@ -34,7 +36,8 @@ static struct sc_error *conflict(struct sc_arena *a, const struct path *at, cons
 static uint32_t find_field(const struct merger *m, const struct sc_schema *s, struct sc_str name, uint32_t guess) {
     for (uint32_t i = 0; i < s->n; i++) {
         uint32_t at = (guess + i) % s->n;
-        if (m->case_sensitive ? sc_str_eq(s->fields[at].name, name) : sc_str_ieq(s->fields[at].name, name))
+        if (m->case_sensitive ? sc_str_eq(s->fields[at].name, name)
+                              : sc_names_match(SC_NAMES(s->fields, s->n, name), at, name))
             return at;
     }
     return s->n;
@@ -48,7 +51,7 @@ static struct sc_error *merge_fields(const struct merger *m, const struct path *
         memcpy(out.fields, left->fields, left->n * sizeof *out.fields);
     for (uint32_t i = 0, guess = 0; i < n_right; i++) {
         uint32_t at = find_field(m, left, right[i].name, guess);
-        if (at == left->n) {
+        if (at == left->n || sc_names_yield(SC_NAMES(right, n_right, name), i, left->fields[at].name)) {
             out.fields[out.n++] = right[i];
             continue;
         }

@@ -2,6 +2,7 @@
 
 #include "acid.h"
 #include "base/map.h"
+#include "base/names/name.h"
 #include "base/remote.h"
 #include "base/vec.h"
 #include "deferred.h"
@@ -109,7 +110,7 @@ static struct sc_error *descend(struct discovery *d, struct sc_str directory, st
             v[i].is_dir && sc_partition_parse(d->a, sc_path_base(v[i].path), &spelled, &value, &no_memory);
         if (no_memory)
             return sc_error_no_memory();
-        if (!is_partition || !sc_str_ieq(spelled, column))
+        if (!is_partition || !sc_name_lower_eq(spelled, column))
             continue;
         SC_TRY(extend_name(d->a, name, column, value, &below));
         SC_TRY(descend(d, v[i].path, below, depth + 1));

@@ -168,12 +168,13 @@ static const char *fallback(const struct sc_scope *s, const struct sc_table *t, 
     return v && !sc_str_ieqc(sc_str_c(v), fallbacks[i].is_on_by_default ? "true" : "false") ? v : NULL;
 }
 
-/* Names that differ in case alone are one name, unless the session tells them apart. */
+/* Names that differ in case alone are one name, unless the session tells them apart. Only ASCII counts here: files
+ * that earlier releases wrote with both `année` and `ANNÉE` must stay readable. */
 static struct sc_error *check_names(struct sc_arena *a, const struct sc_scope *s, const struct sc_schema *x) {
     if (s->conf && sc_conf_bool(s->conf, SC_K_CASE_SENSITIVE)) return NULL;
     struct sc_hash_index index = {0};
     for (uint32_t i = 0; i < x->n; i++)
-        if (sc_names_first(a, &index, SC_NAMES(x->fields, i, name), x->fields[i].name) < i)
+        if (sc_names_best(a, &index, SC_NAMES(x->fields, x->n, name), x->fields[i].name) < i)
             return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(x->fields[i].name))});
     return NULL;
 }

@@ -2,6 +2,7 @@
 
 #include "committer.h"
 #include "relations.h"
+#include "base/names/name.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/partition.h"
@@ -139,7 +140,7 @@ static struct sc_error *places(struct sc_run *x, const struct sc_logical *plan, 
     SC_TRY_ALLOC(v);
     for (uint32_t i = 0; i < n; i++)
         for (uint32_t k = 0; k < plan->n_out; k++)
-            if (sc_str_ieq(plan->out[k].name, names[i])) {
+            if (sc_names_match(SC_NAMES(plan->out, plan->n_out, name), k, names[i])) {
                 v[(*ret_n)++] = k;
                 break;
             }

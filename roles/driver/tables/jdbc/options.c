@@ -1,5 +1,6 @@
 /* Spark's options of the data source. All others are properties of the connection. */
 #include "jdbc.h"
+#include "base/names/name.h"
 #include "net/database/encoding.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/time_zone.h"
@@ -204,7 +205,8 @@ uint32_t sc_jdbc_find_column(const struct sc_run *x, const struct sc_field *fiel
         if (sc_str_eq(fields[c].name, name))
             return c;
     for (uint32_t c = 0; c < n; c++)
-        if (sc_str_ieq(fields[c].name, name) && !sc_conf_flag(&x->s->conf, "spark.sql.caseSensitive", false))
+        if (sc_names_match(SC_NAMES(fields, n, name), c, name) &&
+            !sc_conf_flag(&x->s->conf, "spark.sql.caseSensitive", false))
             return c;
     return n;
 }

@@ -71,7 +71,8 @@ struct sc_error *sc_orc_column_bind(struct sc_arena *a, struct sc_orc_context *c
         if (type->id == SC_T_STRUCT && (child = sc_column_mapping_find(mapping, f->name, i)))
             at = sc_orc_find_mapped(context, node, child);
         else if (type->id == SC_T_STRUCT)
-            SC_TRY(sc_find_file_field(path_of(c), node->type->fields, node->n_children, f->name, i, &at));
+            SC_TRY(sc_find_file_field(path_of(c), node->type->fields, node->n_children, f->name, i,
+                                      context->has_namesakes, &at));
         c->children[i].type = f->type;
         if (at < node->n_children)
             SC_TRY(sc_orc_column_bind(a, context, node->children[at], f->type, child, name, &c->children[i]));

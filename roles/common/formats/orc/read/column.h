@@ -19,6 +19,7 @@ struct sc_orc_context {
     struct sc_orc_stripe stripe;
     const struct sc_zone *zone; /* in which TIMESTAMP values are read */
     enum sc_field_lookup lookup;
+    bool has_namesakes;  /* scan/namesakes.h */
     uint32_t capacity;   /* rows of the buffers below: the most that one call reads from a stream */
     uint64_t *bits;      /* of PRESENT */
     uint32_t *positions; /* of picked values */

@@ -6,6 +6,7 @@
 #include "roles/common/formats/orc/codec/varints.h"
 #include "roles/common/formats/orc/meta/statistics.h"
 #include "roles/common/formats/orc/write/writer.h"
+#include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/formats/snapshot/split_entry.h"
 #include "roles/common/serde/forms.h"
 #include "row_groups.h"
@@ -50,7 +51,8 @@ static struct sc_error *find_column(const struct reader *r, uint32_t i, bool is_
         *ret = sc_orc_find_mapped(&r->context, sc_orc_tail_of(&r->context.stripe)->nodes, r->w.cols[i].mapping);
     if (is_positional || r->w.cols[i].mapping)
         return NULL;
-    SC_TRY(sc_find_file_field(r->file->path, row->fields, row->n_fields, scan->table.fields[i].name, ordinal, ret));
+    SC_TRY(sc_find_file_field(r->file->path, row->fields, row->n_fields, scan->table.fields[i].name, ordinal,
+                              r->context.has_namesakes, ret));
     if (*ret == row->n_fields && is_transactional(row))
         return sc_file_unsupported(r->file->path,
                                    "Hive's ACID format (copy the table in Hive to one that is not transactional)");
@@ -91,6 +93,7 @@ static struct sc_error *bind_columns(struct reader *r) {
     uint64_t row_bytes = 1;
     if (is_positional)
         SC_TRY(check_width(r));
+    r->context.has_namesakes = sc_scan_has_namesakes(r->w.scan);
     SC_TRY(sc_column_mapping_lookup(r->w.mapping, r->file->path, t->has_field_ids, &r->context.lookup));
     for (uint32_t i = 0; i < scan->table.n; i++) {
         const struct sc_field *f = &scan->table.fields[i];

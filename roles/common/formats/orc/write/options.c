@@ -1,5 +1,6 @@
 #include "options.h"
 
+#include "base/names/name.h"
 #include "roles/common/formats/orc/orc.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
@@ -64,7 +65,7 @@ bool sc_orc_is_listed(struct sc_str list, struct sc_str path) {
         const char *comma = memchr(list.p, ',', list.n);
         const size_t n = comma ? (size_t)(comma - list.p) : list.n;
         const struct sc_str item = sc_str_trim(sc_str_sub(list, 0, n));
-        if (sc_str_eqc(item, "*") || sc_str_ieq(item, path))
+        if (sc_str_eqc(item, "*") || sc_name_lower_eq(item, path))
             return true;
         list = sc_str_sub(list, n + 1, list.n);
     }

@@ -1,6 +1,7 @@
 #include "nest.h"
 
 #include "nulls.h"
+#include "base/names/name.h"
 #include "roles/common/formats/snapshot/mapped_values.h"
 #include "slots.h"
 
@@ -50,20 +51,21 @@ static struct sc_error *add_leaf(struct maker *m, uint32_t node, const struct sc
 static struct sc_error *make(struct maker *m, uint32_t node, bool repeated, const struct sc_type *want, struct sc_pq_shape *s);
 
 /* The struct's field of that name, else in another case; 0: none. */
-static uint32_t find_field(const struct sc_pq_meta *m, uint32_t node, struct sc_str name) {
-    uint32_t other = 0;
+static uint32_t find_field(const struct sc_pq_meta *m, uint32_t node, struct sc_str name, bool has_namesakes) {
+    uint32_t other = 0, accented = 0; /* the second yields as in sc_names_yield */
     for (uint32_t i = 0, c = node + 1; i < m->nodes[node].n_children; i++, c = m->nodes[c].next) {
         if (sc_str_eq(m->nodes[c].name, name)) return c;
         if (!other && sc_str_ieq(m->nodes[c].name, name)) other = c;
+        if (!accented && !has_namesakes && sc_name_lower_eq(m->nodes[c].name, name)) accented = c;
     }
-    return other;
+    return other ? other : accented;
 }
 
-static uint32_t find_mapped(const struct sc_pq_meta *m, uint32_t node, const struct sc_column_mapping *field, enum sc_field_lookup lookup) {
+static uint32_t find_mapped(const struct sc_pq_meta *m, uint32_t node, const struct sc_column_mapping *field, const struct sc_pq_nest_env *env) {
     if (field->id == SC_NO_ID)
-        return find_field(m, node, field->physical_name);
+        return find_field(m, node, field->physical_name, env->has_namesakes);
     for (uint32_t i = 0, c = node + 1; i < m->nodes[node].n_children; i++, c = m->nodes[c].next)
-        if (sc_column_mapping_matches(field, lookup, sc_pq_stored_field(&m->nodes[c], 0)))
+        if (sc_column_mapping_matches(field, env->lookup, sc_pq_stored_field(&m->nodes[c], 0)))
             return c;
     return 0;
 }
@@ -98,7 +100,7 @@ static struct sc_error *make_fields(struct maker *m, uint32_t node, const struct
     SC_TRY_ALLOC(s->child);
     for (uint32_t i = 0; i < want->n_fields && !m->reason; i++) {
         m->mapping = sc_column_mapping_find(mapping, want->fields[i].name, i);
-        uint32_t c = m->mapping ? find_mapped(meta, node, m->mapping, m->env->lookup) : find_field(meta, node, want->fields[i].name);
+        uint32_t c = m->mapping ? find_mapped(meta, node, m->mapping, m->env) : find_field(meta, node, want->fields[i].name, m->env->has_namesakes);
         s->child[i] = (struct sc_pq_shape){.kind = SC_PQ_ABSENT, .type = want->fields[i].type};
         has_any |= c != 0;
         if (!c && m->mapping && m->mapping->initial.p) SC_TRY(add_default(m, &s->child[i]));
@@ -115,7 +117,7 @@ static struct sc_error *make_fields(struct maker *m, uint32_t node, const struct
 static struct sc_error *make_variant(struct maker *m, uint32_t node, struct sc_pq_shape *s) {
     const struct sc_pq_meta *meta = m->nest->meta;
     const struct sc_type *binary = sc_type_of(SC_T_BINARY), *type = NULL;
-    uint32_t value = find_field(meta, node, SC_STR("value")), names = find_field(meta, node, SC_STR("metadata")), typed = find_field(meta, node, SC_STR("typed_value"));
+    uint32_t value = find_field(meta, node, SC_STR("value"), false), names = find_field(meta, node, SC_STR("metadata"), false), typed = find_field(meta, node, SC_STR("typed_value"), false);
     if (!names || (!value && !typed)) return mismatch(m, &meta->nodes[node], s->type);
     s->kind = SC_PQ_PAIR;
     s->n = typed ? 3 : 2;

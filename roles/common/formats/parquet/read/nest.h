@@ -37,6 +37,7 @@ struct sc_pq_nest_env {
     bool nulls_missing_structs; /* settings.h */
     const struct sc_column_mapping *mapping; /* of the column; may be NULL */
     enum sc_field_lookup lookup;
+    bool has_namesakes; /* scan/namesakes.h */
 };
 
 static inline struct sc_stored_field sc_pq_stored_field(const struct sc_pq_node *n, uint32_t position) {

@@ -3,6 +3,7 @@
 
 #include "base/remote.h"
 #include "base/vec.h"
+#include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/serde/forms.h"
 
 #include "roles/common/formats/columnar/windows.h"
@@ -40,6 +41,7 @@ struct reader {
     uint64_t next_start;              /* rows of the file before the next row group */
     struct sc_split_entry split;
     enum sc_field_lookup lookup;
+    bool has_namesakes;
 };
 
 static struct reader *reader_of(struct sc_scan_reader *r) { return SC_CONTAINER_OF(r, struct reader, base); }
@@ -51,7 +53,7 @@ static struct sc_error *unsupported(const struct reader *r, const char *feature)
 /* ---- opening ---- */
 
 static struct sc_error *find_column(const struct reader *r, struct sc_str name, uint32_t guess, uint32_t *ret) {
-    return sc_find_file_field(r->file->path, r->meta->schema.fields, r->meta->schema.n, name, guess, ret);
+    return sc_find_file_field(r->file->path, r->meta->schema.fields, r->meta->schema.n, name, guess, r->has_namesakes, ret);
 }
 
 static uint32_t find_id(const struct sc_pq_meta *m, struct sc_str id) {
@@ -71,6 +73,7 @@ static struct sc_error *find_mapped(const struct reader *r, const struct sc_colu
 
 static struct sc_error *choose_lookup(struct reader *r) {
     bool has_ids = false;
+    r->has_namesakes = sc_scan_has_namesakes(r->w.scan);
     for (uint32_t i = 0; i < r->meta->schema.n; i++)
         has_ids |= r->meta->nodes[r->meta->columns[i]].has_id;
     return r->w.scan->table.n ? sc_column_mapping_lookup(r->w.mapping, r->file->path, has_ids, &r->lookup) : NULL;
@@ -78,7 +81,7 @@ static struct sc_error *choose_lookup(struct reader *r) {
 
 static struct sc_error *bind_nested(struct reader *r, struct column *c, const struct sc_field *f) {
     struct sc_pq_nest_env env = {&r->w.env, &r->codecs, r->file, r->w.batch_rows, &r->calendar,
-                                 sc_pq_nulls_missing_structs(r->w.scan->options, r->w.scan->n_options), r->w.cols[c - r->cols].mapping, r->lookup};
+                                 sc_pq_nulls_missing_structs(r->w.scan->options, r->w.scan->n_options), r->w.cols[c - r->cols].mapping, r->lookup, r->has_namesakes};
     const char *reason = NULL;
     SC_TRY(sc_pq_nest_new(&env, c->node, f->type, &c->nest, &reason));
     return reason ? unsupported(r, SC_F("the nested column " SC_STR_FMT " with %s", SC_STR_ARG(f->name), reason)) : NULL;

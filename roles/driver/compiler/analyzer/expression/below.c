@@ -13,7 +13,7 @@ struct keys {
 
 static bool has_attribute(const struct sc_column *cols, size_t n, const struct sc_column *c) {
     for (size_t i = 0; i < n; i++)
-        if (cols[i].attr.id == c->attr.id && sc_str_ieq(cols[i].attr.name, c->attr.name))
+        if (cols[i].attr.id == c->attr.id && sc_name_eq(cols[i].attr.name, c->attr.name))
             return true;
     return false;
 }

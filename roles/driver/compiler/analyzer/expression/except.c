@@ -2,10 +2,19 @@
 #include "expression.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 
+/* As sc_an_name_means, among the columns of FROM. */
+static bool is_named(const struct sc_frame *f, const struct sc_column *c, struct sc_str name) {
+    if (!sc_an_name_eq(f->an, c->attr.name, name)) return false;
+    if (sc_str_ieq(c->attr.name, name)) return true;
+    for (uint32_t i = 0; f->from && i < f->from->n; i++)
+        if (sc_str_ieq(f->from->cols[i].attr.name, name)) return false;
+    return true;
+}
+
 /* How many parts of a name say which column: with the column's tables before it, fields of it may follow. 0: another column. */
-static uint32_t column_parts(const struct sc_an *an, const struct sc_column *c, const struct sc_ast_name *name) {
+static uint32_t column_parts(const struct sc_frame *f, const struct sc_column *c, const struct sc_ast_name *name) {
     for (uint32_t n = name->n; n > 0; n--)
-        if (sc_an_name_eq(an, c->attr.name, name->parts[n - 1]) && sc_an_qualified(an, c, name->parts, n - 1)) return n;
+        if (is_named(f, c, name->parts[n - 1]) && sc_an_qualified(f->an, c, name->parts, n - 1)) return n;
     return 0;
 }
 
@@ -33,7 +42,7 @@ struct sc_error *sc_an_except(struct sc_frame *f, const struct sc_ast_expr *x, c
     for (uint32_t i = 0; i < x->more->n_except; i++) {
         const struct sc_column *first = NULL;
         for (uint32_t k = 0; k < *n; k++) {
-            if (!column_parts(f->an, cols[k], &names[i])) continue;
+            if (!column_parts(f, cols[k], &names[i])) continue;
             if (first && first->same != cols[k]->same) return sc_an_ambiguous(f->an, &(struct sc_ast_expr){.name = names[i], .at = names[i].at}, first, cols[k]);
             first = cols[k];
         }
@@ -43,7 +52,7 @@ struct sc_error *sc_an_except(struct sc_frame *f, const struct sc_ast_expr *x, c
         const struct sc_ast_name *whole = NULL;
         uint32_t uses = 0;
         for (uint32_t i = 0; i < x->more->n_except; i++) {
-            uint32_t parts = column_parts(f->an, cols[k], &names[i]);
+            uint32_t parts = column_parts(f, cols[k], &names[i]);
             uses += parts > 0;
             if (parts == names[i].n) whole = &names[i];
         }
@@ -89,7 +98,7 @@ static struct sc_error *without(struct sc_frame *f, const struct sc_expr *e, con
         uint32_t deeper = 0;
         const struct sc_ast_name *gone = NULL;
         for (uint32_t k = 0; k < n; k++) {
-            if (!sc_an_name_eq(an, t->fields[i].name, cuts[k].name->parts[cuts[k].from])) continue;
+            if (!sc_an_name_means(an, SC_NAMES(t->fields, t->n_fields, name), i, cuts[k].name->parts[cuts[k].from])) continue;
             if (cuts[k].from + 1 == cuts[k].name->n) gone = cuts[k].name;
             inside[deeper++] = (struct cut){cuts[k].name, cuts[k].from + 1};
         }
@@ -115,7 +124,7 @@ struct sc_error *sc_an_except_fields(struct sc_frame *f, const struct sc_ast_exp
     struct cut *cuts = SC_NEW_N(f->an->a, struct cut, x->more->n_except);
     SC_TRY_ALLOC(cuts);
     for (uint32_t i = 0; i < x->more->n_except; i++) {
-        uint32_t parts = column_parts(f->an, c, &names[i]);
+        uint32_t parts = column_parts(f, c, &names[i]);
         if (parts && parts < names[i].n) cuts[n++] = (struct cut){&names[i], parts};
     }
     return n ? without(f, *e, cuts, n, e) : NULL;

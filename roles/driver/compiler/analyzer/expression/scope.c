@@ -50,9 +50,12 @@ static uint32_t next_named(const struct sc_hash_index *index, struct sc_names na
     return index ? sc_names_next(index, names, i) : i + 1;
 }
 
+/* Spark finds columns by their lower case, and then asks its resolver. */
+static bool is_column_name(struct sc_str x, struct sc_str y) { return sc_name_lower_eq(x, y) && sc_name_eq(x, y); }
+
 /* The column that `skip` qualifying parts and a name say; NULL when there is none. */
 static struct sc_error *match(struct sc_an *an, const struct sc_source *from, const struct sc_ast_expr *x, uint32_t skip,
-                              const struct sc_column **ret) {
+                              bool (*is_named)(struct sc_str, struct sc_str), const struct sc_column **ret) {
     *ret = NULL;
     if (!from) return NULL;
     struct sc_an_indexed *known = an->indexed;
@@ -62,7 +65,7 @@ static struct sc_error *match(struct sc_an *an, const struct sc_source *from, co
     const struct sc_column *rival = NULL; /* of a metadata column; any ordinary column takes precedence over both */
     for (uint32_t i = first_named(an, index, names, x->name.parts[skip]); i < from->n; i = next_named(index, names, i)) {
         const struct sc_column *c = &from->cols[i];
-        if ((c->hidden && !skip && !c->origin) || !sc_an_name_eq(an, c->attr.name, x->name.parts[skip]) || !sc_an_qualified(an, c, x->name.parts, skip)) continue;
+        if ((c->hidden && !skip && !c->origin) || !is_named(c->attr.name, x->name.parts[skip]) || !sc_an_qualified(an, c, x->name.parts, skip)) continue;
         if (!*ret || (*ret)->is_metadata_column > c->is_metadata_column)
             *ret = c;
         else if ((*ret)->same != c->same && !c->is_metadata_column)
@@ -91,7 +94,8 @@ struct sc_error *sc_an_find_column(struct sc_an *an, const struct sc_source *fro
         return NULL;
     }
     for (*skip = x->name.n - 1;; --*skip) { /* the longest qualifier counts */
-        SC_TRY(match(an, from, x, *skip, ret));
+        SC_TRY(match(an, from, x, *skip, an->types.case_sensitive ? sc_str_eq : sc_str_ieq, ret));
+        if (!*ret && !an->types.case_sensitive) SC_TRY(match(an, from, x, *skip, is_column_name, ret)); /* see sc_names_yield */
         if (*ret || !*skip) return NULL;
     }
 }
@@ -137,7 +141,7 @@ static struct sc_error *in_items(struct sc_frame *f, const struct sc_ast_expr *x
     for (uint32_t i = first_named(f->an, f->items_by_name, names, x->name.parts[0]); i < names.n; i = next_named(f->items_by_name, names, i)) {
         const struct sc_item *t = &f->items[i];
         bool generated = !t->aliased && t->x.e->kind != SC_X_COLUMN;
-        if (!sc_an_name_eq(f->an, t->name, x->name.parts[0]) || (generated && written) || (t->list && f->clause == SC_CL_GROUP)) continue;
+        if (!sc_names_match(names, i, x->name.parts[0]) || !sc_an_name_eq(f->an, t->name, x->name.parts[0]) || (generated && written) || (t->list && f->clause == SC_CL_GROUP)) continue;
         if (hit && f->clause == SC_CL_GROUP) break;
         if (hit && f->clause == SC_CL_SELECT && has_sibling(f, hit) != has_sibling(f, t)) {
             hit = has_sibling(f, hit) ? t : hit;

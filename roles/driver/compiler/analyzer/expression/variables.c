@@ -6,9 +6,9 @@
 /* How many of the name's parts say this variable: v, scope.v, system.session.v. 0: it is another one. */
 static uint32_t says(const struct sc_ast_name *n, const struct sc_var *v) {
     bool session = sc_str_ieqc(v->scope, SC_SESSION_SCOPE);
-    if (n->n >= 3 && session && sc_str_ieqc(n->parts[0], "system") && sc_str_ieq(n->parts[1], v->scope) && sc_str_ieq(n->parts[2], v->name)) return 3;
-    if (n->n >= 2 && v->scope.n && sc_str_ieq(n->parts[0], v->scope) && sc_str_ieq(n->parts[1], v->name)) return 2;
-    return sc_str_ieq(n->parts[0], v->name);
+    if (n->n >= 3 && session && sc_str_ieqc(n->parts[0], "system") && sc_name_lower_eq(n->parts[1], v->scope) && sc_name_lower_eq(n->parts[2], v->name)) return 3;
+    if (n->n >= 2 && v->scope.n && sc_name_lower_eq(n->parts[0], v->scope) && sc_name_lower_eq(n->parts[1], v->name)) return 2;
+    return sc_name_lower_eq(n->parts[0], v->name);
 }
 
 const struct sc_var *sc_var_find(const struct sc_vars *vars, const struct sc_ast_name *n, uint32_t *ret_parts) {

@@ -16,6 +16,8 @@ static const struct sc_type *of(enum sc_type_id id) { return sc_type_of(id); }
 static struct sc_error *definition(struct sc_frame *f, const struct sc_ast_window *w, const struct sc_ast_window **ret) {
     for (uint32_t hops = 0; w->base.n; hops++) {
         const struct sc_ast_window *next = NULL;
+        for (uint32_t i = 0; f->select && i < f->select->n_windows && !next; i++) /* Spark accepts no other spelling */
+            if (sc_str_eq(f->select->windows[i]->name, w->base)) next = f->select->windows[i];
         for (uint32_t i = 0; f->select && i < f->select->n_windows && !next; i++)
             if (sc_an_name_eq(f->an, f->select->windows[i]->name, w->base)) next = f->select->windows[i];
         if (!next && hops) return sc_error_at(SC_ERR(WINDOW_REFERENCE, {"windowName", sc_an_quote(f->an, &w->base, 1)}), w->at);

@@ -227,7 +227,7 @@ struct sc_error *sc_an_field(struct sc_frame *f, struct sc_typed *base, struct s
     }
     if (!s) return sc_error_at(SC_ERR(INVALID_EXTRACT_BASE, {"base", sc_an_sql(an, base->label)}, {"other", sc_an_type(an, t)}), at);
     for (uint32_t i = 0; i < s->n_fields; i++) {
-        if (!sc_an_name_eq(an, s->fields[i].name, name)) continue;
+        if (!sc_an_name_means(an, SC_NAMES(s->fields, s->n_fields, name), i, name)) continue;
         if (found != UINT32_MAX) {
             const char *field = sc_an_quote(an, &name, 1);
             return sc_error_at(SC_ERR(AMBIGUOUS_STRUCT_FIELDS, {"field", field}, {"count", SC_F("%d", 2)}), at);

@@ -76,7 +76,7 @@ static struct sc_error *default_of(struct sc_frame *f, const struct sc_routine *
 static struct sc_error *named(struct sc_frame *f, const struct sc_routine *r, const struct sc_ast_expr *x, uint32_t i, uint32_t *ret) {
     struct sc_str name = x->args[i]->name.parts[0];
     uint32_t k = 0;
-    while (k < r->n_params && !sc_str_ieq(r->params[k].name, name)) k++;
+    while (k < r->n_params && !sc_names_match(SC_NAMES(r->params, r->n_params, name), k, name)) k++;
     *ret = k;
     return k < r->n_params ? NULL
                            : sc_error_at(SC_ERR(UNKNOWN_PARAMETER, {"routineName", sc_an_quote(f->an, x->name.parts, x->name.n)},
@@ -137,9 +137,9 @@ struct sc_error *sc_an_arg(struct sc_frame *f, const struct sc_ast_expr *x, stru
     const struct sc_an_args *args = f->args;
     *found = false;
     if (!args) return NULL;
-    uint32_t skip = x->name.n > 1 && sc_str_ieq(x->name.parts[0], args->routine->name);
+    uint32_t skip = x->name.n > 1 && sc_name_eq(x->name.parts[0], args->routine->name);
     for (uint32_t i = 0; i < args->routine->n_params; i++) {
-        if (!sc_an_name_eq(f->an, args->routine->params[i].name, x->name.parts[skip])) continue;
+        if (!sc_an_name_means(f->an, SC_NAMES(args->routine->params, args->routine->n_params, name), i, x->name.parts[skip])) continue;
         *found = true;
         *ret = args->v[i];
         if (args->fresh[i].x && args->fresh[i].used) SC_TRY(resolve_anew(args, i, ret));

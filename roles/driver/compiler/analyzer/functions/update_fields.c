@@ -54,7 +54,8 @@ static struct sc_error *rebuild(const struct update *u, const struct sc_typed *b
     if (!to || !fields || !args)
         return sc_error_no_memory();
     for (uint32_t i = 0; i <= from->n_fields; i++) {
-        bool is_target = i == from->n_fields ? !found : sc_an_name_eq(an, from->fields[i].name, name);
+        bool is_target =
+            i == from->n_fields ? !found : sc_an_name_means(an, SC_NAMES(from->fields, from->n_fields, name), i, name);
         found |= is_target;
         if (is_target && value) {
             fields[n] = (struct sc_field){name, value->type, value->nullable};

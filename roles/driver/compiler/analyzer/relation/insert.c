@@ -22,7 +22,9 @@ static const char *quote(struct insert *x, struct sc_str name) { return sc_an_qu
 
 static uint32_t find(struct insert *x, struct sc_str name) {
     const struct sc_names names = SC_NAMES(x->to->columns, x->to->n, name);
-    uint32_t i = (x->an->types.case_sensitive ? sc_names_exact : sc_names_first)(x->an->a, &x->by_name, names, name);
+    uint32_t i = (x->an->types.case_sensitive ? sc_names_exact : sc_names_best)(x->an->a, &x->by_name, names, name);
+    for (uint32_t k = 0; i == names.n && k < names.n; k++) /* `SIRA` means `sıra`, though their lower cases differ */
+        if (sc_an_name_eq(x->an, x->to->columns[k].name, name)) i = k;
     return i < x->to->n ? i : NONE;
 }
 
@@ -243,7 +245,7 @@ static struct sc_error *assign(struct insert *x, uint32_t column, const struct s
 
 static uint32_t find_field(const struct insert *x, const struct sc_type *t, struct sc_str name) {
     uint32_t i = 0;
-    while (i < t->n_fields && !sc_an_name_eq(x->an, t->fields[i].name, name)) i++;
+    while (i < t->n_fields && !sc_an_name_means(x->an, SC_NAMES(t->fields, t->n_fields, name), i, name)) i++;
     return i;
 }
 

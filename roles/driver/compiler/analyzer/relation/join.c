@@ -56,7 +56,7 @@ struct key {
 
 static struct sc_error *find_key(struct sc_an *an, const struct sc_source *s, struct sc_str name, const char *side, struct sc_error_place at, uint32_t *ret) {
     for (uint32_t i = 0; i < s->n; i++)
-        if (!s->cols[i].hidden && sc_an_name_eq(an, s->cols[i].attr.name, name)) { /* the first of several, as in Spark */
+        if (!s->cols[i].hidden && sc_an_name_means(an, SC_NAMES(s->cols, s->n, attr.name), i, name)) { /* the first of several, as in Spark */
             *ret = i;
             return sc_an_no_measure(an, &s->cols[i], at);
         }

@@ -163,7 +163,8 @@ static struct sc_error *copy_expr(const struct sc_expr *e, void *ctx, const stru
 
 static bool find_field(const struct sc_an *an, const struct sc_schema *s, const struct sc_field *f, uint32_t *ret) {
     for (*ret = 0; *ret < s->n; ++*ret)
-        if (sc_an_name_eq(an, s->fields[*ret].name, f->name) && sc_type_eq(s->fields[*ret].type, f->type))
+        if (sc_an_name_means(an, SC_NAMES(s->fields, s->n, name), *ret, f->name) &&
+            sc_type_eq(s->fields[*ret].type, f->type))
             return true;
     return false;
 }

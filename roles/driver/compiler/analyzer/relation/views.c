@@ -28,9 +28,9 @@ static struct sc_error *changed(struct sc_an *an, const struct sc_fact *f, uint3
 /* The query's column for column i of the view: of several with its name, the one at the same place among them. */
 static uint32_t source_of(const struct sc_an *an, const struct sc_fact *f, uint32_t i, const struct sc_source *s) {
     uint32_t before = 0;
-    for (uint32_t k = 0; k < i; k++) before += sc_an_name_eq(an, f->promise[k].source, f->promise[i].source);
+    for (uint32_t k = 0; k < i; k++) before += sc_an_name_means(an, SC_NAMES(f->promise, i + 1, source), k, f->promise[i].source);
     for (uint32_t k = 0; k < s->n; k++)
-        if (sc_an_name_eq(an, s->cols[k].attr.name, f->promise[i].source) && before-- == 0) return k;
+        if (sc_an_name_means(an, SC_NAMES(s->cols, s->n, attr.name), k, f->promise[i].source) && before-- == 0) return k;
     /* The generated name of an expression may have been another in the release that stored the view. */
     if (s->n != f->n_view_columns) return UINT32_MAX;
     const struct sc_attr *now = &s->cols[i].attr;
@@ -61,7 +61,7 @@ struct sc_error *sc_an_promise(struct sc_an *an, const struct sc_fact *f, struct
     bool same = s->n == n;
     bool in_order = true; /* so far, the query's columns have the names that they had */
     for (uint32_t i = 0; i < n; i++) {
-        in_order = in_order && i < s->n && sc_an_name_eq(an, s->cols[i].attr.name, f->promise[i].source);
+        in_order = in_order && i < s->n && sc_an_name_means(an, SC_NAMES(s->cols, s->n, attr.name), i, f->promise[i].source);
         uint32_t from = in_order ? i : source_of(an, f, i, s);
         if (from == UINT32_MAX) return changed(an, f, i);
         const struct sc_expr *e = sc_an_column(an, &s->cols[from].attr);

@@ -5,11 +5,18 @@
 #include "relation.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 
-static uint32_t item_named(const struct sc_an *an, const struct sc_ast_select *s, struct sc_str name) {
-    uint32_t k = 0;
-    while (k < s->n_items && !sc_an_name_eq(an, s->items[k]->name.parts[0], name))
-        k++;
-    return k;
+/* The item that replaces column i, or s->n_items. Items yield to each other as columns do (sc_names_yield). */
+static uint32_t item_for(const struct sc_an *an, const struct sc_ast_select *s, struct sc_names columns, uint32_t i) {
+    uint32_t similar = s->n_items;
+    for (uint32_t k = 0; k < s->n_items; k++) {
+        const struct sc_str name = s->items[k]->name.parts[0];
+        if (!sc_an_name_means(an, columns, i, name))
+            continue;
+        if (sc_str_ieq(sc_names_at(columns, i), name))
+            return k;
+        similar = SC_MIN(similar, k);
+    }
+    return similar;
 }
 
 /* For each column of the result, the item that makes it; s->n_items for a column that is passed on. */
@@ -26,7 +33,7 @@ static struct sc_error *lay_out(struct sc_an *an, const struct sc_ast_select *s,
     if (!replaces || !ret->items)
         return sc_error_no_memory();
     for (; ret->n < in->n && !in->cols[ret->n].hidden; ret->n++) {
-        uint32_t k = ret->items[ret->n] = item_named(an, s, in->cols[ret->n].attr.name);
+        uint32_t k = ret->items[ret->n] = item_for(an, s, SC_NAMES(in->cols, in->n, attr.name), ret->n);
         if (k == s->n_items)
             continue;
         ret->repeats |= replaces[k];

@@ -1,6 +1,8 @@
 /* Spark's implicit conversions, ANSI and legacy. */
 #include "coerce.h"
 
+#include "base/names/name.h"
+
 static const struct sc_type *of(enum sc_type_id id) { return sc_type_of(id); }
 
 static const struct sc_type *made(struct sc_lattice *l, const struct sc_type *t) {
@@ -105,7 +107,7 @@ static const struct sc_type *nested(struct sc_lattice *l, const struct sc_type *
     for (uint32_t i = 0; i < x->n_fields; i++) {
         const struct sc_field *p = &x->fields[i], *q = &y->fields[i];
         bool named = x->id == SC_T_STRUCT && wider != sc_co_same_shape;
-        if (named && !(l->case_sensitive ? sc_str_eq(p->name, q->name) : sc_str_ieq(p->name, q->name))) return NULL;
+        if (named && !(l->case_sensitive ? sc_str_eq(p->name, q->name) : sc_name_eq(p->name, q->name))) return NULL;
         const struct sc_type *w = wider(l, p->type, q->type);
         if (!w) return NULL;
         bool nulls = may_null(p->type, w) || may_null(q->type, w), key = x->id == SC_T_MAP && i == 0;

@@ -76,7 +76,7 @@ static const struct sc_expr *pad(struct sc_arena *a, const struct sc_expr *e, co
 static bool has_padded_value(const struct sc_file_facts *file, const struct sc_field *column) {
     for (uint32_t i = 0; file->stats && i < file->schema.n; i++) {
         const struct sc_col_stats *stats = &file->stats[i];
-        if (!sc_str_ieq(file->schema.fields[i].name, column->name))
+        if (!sc_names_match(SC_NAMES(file->schema.fields, file->schema.n, name), i, column->name))
             continue;
         if (!stats->has_minmax)
             return stats->has_nulls && stats->nulls;

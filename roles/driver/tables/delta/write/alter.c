@@ -4,6 +4,8 @@
 #include "expressions.h"
 #include "files.h"
 
+#include "base/names/name.h"
+
 /* ---- properties ---- */
 
 static struct sc_error *give_row_ids(struct sc_delta_transaction *t) {
@@ -68,10 +70,15 @@ static struct sc_error *set_properties(struct sc_delta_transaction *t, const str
 /* ---- constraints ---- */
 
 static const struct sc_json_tree *find_constraint(const struct sc_delta_transaction *t, struct sc_str name) {
-    const struct sc_json_tree *p = t->properties.first;
-    while (p && !(name.n && sc_str_ieq(sc_delta_key_after(p->key, SC_DELTA_CONSTRAINTS), name)))
-        p = p->next;
-    return p;
+    const struct sc_json_tree *similar = NULL; /* yields as in sc_names_yield */
+    for (const struct sc_json_tree *p = t->properties.first; p && name.n; p = p->next) {
+        const struct sc_str own = sc_delta_key_after(p->key, SC_DELTA_CONSTRAINTS);
+        if (sc_str_ieq(own, name))
+            return p;
+        if (!similar && sc_name_lower_eq(own, name))
+            similar = p;
+    }
+    return similar;
 }
 
 static struct sc_error *add_constraint(struct sc_delta_transaction *t, const struct sc_ast_constraint *c) {
@@ -88,10 +95,9 @@ static struct sc_error *add_constraint(struct sc_delta_transaction *t, const str
                               &violations));
     if (!sc_str_eqc(violations, "0"))
         return SC_DELTA_ERR(t, NEW_CHECK_VIOLATED, SC_F("(" SC_STR_FMT ")", SC_STR_ARG(e.text)), violations.p);
-    char *key = sc_arena_printf(t->a, SC_DELTA_CONSTRAINTS SC_STR_FMT, SC_STR_ARG(c->name));
+    const struct sc_str lower = sc_name_lower(t->a, c->name);
+    const char *key = lower.p ? sc_arena_printf(t->a, SC_DELTA_CONSTRAINTS "%s", lower.p) : NULL;
     SC_TRY_ALLOC(key);
-    for (char *p = key; *p; p++)
-        *p = sc_lower(*p);
     t->operation = "ADD CONSTRAINT";
     SC_TRY(sc_delta_set_text(t->a, &t->parameters, "name", c->name));
     SC_TRY(sc_delta_set_text(t->a, &t->parameters, "expr", c->check));

@@ -1,4 +1,5 @@
 #include "columns.h"
+#include "base/names/name.h"
 #include "roles/common/formats/snapshot/data_file.h"
 #include "roles/driver/tables/columns.h"
 
@@ -121,12 +122,28 @@ struct sc_delta_column *sc_delta_child(struct sc_arena *a, struct sc_delta_colum
             parent->names.cap = 0;
             break;
         }
-    size_t at = parent->names.n ? sc_names_first(a, &parent->by_name,
-                                                 SC_NAMES(parent->names.v, (uint32_t)parent->names.n, key), name)
+    size_t at = parent->names.n ? sc_names_best(a, &parent->by_name,
+                                                SC_NAMES(parent->names.v, (uint32_t)parent->names.n, key), name)
                                 : 0;
-    while (at < all.n && !sc_str_ieq(all.v[at]->name, name)) /* only without memory for the index */
+    struct sc_delta_column *similar = NULL;
+    for (; at < all.n; at++) { /* more than one step only without memory for the index */
+        if (sc_str_ieq(all.v[at]->name, name))
+            return all.v[at];
+        if (!similar && sc_name_lower_eq(all.v[at]->name, name))
+            similar = all.v[at];
+    }
+    return similar;
+}
+
+bool sc_delta_is_duplicate(struct sc_arena *a, const struct sc_delta_column *c) {
+    struct sc_delta_column *parent = c->parent;
+    if (sc_delta_child(a, parent, c->name) != c) /* this also completes parent->names */
+        return true;
+    const struct sc_names names = SC_NAMES(parent->names.v, parent->names.n, key);
+    size_t at = names.n ? sc_names_first(a, &parent->by_name, names, c->name) : 0;
+    while (!sc_name_lower_eq(parent->children.v[at]->name, c->name)) /* only without memory for the index */
         at++;
-    return at < all.n ? all.v[at] : NULL;
+    return parent->children.v[at] != c;
 }
 
 struct sc_delta_column *sc_delta_column_find(struct sc_arena *a, struct sc_delta_column *row,

@@ -55,6 +55,8 @@ void sc_delta_column_rename(struct sc_delta_column *c, struct sc_str name);
 
 /* Case does not count. NULL: there is none. */
 struct sc_delta_column *sc_delta_child(struct sc_arena *a, struct sc_delta_column *parent, struct sc_str name);
+/* Whether a column before c in its struct has its name in any case. */
+bool sc_delta_is_duplicate(struct sc_arena *a, const struct sc_delta_column *c);
 struct sc_delta_column *sc_delta_column_find(struct sc_arena *a, struct sc_delta_column *row,
                                              const struct sc_ast_name *path);
 size_t sc_delta_position(struct sc_delta_columns list, const struct sc_delta_column *c); /* list.n: it is not there */

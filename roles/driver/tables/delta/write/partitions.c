@@ -1,5 +1,6 @@
 /* The partition values of files. */
 #include "files.h"
+#include "base/names/name.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
@@ -39,7 +40,7 @@ struct sc_error *sc_delta_set_partition(const struct sc_delta_transaction *t, st
         struct sc_option part;
         bool no_memory = false;
         if (!sc_partition_parse(t->a, sc_path_base(directories), &part.key, &part.value, &no_memory) ||
-            !sc_str_ieq(part.key, sc_delta_physical_name(c)))
+            !sc_name_lower_eq(part.key, sc_delta_physical_name(c)))
             return no_memory ? sc_error_no_memory()
                              : SC_DELTA_ERR(t, CONVERT_PARTITION, file->path.p, sc_delta_column_path(t->a, c));
         if (!part.value.n)

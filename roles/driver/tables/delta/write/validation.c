@@ -29,7 +29,7 @@ static struct sc_error *check_identity(const struct sc_delta_transaction *t, con
 }
 
 static struct sc_error *check_new_column(const struct sc_delta_transaction *t, const struct sc_delta_column *c) {
-    if (sc_delta_child(t->a, c->parent, c->name) != c)
+    if (sc_delta_is_duplicate(t->a, c))
         return t->change->kind == SC_CHANGE_SAVE ? SC_DELTA_COLUMN_ERR(t, DUPLICATE_COLUMNS, c)
                                                  : SC_ERR(COLUMN_EXISTS, {"columnName", sc_delta_column_path(t->a, c)});
     if (!sc_delta_is_mapped(t) && needs_mapping(c->name))

@@ -1,6 +1,7 @@
 /* The file sink, for a path or a table. A batch's files are moved into the directory, where nobody reads them until the
  * batch's entry in _spark_metadata names them; that entry also tells a restarted query that the batch is there. */
 #include "file_log.h"
+#include "base/names/name.h"
 #include "net/store/store.h"
 #include "overlap.h"
 #include "roles/common/conf/storage.h"
@@ -74,7 +75,7 @@ static struct sc_error *fit_column(struct sc_opt *o, const struct sc_table_colum
                                    struct sc_attr *ret, const struct sc_expr **ret_e) {
     const struct sc_attr *own = n->out;
     const struct sc_attr *end = n->out + n->n_out;
-    while (own < end && !sc_str_ieq(own->name, c->name))
+    while (own < end && !sc_names_match(SC_NAMES(n->out, n->n_out, name), (uint32_t)(own - n->out), c->name))
         own++;
     if (own < end && (!widens(own->type, c->type) || sc_type_eq(own->type, c->type))) {
         *ret = *own;
@@ -244,7 +245,7 @@ static struct sc_error *add_options(struct sc_arena *a, const struct sc_stream_s
 
 static bool has_column(const struct sc_ast_create *c, struct sc_str name, const struct sc_type *type) {
     for (uint32_t i = 0; i < c->n_columns; i++)
-        if (sc_str_ieq(c->columns[i].name, name))
+        if (sc_names_match(SC_NAMES(c->columns, c->n_columns, name), i, name))
             return !type || sc_type_eq(c->columns[i].type, type) || widens(c->columns[i].type, type);
     return false;
 }
@@ -284,7 +285,7 @@ static struct sc_error *mismatch(struct sc_run *x, const struct sc_table *t, con
 static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
     for (uint32_t i = 0; i < c->n_columns; i++) {
         uint32_t k = 0;
-        while (k < t->n_columns && !sc_str_ieq(t->columns[k].name, c->columns[i].name))
+        while (k < t->n_columns && !sc_name_lower_eq(t->columns[k].name, c->columns[i].name))
             k++;
         if (k == t->n_columns)
             return mismatch(x, t, SC_F("it has no column %s", TEXT(c->columns[i].name)));
@@ -302,7 +303,7 @@ static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_crea
     }
     bool is_same = c->n_partition == t->n_partition;
     for (uint32_t i = 0; is_same && i < c->n_partition; i++)
-        is_same = sc_str_ieq(c->partition[i]->name.parts[0], t->columns[t->n_columns - t->n_partition + i].name);
+        is_same = sc_name_lower_eq(c->partition[i]->name.parts[0], t->columns[t->n_columns - t->n_partition + i].name);
     return is_same || !c->n_partition ? NULL : mismatch(x, t, "partitionBy differs from the table's partitioning");
 }
 

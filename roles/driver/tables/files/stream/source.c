@@ -3,6 +3,7 @@
 #include "source.h"
 
 #include "base/map.h"
+#include "base/names/name.h"
 #include "base/remote.h"
 #include "base/uri.h"
 #include "file_log.h"
@@ -263,7 +264,8 @@ static uint32_t count_partition_columns(const struct sc_table *t, const struct s
     for (bool found = true; found && n + 1 < t->n_columns; n += found) {
         found = false;
         for (uint32_t i = 0; i < folders->n; i++)
-            found |= sc_str_ieq(folders->fields[i].name, t->columns[t->n_columns - 1 - n].name);
+            found |=
+                sc_names_match(SC_NAMES(t->columns, t->n_columns, name), t->n_columns - 1 - n, folders->fields[i].name);
     }
     return n;
 }

@@ -1,5 +1,6 @@
 #include "schema.h"
 
+#include "base/names/name.h"
 #include "roles/common/value/text.h"
 
 struct parser {
@@ -240,7 +241,8 @@ struct sc_iceberg_field *sc_iceberg_child(const struct sc_iceberg_field *parent,
         struct sc_iceberg_field *f = parent->children.v[i];
         if (sc_str_eq(f->name, name))
             return f;
-        similar = !similar && sc_str_ieq(f->name, name) ? f : similar;
+        if (similar ? sc_str_ieq(f->name, name) && !sc_str_ieq(similar->name, name) : sc_name_lower_eq(f->name, name))
+            similar = f; /* the first that does not yield (sc_names_yield) */
     }
     return similar;
 }

@@ -260,6 +260,20 @@ static void a_catalog_on_disk_survives_a_crash_at_any_step(void **state) {
     }
 }
 
+/* Release 0.1.0 renamed tables to any name. Their entries are filed under it, so they must keep their spelling. */
+static void stored_names_with_capitals_beyond_ascii_are_found(void **state) {
+    (void)state;
+    struct sc_table_set set = {0};
+    assert_null(sc_table_set_put(&set, &(struct sc_table){.schema = SC_STR("default"), .name = SC_STR("ÉTÉ")}, false, false));
+    assert_string_equal(sc_table_set_get(&set, SC_STR("été"))->name.p, "ÉtÉ");
+    assert_null(sc_table_set_put(&set, &(struct sc_table){.schema = SC_STR("default"), .name = SC_STR("été")}, false, false));
+    assert_string_equal(sc_table_set_get(&set, SC_STR("été"))->name.p, "été");
+    assert_true(sc_table_set_remove(&set, SC_STR("été")));
+    assert_false(sc_table_set_remove(&set, SC_STR("été")));
+    assert_string_equal(sc_table_set_get(&set, SC_STR("ÉTÉ"))->name.p, "ÉtÉ");
+    sc_table_set_free(&set);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_catalog_on_disk_survives_a_crash_at_any_step),
@@ -269,6 +283,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(schemas_are_merged_when_asked, setup, teardown),
         cmocka_unit_test_setup_teardown(folders_that_hold_a_column_add_it, setup, teardown),
         cmocka_unit_test_setup_teardown(threads_share_it, setup, teardown),
+        cmocka_unit_test(stored_names_with_capitals_beyond_ascii_are_found),
     };
     static const char *const made[] = {"a.csv", "b.csv", "many/1.csv", "many/2.csv", "many", "part/k=1/1.csv", "part/k=1", "part", ""};
     struct sc_arena a = {0};
