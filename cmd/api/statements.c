@@ -33,6 +33,14 @@ static struct sc_error *open_catalog(struct sc_client *c) {
     return sc_catalog_open(c->catalog, storage, sc_str_c(folder));
 }
 
+/* The text is borrowed, since it is empty until a cluster has accepted the application. */
+static struct sc_error *publish_app_id(struct sc_client *c) {
+    void *id = (void *)(uintptr_t)sc_engine_app_id(c->engine);
+    c->running.below = &c->conf;
+    if (sc_conf_explicit(&c->conf, "spark.app.id")) return NULL;
+    return sc_map_put(&c->running.mem, &c->running.values, SC_STR("spark.app.id"), id) ? NULL : sc_error_no_memory();
+}
+
 struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default_name, struct sc_session_env *ret) {
     const char *name = sc_conf_str(&c->conf, SC_K_APP_NAME), *user = getenv("USER");
     SC_TRY(sc_warnings_new(c->keeps_warnings ? NULL : stderr, &c->warnings));
@@ -43,11 +51,12 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
     SC_TRY(sc_local_cluster_configure(&c->conf));
     const struct sc_engine_options options = {name ? name : default_name, &c->bus, sc_warnings_sink(c->warnings), sc_interrupt_token(), c->uses_python};
     SC_TRY(sc_engine_start(&c->conf, &options, &c->engine));
+    SC_TRY(publish_app_id(c));
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
     SC_TRY(sc_footer_cache_new(4096, &c->files));
     *ret = (struct sc_session_env){.catalog = c->catalog, .runner = sc_engine_runner(c->engine), .storage = sc_stores_root(sc_engine_stores(c->engine)),
-                                   .files = c->files, .clock = sc_system_clock(), .conf = &c->conf, .user = sc_str_c(user ? user : "root"),
+                                   .files = c->files, .clock = sc_system_clock(), .conf = &c->running, .user = sc_str_c(user ? user : "root"),
                                    .warner = sc_warnings_sink(c->warnings), .memory = sc_engine_memory(c->engine)};
     return NULL;
 }
@@ -65,6 +74,7 @@ void sc_client_stop(struct sc_client *c, bool failed) {
     sc_engine_stop(c->engine, failed);
     sc_progress_free(c->progress);
     sc_warnings_free(c->warnings);
+    sc_conf_free(&c->running);
     sc_conf_free(&c->conf);
     *c = (struct sc_client){0};
 }

@@ -11,6 +11,7 @@
 /* A session with all that it needs: engine, catalog, caches. */
 struct sc_client {
     struct sc_conf conf;     /* set before sc_client_start */
+    struct sc_conf running;  /* what sessions see: spark.app.id above `conf`, which the engine's threads read */
     struct sc_bus bus;       /* subscribe before sc_client_start */
     bool keeps_warnings;     /* set before sc_client_start: they wait for sc_warnings_next instead of going to stderr */
     bool prefers_metastore;  /* set before sc_client_start: see metastore.h */

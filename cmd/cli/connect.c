@@ -109,7 +109,6 @@ static struct sc_error *start(struct server *s) {
     SC_TRY(sc_scratch_make(&s->mem, sc_engine_local_dir(s->client.engine), &s->scratch));
     s->options.scratch_dir = s->scratch.path;
     s->options.app = sc_engine_app(s->client.engine);
-    s->options.app_id = sc_engine_app_id(s->client.engine);
     s->options.serves_one_program = getenv("SPARKC_SERVES_ITS_PARENT") != NULL;
     SC_TRY(sc_connect_start(&s->options, &s->connect));
 

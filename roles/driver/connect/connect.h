@@ -11,9 +11,8 @@ struct sc_connect_options {
     struct sc_grpc_options listen; /* `handle`, `arg` and the limits are the server's to fill in */
     struct sc_session_env env;     /* of every session; all that it points to outlives the server */
     const char *scratch_dir;       /* an existing private directory, for artifacts */
-    const char *app_id;
-    struct sc_app *app;      /* whose executors get artifacts and report accumulators; may be NULL */
-    bool serves_one_program; /* whose plan IDs are unique: a session may use the DataFrames of another */
+    struct sc_app *app;            /* whose executors get artifacts and report accumulators; may be NULL */
+    bool serves_one_program;       /* whose plan IDs are unique: a session may use the DataFrames of another */
 };
 
 struct sc_connect;

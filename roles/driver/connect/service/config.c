@@ -44,8 +44,7 @@ static const char *client_default(const char *key) {
 }
 
 static const char *explicit_value(const struct answer *out, const char *key) {
-    const char *value = sc_session_explicit_setting(out->session, sc_str_c(key), !out->request->server->common_plans);
-    return !value && sc_str_eqc(sc_str_c(key), "spark.app.id") ? out->request->server->options.app_id : value;
+    return sc_session_explicit_setting(out->session, sc_str_c(key), !out->request->server->common_plans);
 }
 
 /* A setting that was renamed has the value of its older name until it is set itself. */

@@ -1,5 +1,6 @@
 /* A snapshot's summary. https://iceberg.apache.org/spec/#optional-snapshot-summary-fields */
 #include "private.h"
+#include "roles/common/conf/catalogs.h"
 
 enum count {
     DATA_FILES,
@@ -50,6 +51,28 @@ static const char *name_operation(enum sc_iceberg_operation operation, const uin
     return !added[DATA_FILES] ? "delete" : added[DELETE_FILES] || removed[DATA_FILES] ? "overwrite" : "append";
 }
 
+/* The first value of a key stays, so a user's property cannot falsify a count. */
+static struct sc_error *add_property(struct sc_arena *a, struct sc_json_tree *to, struct sc_str key,
+                                     struct sc_str value) {
+    return sc_json_member(to, key) ? NULL : sc_json_set(a, to, key, JK_STRING, value);
+}
+
+static struct sc_error *add_properties(struct sc_iceberg_transaction *t, struct sc_json_tree *to) {
+    const struct sc_conf *conf = &t->table.x->s->conf;
+    const struct sc_str app_id = sc_str_c(sc_conf_get(conf, "spark.app.id"));
+    struct sc_option *settings;
+    uint32_t n;
+    for (const struct sc_json_tree *own = t->summary.first; own; own = own->next)
+        SC_TRY(add_property(t->a, to, own->key, own->text));
+    SC_TRY(sc_conf_with_prefix(t->a, conf, SC_STR("spark.sql.iceberg.snapshot-property."), &settings, &n));
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY(add_property(t->a, to, settings[i].key, settings[i].value));
+    if (!app_id.n)
+        return NULL;
+    SC_TRY(add_property(t->a, to, SC_STR("spark.app.id"), app_id));
+    return add_property(t->a, to, SC_STR("app-id"), app_id);
+}
+
 void sc_iceberg_write_summary(struct sc_iceberg_transaction *t, const struct sc_iceberg_snapshot *parent,
                               struct sc_iceberg_entries removed_files, struct sc_buf *out) {
     uint64_t added[COUNTS] = {0}, removed[COUNTS] = {0};
@@ -73,9 +96,8 @@ void sc_iceberg_write_summary(struct sc_iceberg_transaction *t, const struct sc_
     sc_json_close(&own, '}');
     struct sc_json_tree holder = {JK_OBJECT};
     struct sc_error *e = sc_json_put_value(t->a, &holder, SC_STR("summary"), &own);
-    for (const struct sc_json_tree *more = t->summary.first; !e && more; more = more->next)
-        if (!sc_json_member(holder.first, more->key)) /* a user's property cannot falsify a count */
-            e = sc_json_set(t->a, holder.first, more->key, JK_STRING, more->text);
+    if (!e)
+        e = add_properties(t, holder.first);
     if (!e)
         sc_json_write_tree(t->a, out, "summary", holder.first);
     out->failed |= e != NULL;
