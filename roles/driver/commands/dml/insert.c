@@ -93,8 +93,16 @@ static struct sc_error *insert_directory(struct sc_run *x, const struct sc_ast_s
     return sc_run_write(x, plan, &o);
 }
 
-/* Those of a DataFrame's writer. The table's readers will not know them, so only options that leave the files readable
- * without them can act. */
+/* Spark's insertInto passes over this option, so there it must not widen what an overwrite deletes. */
+static struct sc_error *widens_overwrite(struct sc_run *x, const struct sc_ast_insert *in, const struct sc_option *given,
+                                         const struct sc_output *o, bool *ret) {
+    *ret = in->overwrite && in->query->body->kind == SC_R_RESOLVED && o->n_partition &&
+           sc_str_ieqc(given->key, "partitionOverwriteMode") && sc_str_ieqc(given->value, "static");
+    return *ret ? sc_run_overwrites_dynamically(x, o, ret) : NULL;
+}
+
+/* Those of a DataFrame's writer, or of INSERT … WITH. The table's readers will not know them, so only options that leave
+ * the files readable without them can act. */
 static struct sc_error *add_writer_options(struct sc_run *x, const struct sc_ast_insert *in, struct sc_output *o) {
     static const char *const harmless[] = {"compression", "codec", "maxRecordsPerFile", "partitionOverwriteMode"};
     for (uint32_t k = 0; k < in->n_options; k++) {
@@ -103,7 +111,12 @@ static struct sc_error *add_writer_options(struct sc_run *x, const struct sc_ast
         bool acts = sc_str_starts(given->key, SC_STR("parquet.")) || sc_is_file_system_key(given->key);
         for (size_t i = 0; i < SC_COUNTOF(harmless); i++)
             acts |= sc_str_ieqc(given->key, harmless[i]);
-        if (acts)
+        bool widens;
+        SC_TRY(widens_overwrite(x, in, given, o, &widens));
+        if (widens)
+            sc_warn(x->s->env.warner, "The option partitionOverwriteMode=static is ignored: as in Spark, insertInto keeps the other "
+                    "partitions of " SC_STR_FMT " unless spark.sql.sources.partitionOverwriteMode is static.", SC_STR_ARG(o->table->name));
+        else if (acts)
             SC_TRY(sc_options_append(x->a, &o->options, &o->n_options, given->key, given->value));
         else if (!own || !sc_str_eq(own->value, given->value))
             sc_warn(x->s->env.warner, "The option " SC_STR_FMT " is ignored: the existing table " SC_STR_FMT " is written with its own options.",

@@ -60,6 +60,10 @@ static struct sc_error *table(struct sc_parser *p, struct sc_ast_insert *s) {
     struct sc_ast_expr *e;
     sc_p_take_kw(p, SC_KW_TABLE);
     SC_TRY(sc_p_name(p, &s->name));
+    if (sc_p_is_kw(p, SC_KW_WITH) && sc_p_ahead(p, 1)->kind == SC_TK_LPAREN) { /* else the query begins with a CTE */
+        sc_p_next(p);
+        SC_TRY(sc_p_options(p, &s->options, &s->n_options));
+    }
     if (sc_p_words(p, "BY NAME REPLACE WHERE")) s->by_name = sc_p_take_kw2(p, SC_KW_BY, SC_KW_NAME);
     if (sc_p_take_kw2(p, SC_KW_REPLACE, SC_KW_WHERE)) {
         SC_TRY(sc_p_expr(p, &e));

@@ -4,6 +4,7 @@
 #include "replace.h"
 #include "roles/common/conf/flag.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/tables/snapshot/constants.h"
 #include "rows.h"
 
 struct insert {
@@ -11,6 +12,7 @@ struct insert {
     const struct sc_ast_insert *s;
     struct sc_delta_write_options o;
     bool defines;                    /* the query's columns become the table's */
+    bool renames;                    /* some of them are not named as their targets */
     struct sc_delta_column *rows;    /* the query's columns, and those that PARTITION gives a value */
     struct sc_delta_columns targets; /* of the query's first columns; the others go by name */
     sc_sql partition;                /* the condition that PARTITION stands for; may be NULL */
@@ -22,7 +24,6 @@ struct insert {
 /* The value that a partition column holds after it was given `value`. */
 static sc_sql as_stored(struct sc_arena *a, const struct sc_delta_column *c, sc_sql value) {
     const struct sc_type *sized = sc_delta_column_field(a, c, SC_DELTA_AS_SIZED).type;
-    value = sc_sql_cast(a, value, sc_delta_column_field(a, c, SC_DELTA_AS_ROWS).type);
     if (!sized || sized->id != SC_T_CHAR)
         return sized ? value : NULL;
     const sc_sql least = sc_sql_literal(a, SC_T_INT, (struct sc_value){.i = sized->length});
@@ -39,8 +40,8 @@ static struct sc_error *add_static_value(struct insert *in, const struct sc_ast_
         return NULL;
     const struct sc_field field = sc_delta_column_field(a, c, SC_DELTA_AS_ROWS);
     SC_TRY(sc_delta_column_add(a, in->rows, &field, false, &given));
-    given->value = part->value;
-    const sc_sql test = SC_SQL_CALL(a, "<=>", sc_sql_column(a, c->name), as_stored(a, c, part->value));
+    SC_TRY(sc_constant_of_partition(in->t->x, part, field.type, &given->value));
+    const sc_sql test = SC_SQL_CALL(a, "<=>", sc_sql_column(a, c->name), as_stored(a, c, given->value));
     SC_TRY_ALLOC(in->partition = in->partition ? SC_SQL_CALL(a, "and", in->partition, test) : test);
     return NULL;
 }
@@ -102,6 +103,7 @@ static struct sc_error *take_columns(struct insert *in) {
         struct sc_field field = from->declared ? *from->declared : (struct sc_field){0};
         struct sc_delta_column *c;
         field.name = i < in->targets.n ? in->targets.v[i]->name : from->name;
+        in->renames |= !sc_str_eq(field.name, from->name);
         field.type = sc_char_as_varchar(a, &in->t->x->s->conf, sc_run_declared_type(plan, i));
         SC_TRY(sc_delta_column_add(a, in->rows, &field, false, &c));
         if (!(in->t->features & SC_DELTA_BIT(COLUMN_DEFAULTS)))
@@ -129,13 +131,45 @@ static struct sc_error *check_layout(struct sc_delta_transaction *t) {
     return differs(given, t->clustering) ? SC_DELTA_ERR(t, CLUSTER_MISMATCH, NULL) : NULL;
 }
 
-/* As in Delta, SQL matches nested fields by position even BY NAME, unless the schema may evolve. */
+/* Has `from` all fields of `to`, in any order? If `exactly`, with the same spelling and the same types. */
+static bool has_fields(struct sc_arena *a, const struct sc_delta_column *to, struct sc_delta_column *from,
+                       bool exactly) {
+    if (!to->children.n || !from->children.n || to->type->id != from->type->id)
+        return !exactly || (sc_type_is_string(to->type) && sc_type_is_string(from->type)) ||
+               (to->children.n == from->children.n && sc_type_eq(to->type, from->type));
+    for (size_t i = 0; i < to->children.n; i++) {
+        const struct sc_delta_column *own = to->children.v[i];
+        struct sc_delta_column *given =
+            sc_delta_is_struct(to) ? sc_delta_child(a, from, own->name) : from->children.v[i];
+        if (!given || (exactly && !sc_str_eq(given->name, own->name)) || !has_fields(a, own, given, exactly))
+            return false;
+    }
+    return true;
+}
+
+/* Delta's casts take nested fields by position, and its writer takes them by name. It adds no casts to a query that
+ * already has the table's names and types. That BY NAME should depend on the types would only misplace values, so
+ * there the names count whenever all are present. */
+static bool matches_fields_by_name(const struct insert *in) {
+    struct sc_delta_transaction *t = in->t;
+    const struct sc_ast_insert *s = in->s;
+    if (in->defines || ((s->by_name || s->n_columns) && (t->change->is_of_dataframe || in->o.merges_schema)))
+        return true;
+    if (s->n_columns || in->renames)
+        return false;
+    SC_DELTA_EACH(given, in->rows->children) {
+        const struct sc_delta_column *own = sc_delta_child(t->a, t->row, given->name);
+        if (own && !has_fields(t->a, own, given, !s->by_name))
+            return false;
+    }
+    return true;
+}
+
 static struct sc_error *match_columns(struct insert *in) {
     struct sc_delta_transaction *t = in->t;
     const struct sc_delta_matching how = {
         .casts = t->change->kind == SC_CHANGE_INSERT,
-        .matches_fields_by_name =
-            (in->s->by_name || in->s->n_columns) && (t->change->is_of_dataframe || in->o.merges_schema),
+        .matches_fields_by_name = matches_fields_by_name(in),
         .evolves = in->o.merges_schema || in->defines,
     };
     if (in->defines)

@@ -5,6 +5,9 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/tables/snapshot/constants.h"
+
+#define OVERWRITE_MODE "spark.sql.sources.partitionOverwriteMode"
 
 /* .p NULL: neither is set. `setting` may be NULL. */
 static struct sc_str text_of(const struct sc_delta_transaction *t, const char *key, const char *setting) {
@@ -70,23 +73,55 @@ static struct sc_error *read_identity(struct sc_delta_transaction *t) {
     return NULL;
 }
 
+/* Spark plans a condition that is always true as none, so the overwrite may still be dynamic. */
+static struct sc_error *read_condition(const struct sc_delta_transaction *t, sc_sql *ret) {
+    const sc_sql given = *ret = t->change->insert->replace_where;
+    bool is_true;
+    if (!given || sc_ast_has_query(given))
+        return NULL;
+    const struct sc_type *row = sc_delta_column_field(t->a, t->row, SC_DELTA_AS_ROWS).type;
+    SC_TRY_ALLOC(row);
+    const struct sc_schema columns = {row->n_fields, (struct sc_field *)(uintptr_t)row->fields}; /* not written */
+    SC_TRY(sc_constant_is_true(t->x, given, columns, &is_true));
+    *ret = is_true ? NULL : given;
+    return NULL;
+}
+
+static bool has_static_partition(const struct sc_ast_insert *s) {
+    for (uint32_t i = 0; i < s->n_partition; i++)
+        if (s->partition[i].value)
+            return true;
+    return false;
+}
+
+/* Spark plans INSERT OVERWRITE and insertInto by the setting, before Delta sees the options. */
+static bool is_planned_as_dynamic(const struct sc_delta_transaction *t) {
+    const struct sc_table_change *c = t->change;
+    return c->kind == SC_CHANGE_INSERT && !c->insert->replace_where && !(c->is_of_dataframe && c->insert->by_name) &&
+           sc_str_ieqc(sc_str_c(sc_conf_get(&t->x->s->conf, OVERWRITE_MODE)), "dynamic");
+}
+
 static struct sc_error *read_replacement(const struct sc_delta_transaction *t, struct sc_delta_write_options *o) {
-    const sc_sql given = t->change->insert->replace_where;
+    sc_sql given;
+    SC_TRY(read_condition(t, &given));
     const struct sc_str text = text_of(t, "replaceWhere", NULL);
     const bool replaces_table = t->change->kind == SC_CHANGE_CREATE;
     const struct sc_str mode =
-        text_of(t, "partitionOverwriteMode",
-                given || text.p || replaces_table ? NULL : "spark.sql.sources.partitionOverwriteMode");
+        text_of(t, "partitionOverwriteMode", given || text.p || replaces_table ? NULL : OVERWRITE_MODE);
     if (mode.p && !sc_str_ieqc(mode, "static") && !sc_str_ieqc(mode, "dynamic"))
         return SC_DELTA_ERR(t, OPTION, "partitionOverwriteMode", "STATIC or DYNAMIC");
     o->is_dynamic = t->change->overwrites_partitions || sc_str_ieqc(mode, "dynamic");
+    if (!o->is_dynamic && !text.p && is_planned_as_dynamic(t)) {
+        warn_ignored(t, "partitionOverwriteMode", "the setting " OVERWRITE_MODE " is dynamic");
+        o->is_dynamic = true;
+    }
     o->predicate = (struct sc_delta_expression){SC_STR("WHERE"),
                                                 given && !t->change->is_of_dataframe
                                                     ? sc_str_sub(t->x->text, given->at.start, given->at.stop)
                                                 : text.p ? text
                                                          : SC_STR("the condition"),
                                                 given};
-    if (text.p && given)
+    if (text.p && (given || has_static_partition(t->change->insert)))
         return SC_DELTA_ERR(t, OPTION, "replaceWhere", "left out, since the write has its own condition");
     if ((text.p || given) && o->is_dynamic)
         return SC_DELTA_ERR(t, PREDICATE_DYNAMIC, NULL);

@@ -4,6 +4,7 @@
 #include "roles/common/value/text.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/tables/iceberg/define/define.h"
+#include "roles/driver/tables/snapshot/constants.h"
 
 #define PROPERTY_PREFIX "snapshot-property."
 
@@ -61,20 +62,38 @@ static struct sc_error *remove_matching(struct sc_iceberg_transaction *t) {
                : NULL;
 }
 
-static struct sc_error *choose_removal(struct sc_iceberg_transaction *t, sc_sql condition) {
+/* In Spark the API chooses the plan, and only INSERT OVERWRITE and insertInto look at the session's setting. */
+static bool is_planned_as_dynamic(const struct sc_iceberg_transaction *t) {
+    const struct sc_table_change *c = t->change;
+    const char *setting = sc_conf_get(&t->table.x->s->conf, "spark.sql.sources.partitionOverwriteMode");
+    if (c->overwrites_partitions)
+        return true;
+    if (c->kind != SC_CHANGE_INSERT || c->insert->replace_where || !sc_str_ieqc(sc_str_c(setting), "dynamic"))
+        return false;
+    return !c->is_of_dataframe || (!c->insert->by_name && t->table.metadata.spec->is_partitioned);
+}
+
+/* Iceberg's option only turns an overwrite of everything into a dynamic one. `condition` may be NULL. */
+static struct sc_error *is_dynamic_overwrite(struct sc_iceberg_transaction *t, sc_sql condition, bool *ret) {
     const struct sc_str option = sc_iceberg_write_option(t, "overwrite-mode");
-    const struct sc_str setting =
-        sc_str_c(sc_conf_get(&t->table.x->s->conf, "spark.sql.sources.partitionOverwriteMode"));
-    const struct sc_ast_insert *s = t->change->insert;
-    const bool is_dynamic =
-        t->change->overwrites_partitions ||
-        (!s->replace_where &&
-         sc_str_ieqc(option.p || t->change->kind != SC_CHANGE_INSERT ? option : setting, "dynamic"));
-    if (option.p && !sc_str_ieqc(option, "dynamic") && !sc_str_ieqc(option, "static"))
+    const bool asks = sc_str_ieqc(option, "dynamic");
+    if (option.p && !asks && !sc_str_ieqc(option, "static"))
         return SC_ICEBERG_ERR(&t->table, "overwrite", "the option overwrite-mode must be static or dynamic");
+    *ret = is_planned_as_dynamic(t) || (asks && !condition);
+    if (asks && !*ret)
+        SC_TRY(sc_constant_is_true(t->table.x, condition, t->table.metadata.schema->columns, ret));
+    if (option.p && asks != *ret)
+        sc_warn(t->table.x->reader.warner, "The option overwrite-mode is ignored: the write to %s replaces %s.",
+                t->table.name, *ret ? "the partitions that get rows" : "the rows that meet its condition");
+    return NULL;
+}
+
+static struct sc_error *choose_removal(struct sc_iceberg_transaction *t, sc_sql condition) {
+    bool is_dynamic;
+    SC_TRY(is_dynamic_overwrite(t, condition, &is_dynamic));
     t->operation = is_dynamic ? SC_ICEBERG_OVERWRITE : SC_ICEBERG_CHANGE;
-    t->arg = (void *)(uintptr_t)(s->replace_where ? s->replace_where : condition);
-    t->prepare = is_dynamic ? remove_partitions : t->arg ? remove_matching : sc_iceberg_remove_all;
+    t->arg = (void *)(uintptr_t)condition;
+    t->prepare = is_dynamic ? remove_partitions : condition ? remove_matching : sc_iceberg_remove_all;
     return is_dynamic ? sc_json_put_text(t->a, &t->summary, "replace-partitions", SC_STR("true")) : NULL;
 }
 
@@ -105,14 +124,42 @@ static struct sc_error *type_of_query(struct sc_iceberg_transaction *t, struct s
     return NULL;
 }
 
-static bool merges_schema(const struct sc_iceberg_transaction *t) {
-    const struct sc_ast_insert *s = t->change->insert;
+static bool accepts_any_schema(const struct sc_iceberg_transaction *t) {
+    return sc_iceberg_is_on(&t->table.metadata, "write.spark.accept-any-schema", false);
+}
+
+static bool asks_to_merge(const struct sc_iceberg_transaction *t) {
     struct sc_str option = sc_iceberg_write_option(t, "merge-schema");
     option = option.p ? option : sc_iceberg_write_option(t, "mergeSchema");
     option = option.p ? option : sc_str_c(sc_conf_get(&t->table.x->s->conf, "spark.sql.iceberg.merge-schema"));
-    return s->by_name &&
-           (s->evolves_schema || (sc_str_ieqc(option, "true") &&
-                                  sc_iceberg_is_on(&t->table.metadata, "write.spark.accept-any-schema", false)));
+    return sc_str_ieqc(option, "true");
+}
+
+static bool shares_a_name(const struct sc_iceberg_transaction *t, const struct sc_type *query) {
+    for (uint32_t i = 0; i < query->n_fields; i++)
+        if (sc_iceberg_child(&t->table.metadata.schema->root, query->fields[i].name))
+            return true;
+    return false;
+}
+
+/* Spark leaves the columns of a table that accepts any schema to Iceberg, which knows only their names. A query that
+ * has none of the table's names, such as VALUES, is refused there unless schemas merge, and goes by position here. */
+static struct sc_error *match_columns(struct sc_iceberg_transaction *t, struct sc_ast_insert *s) {
+    const bool is_open = accepts_any_schema(t) && !s->n_columns;
+    const bool merges = (s->by_name && s->evolves_schema) || (is_open && asks_to_merge(t));
+    struct sc_type query;
+    if (!merges && (!is_open || s->by_name))
+        return NULL;
+    SC_TRY(type_of_query(t, &query));
+    s->by_name = merges || shares_a_name(t, &query);
+    return merges ? sc_iceberg_merge_schema(&t->table, &query, &t->is_redefined) : NULL;
+}
+
+static struct sc_error *define_columns(struct sc_iceberg_transaction *t, struct sc_ast_insert *s) {
+    struct sc_type query;
+    s->by_name = false;
+    SC_TRY(type_of_query(t, &query));
+    return sc_iceberg_redefine(t, &query);
 }
 
 static struct sc_error *add_target(struct sc_iceberg_transaction *t, const struct sc_iceberg_field *f,
@@ -140,11 +187,11 @@ static struct sc_error *make_target(struct sc_iceberg_transaction *t, struct sc_
                                p->at);
         if (!p->value)
             continue;
-        const sc_sql test =
-            SC_SQL_CALL(t->a, "<=>", sc_sql_column(t->a, f->name), sc_sql_cast(t->a, p->value, f->type));
+        struct sc_ast_partition *own = &fixed[ret->n_partition++];
+        *own = *p;
+        SC_TRY(sc_constant_of_partition(t->table.x, p, f->type, &own->value));
+        const sc_sql test = SC_SQL_CALL(t->a, "<=>", sc_sql_column(t->a, f->name), own->value);
         SC_TRY_ALLOC(*ret_condition = *ret_condition ? SC_SQL_CALL(t->a, "and", *ret_condition, test) : test);
-        fixed[ret->n_partition] = *p;
-        SC_TRY_ALLOC(fixed[ret->n_partition++].value = sc_sql_cast(t->a, p->value, f->type));
         if (!sc_map_put(t->a, &is_fixed, f->name, f))
             return sc_error_no_memory();
     }
@@ -158,13 +205,11 @@ static struct sc_error *make_target(struct sc_iceberg_transaction *t, struct sc_
     return NULL;
 }
 
-static struct sc_error *plan_rows(struct sc_iceberg_transaction *t, bool defines, const struct sc_logical **ret,
-                                  sc_sql *ret_condition) {
+static struct sc_error *plan_rows(struct sc_iceberg_transaction *t, struct sc_ast_insert s,
+                                  const struct sc_logical **ret, sc_sql *ret_condition) {
     const struct sc_schema columns = t->table.metadata.schema->columns;
-    struct sc_ast_insert s = *t->change->insert;
     struct sc_sql_list items = {0};
     struct sc_target target;
-    s.by_name &= !defines;
     s.replace_where = NULL;
     SC_TRY(make_target(t, &s, &target, ret_condition));
     SC_TRY(analyze(t, s, &target, ret));
@@ -224,20 +269,21 @@ struct sc_error *sc_iceberg_insert(struct sc_iceberg_transaction *t) {
     const bool defines = t->is_new || t->change->kind == SC_CHANGE_CREATE;
     const struct sc_logical *plan;
     struct sc_iceberg_layout layout;
-    struct sc_type query;
+    struct sc_ast_insert matched = *s;
     sc_sql condition = NULL;
     if (s->if_not_exists)
         return SC_ERR(TABLE_OPERATION, {"tableName", t->table.name}, {"operation", "INSERT with IF NOT EXISTS"});
-    if (defines || merges_schema(t)) {
-        SC_TRY(type_of_query(t, &query));
-        SC_TRY(defines ? sc_iceberg_redefine(t, &query) : sc_iceberg_merge_schema(&t->table, &query, &t->is_redefined));
-    }
+    SC_TRY(defines ? define_columns(t, &matched) : match_columns(t, &matched));
     if (!defines && t->change->create)
         SC_TRY(sc_iceberg_check_layout(&t->table, t->change->create));
     SC_TRY(read_options(t, &layout));
-    SC_TRY(plan_rows(t, defines, &plan, &condition));
+    SC_TRY(plan_rows(t, matched, &plan, &condition));
     t->operation = SC_ICEBERG_APPEND;
-    if (!defines && (s->overwrite || s->replace_where))
-        SC_TRY(choose_removal(t, condition));
-    return sc_iceberg_write_rows(t, plan, layout);
+    if (s->overwrite && !defines)
+        SC_TRY(choose_removal(t, s->replace_where ? s->replace_where : condition));
+    SC_TRY(sc_iceberg_write_rows(t, plan, layout));
+    /* Whatever it removes, readers of appends must pass over it. */
+    if (s->overwrite && t->prepare != remove_partitions)
+        t->operation = t->added.n ? SC_ICEBERG_OVERWRITE : SC_ICEBERG_CHANGE;
+    return NULL;
 }

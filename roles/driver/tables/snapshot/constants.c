@@ -1,0 +1,53 @@
+#include "constants.h"
+
+#include "roles/common/expr/eval/program.h"
+#include "roles/driver/compiler/optimizer/optimizer.h"
+
+/* *ret NULL: the value is more than an expression, such as an aggregate. */
+static struct sc_error *analyze(struct sc_run *x, sc_sql value, const struct sc_expr **ret) {
+    const struct sc_ast_select select = {.n_items = 1, .items = &value};
+    const struct sc_ast_rel body = {.kind = SC_R_SELECT, .depth = value->depth, .at = value->at, .select = &select};
+    const struct sc_logical *plan;
+    SC_TRY(sc_run_analyze(x, &(struct sc_ast_query){.at = value->at, .depth = value->depth, .body = &body}, &plan));
+    *ret = plan->op == SC_L_PROJECT ? plan->exprs.exprs[0] : NULL;
+    return NULL;
+}
+
+struct sc_error *sc_constant_of_partition(struct sc_run *x, const struct sc_ast_partition *part,
+                                          const struct sc_type *type, sc_sql *ret) {
+    const struct sc_eval_env env = {.time_zone = x->env.time_zone};
+    const struct sc_expr *e;
+    struct sc_ast_expr *literal = SC_NEW(x->a, struct sc_ast_expr);
+    if (!type || !literal)
+        return sc_error_no_memory();
+    SC_TRY(analyze(x, part->value, &e));
+    if (e && !sc_type_eq(e->type, type)) {
+        if (e->type->id != SC_T_STRING)
+            SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, sc_type_of(SC_T_STRING), SC_ANSI));
+        if (!sc_type_eq(e->type, type))
+            SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, type, SC_ANSI));
+    }
+    struct sc_error *failure = e ? sc_expr_fold(x->a, e, &env, &e) : NULL;
+    if (!failure && (!e || e->kind != SC_X_LITERAL))
+        failure = SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a non-constant value in a PARTITION clause"});
+    if (failure)
+        return sc_error_at(failure, part->at);
+    *literal = (struct sc_ast_expr){.kind = SC_A_LITERAL, .depth = 1, .at = part->at, .type = type, .value = *e->value};
+    SC_TRY_ALLOC(*ret = sc_sql_cast(x->a, literal, type));
+    return NULL;
+}
+
+struct sc_error *sc_constant_is_true(struct sc_run *x, sc_sql condition, struct sc_schema columns, bool *ret) {
+    const struct sc_expr *e;
+    const struct sc_logical *rows;
+    struct sc_opt o;
+    *ret = false;
+    SC_TRY(sc_select_from(x, (struct sc_ast_rel){SC_R_LOCAL, .local = {columns}},
+                          (struct sc_ast_select){.n_items = 1, .items = &condition}, &rows));
+    if (rows->op != SC_L_PROJECT)
+        return NULL;
+    SC_TRY(sc_opt_init(&o, x->a, &x->env, rows));
+    SC_TRY(sc_opt_simplify(&o, rows->exprs.exprs[0], &e));
+    *ret = e->kind == SC_X_LITERAL && e->type->id == SC_T_BOOLEAN && !e->value->null && e->value->i;
+    return NULL;
+}
