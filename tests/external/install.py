@@ -49,6 +49,7 @@ INSTALLERS = {
     "upgrade": [released_binary],
     "versions": [check_versions.install],
     "wheel": [check_wheel.auditwheel],
+    "writers": [servers.delta_class_path, servers.delta_pyspark, servers.iceberg_class_path, servers.iceberg_pyspark],
     "kerberos": [yarn_cluster.class_path],
     "yarn": [yarn_cluster.class_path],
 }
