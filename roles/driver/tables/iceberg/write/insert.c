@@ -157,6 +157,9 @@ static struct sc_error *match_columns(struct sc_iceberg_transaction *t, struct s
 
 static struct sc_error *define_columns(struct sc_iceberg_transaction *t, struct sc_ast_insert *s) {
     struct sc_type query;
+    if (!t->is_new && sc_iceberg_write_option(t, "branch").n)
+        return SC_ICEBERG_ERR(&t->table, "replace",
+                              "with the option `branch` its main branch would be empty; overwrite the branch instead");
     s->by_name = false;
     SC_TRY(type_of_query(t, &query));
     return sc_iceberg_redefine(t, &query);
