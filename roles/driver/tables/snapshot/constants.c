@@ -28,10 +28,10 @@ struct sc_error *sc_constant_of_partition(struct sc_run *x, const struct sc_ast_
             SC_TRY_ALLOC(e = sc_expr_cast(x->a, e, type, SC_ANSI));
     }
     struct sc_error *failure = e ? sc_expr_fold(x->a, e, &env, &e) : NULL;
-    if (!failure && (!e || e->kind != SC_X_LITERAL))
-        failure = SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a non-constant value in a PARTITION clause"});
     if (failure)
         return sc_error_at(failure, part->at);
+    if (!e || e->kind != SC_X_LITERAL)
+        return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a non-constant value in PARTITION"}), part->at);
     *literal = (struct sc_ast_expr){.kind = SC_A_LITERAL, .depth = 1, .at = part->at, .type = type, .value = *e->value};
     SC_TRY_ALLOC(*ret = sc_sql_cast(x->a, literal, type));
     return NULL;
