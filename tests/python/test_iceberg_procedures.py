@@ -89,8 +89,15 @@ def test_compaction(call, tmp_path, version):
     assert values == sorted(values, reverse=True)
     assert (sql(SUMMARY), sql(lineage)) == before
     assert iceberg_peer.load(tmp_path / "db/t").scan().to_arrow().num_rows == 80000
-    with pytest.raises(PySparkException, match="zorder"):
-        call("rewrite_data_files", "sort_order => 'zorder(id, v)'")
+    size = sql(f"SELECT max(file_size_in_bytes) FROM {T}.data_files")[0]
+    small = f"options => map('target-file-size-bytes', '{size // 16}', 'rewrite-all', 'true')"
+    call("rewrite_data_files", "sort_order => 'zorder(id, v)'", small)
+    assert (sql(SUMMARY), sql(lineage)) == before
+    for corner in ("id < 20000", "v > 1300000000"):  # a fifth of the rows
+        assert 0 < sql(f"SELECT count(DISTINCT _file) FROM {T} WHERE p = 0 AND {corner}")[0] <= 9
+    assert sql(f"SELECT count(*) FROM {T}.data_files WHERE partition.p = 0")[0] >= 15
+    with pytest.raises(PySparkException, match="primitive"):
+        call("rewrite_data_files", "sort_order => 'zorder(id + 1)'")
 
 
 def test_expiry_keeps_what_refs_need(call, tmp_path):

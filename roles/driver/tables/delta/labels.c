@@ -5,21 +5,6 @@ static void *extended(struct sc_arena *a, const void *items, size_t n, size_t n_
     return copy && n ? memcpy(copy, items, n * size) : copy;
 }
 
-struct sc_error *sc_delta_label_file(struct sc_arena *a, const struct sc_str *names, const uint32_t *values, uint32_t n,
-                                     const struct sc_data_file **file) {
-    struct sc_delta_file *copy = extended(a, sc_delta_file_of(*file), 1, 0, sizeof *copy);
-    SC_TRY_ALLOC(copy);
-    struct sc_data_file *f = &copy->file;
-    SC_TRY_ALLOC(f->constants = extended(a, f->constants, f->n_constants, n, sizeof *f->constants));
-    for (uint32_t i = 0; i < n; i++) {
-        const char *text = sc_arena_printf(a, "%" PRIu32, values[i]);
-        SC_TRY_ALLOC(text);
-        f->constants[f->n_constants++] = (struct sc_option){names[i], sc_str_c(text)};
-    }
-    *file = f;
-    return NULL;
-}
-
 struct sc_error *sc_delta_add_label_column(struct sc_arena *a, struct sc_str name, struct sc_delta_metadata *m) {
     SC_TRY_ALLOC(m->schema.fields = extended(a, m->schema.fields, m->schema.n, 1, sizeof *m->schema.fields));
     SC_TRY_ALLOC(m->columns.children = extended(a, m->columns.children, m->schema.n, 1, sizeof *m->columns.children));

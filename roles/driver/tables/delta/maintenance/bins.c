@@ -71,7 +71,7 @@ static struct sc_error *find_cubes(struct sc_delta_optimization *o, struct sc_ma
         const struct sc_str id = sc_json_get_text(tags, SC_DELTA_CUBE_ID);
         if (id.n && !strcmp(f->clustering_provider, SC_DELTA_CLUSTERING_PROVIDER) &&
             sc_str_eq(sc_json_get_text(tags, SC_DELTA_CUBE_COLUMNS), o->cube_columns)) {
-            SC_TRY(sc_delta_group_file(a, cubes, id, &f->file));
+            SC_TRY(sc_data_files_group(a, cubes, id, &f->file));
             SC_TRY_ALLOC(sc_vec_push(a, &o->in_cubes, &f->file));
         } else if (!tags || o->t->change->maintenance->is_full) {
             SC_TRY_ALLOC(sc_vec_push(a, loose, &f->file));
@@ -116,16 +116,15 @@ static struct sc_error *add_bin(struct sc_delta_optimization *o, struct sc_data_
         SC_TRY_ALLOC(sc_vec_push(o->t->a, &o->t->removed, files.v[i]));
     }
     n_outputs = SC_MIN(n_outputs, rows);
-    const struct sc_delta_bin bin = {files, n_outputs ? (uint32_t)SC_MIN(n_outputs, (uint64_t)SC_REPARTITION_MAX) : 1,
-                                     rows};
-    return sc_vec_push(o->t->a, &o->bins, bin) ? NULL : sc_error_no_memory();
+    const struct sc_bin bin = {files, n_outputs ? (uint32_t)SC_MIN(n_outputs, (uint64_t)SC_REPARTITION_MAX) : 1, rows};
+    return sc_compaction_add(&o->compaction, bin);
 }
 
 static struct sc_error *pack_partition(struct sc_delta_optimization *o, struct sc_data_files files) {
     const uint64_t capacity = o->clusters  ? o->min_cube_bytes + o->min_cube_bytes / 2
                               : o->order.n ? UINT64_MAX
                                            : o->max_file_bytes;
-    const size_t n_before = o->bins.n;
+    const size_t n_before = o->compaction.bins.n;
     qsort(files.v, files.n, sizeof(const struct sc_data_file *), by_size);
     for (size_t first = 0, end; first < files.n; first = end) {
         uint64_t bytes = files.v[first]->size;
@@ -133,7 +132,7 @@ static struct sc_error *pack_partition(struct sc_delta_optimization *o, struct s
             bytes += files.v[end]->size;
         SC_TRY(add_bin(o, (struct sc_data_files){files.v + first, end - first}));
     }
-    o->n_partitions += o->bins.n > n_before;
+    o->n_partitions += o->compaction.bins.n > n_before;
     return NULL;
 }
 
@@ -144,7 +143,7 @@ struct sc_error *sc_delta_pack_bins(struct sc_delta_optimization *o) {
     for (size_t i = 0; i < chosen.n; i++) {
         struct sc_str key;
         SC_TRY(sc_delta_partition_key(o->t, chosen.v[i], &key));
-        SC_TRY(sc_delta_group_file(o->t->a, &partitions, key, chosen.v[i]));
+        SC_TRY(sc_data_files_group(o->t->a, &partitions, key, chosen.v[i]));
     }
     for (uint32_t i = 0; i < partitions.n; i++)
         SC_TRY(pack_partition(o, *(struct sc_data_files *)partitions.entries[i].value));

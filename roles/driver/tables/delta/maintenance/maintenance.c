@@ -3,14 +3,6 @@
 
 #include "roles/driver/compiler/parser/clauses.h"
 
-struct sc_error *sc_delta_group_file(struct sc_arena *a, struct sc_map *groups, struct sc_str key,
-                                     const struct sc_data_file *file) {
-    struct sc_data_files *files = sc_map_get(groups, key);
-    if (!files && (!(files = SC_NEW(a, struct sc_data_files)) || !sc_map_put(a, groups, key, files)))
-        return sc_error_no_memory();
-    return sc_vec_push(a, files, file) ? NULL : sc_error_no_memory();
-}
-
 struct sc_error *sc_delta_maintain(struct sc_run *x, const struct sc_table_change *change) {
     struct sc_delta_transaction t;
     struct sc_error *e = sc_delta_begin(x, change, &t);

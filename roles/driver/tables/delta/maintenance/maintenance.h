@@ -5,16 +5,13 @@
 #include "base/json_writer.h"
 #include "roles/common/conf/flag.h"
 #include "roles/driver/tables/delta/write/definition.h"
+#include "roles/driver/tables/snapshot/compaction.h"
 
 /* Each takes a transaction that has begun, commits what it must, and sets the statement's result. */
 struct sc_error *sc_delta_optimize(struct sc_delta_transaction *t); /* also REORG */
 struct sc_error *sc_delta_restore(struct sc_delta_transaction *t);
 struct sc_error *sc_delta_vacuum(struct sc_delta_transaction *t);
 struct sc_error *sc_delta_generate(struct sc_delta_transaction *t);
-
-/* Appends the file to the struct sc_data_files of that key. */
-struct sc_error *sc_delta_group_file(struct sc_arena *a, struct sc_map *groups, struct sc_str key,
-                                     const struct sc_data_file *file);
 
 /* sc_table_walk, which finds the change data and the partitions too, whatever their names. */
 struct sc_error *sc_delta_walk(const struct sc_delta_transaction *t, struct sc_str directory,

@@ -20,7 +20,7 @@ static struct sc_error *add_file(const struct sc_delta_transaction *t, struct sc
         sc_partition_put(&b, c->name, sc_delta_constant(file, c->name));
     }
     SC_TRY(sc_buf_finish(&b, t->a, &directory));
-    return sc_delta_group_file(t->a, directories, directory, file);
+    return sc_data_files_group(t->a, directories, directory, file);
 }
 
 static struct sc_error *write_manifest(const struct sc_delta_transaction *t, struct sc_str directory,

@@ -98,7 +98,7 @@ static void put_counts(struct sc_buf *b, const struct sc_delta_optimization *o) 
     sc_json_uint(b, "numFilesAdded", t->added.n);
     sc_json_uint(b, "numFilesRemoved", t->removed.n);
     sc_json_uint(b, "partitionsOptimized", o->n_partitions);
-    sc_json_uint(b, "numBins", o->bins.n);
+    sc_json_uint(b, "numBins", o->compaction.bins.n);
     sc_json_uint(b, "numBatches", 1);
     sc_json_uint(b, "totalConsideredFiles", o->considered.n);
     sc_json_uint(b, "totalFilesSkipped", o->considered.n - t->removed.n);

@@ -1,8 +1,10 @@
 #include "optimize.h"
 
 #include "roles/common/value/text.h"
+#include "roles/driver/tables/delta/labels.h"
 #include "roles/driver/tables/delta/write/expressions.h"
 #include "roles/driver/tables/delta/write/replace.h"
+#include "roles/driver/tables/delta/write/rows.h"
 
 #define FILE_BYTES ((int64_t)1 << 30)
 #define CUBE_BYTES (100 * FILE_BYTES)
@@ -116,10 +118,40 @@ static struct sc_error *tag_cube(const struct sc_delta_optimization *o) {
     return NULL;
 }
 
-static struct sc_error *rewrite(const struct sc_delta_optimization *o) {
+/* No bin of Delta's cuts a file by its rows. */
+static struct sc_error *scan(const struct sc_compaction *c, struct sc_data_files labelled, bool with_position,
+                             const struct sc_logical **ret) {
+    struct sc_delta_transaction *t = c->arg, reader = *t;
+    struct sc_sql_list hidden;
+    struct sc_ast_rel from;
+    (void)with_position;
+    SC_TRY(sc_delta_row_tracking_columns(t, &hidden));
+    for (uint32_t i = 0; i < SC_COMPACTION_LABELS; i++) {
+        SC_TRY(sc_delta_add_label_column(t->a, c->names[i], &reader.metadata));
+        SC_TRY(sc_sql_add(t->a, &hidden, sc_compaction_column(c, i)));
+    }
+    SC_TRY(sc_delta_rows_of(&reader, labelled, &from));
+    return sc_delta_select_stored(t, from, sc_sql_true(t->a), hidden, ret);
+}
+
+static struct sc_error *write_bins(struct sc_delta_optimization *o) {
+    struct sc_delta_transaction *t = o->t;
+    if (o->compaction.n_outputs > SC_REPARTITION_MAX)
+        return SC_DELTA_ERR(
+            t, NOT_ALLOWED,
+            SC_F("writing more than %" PRIu32 " files at once; select fewer partitions", SC_REPARTITION_MAX));
+    SC_DELTA_EACH(c, o->order)
+        SC_TRY_ALLOC(
+            sc_vec_push(t->a, &o->compaction.order, ((struct sc_order_column){sc_delta_value_of(t->a, c), c->type})));
+    SC_TRY(sc_compaction_plan(&o->compaction));
+    return sc_delta_write_files(t, o->compaction.plan,
+                                (struct sc_delta_output){t->table.options.v, (uint32_t)t->table.options.n});
+}
+
+static struct sc_error *rewrite(struct sc_delta_optimization *o) {
     o->t->operation = o->purges ? "REORG" : "OPTIMIZE";
     o->t->only_rearranges = true;
-    SC_TRY(sc_delta_rewrite_bins(o));
+    SC_TRY(write_bins(o));
     SC_TRY(sc_delta_check_row_count(o->t, o->t->removed, 0));
     if (o->clusters)
         SC_TRY(tag_cube(o));
@@ -128,16 +160,17 @@ static struct sc_error *rewrite(const struct sc_delta_optimization *o) {
 
 struct sc_error *sc_delta_optimize(struct sc_delta_transaction *t) {
     const struct sc_ast_maintenance *m = t->change->maintenance;
-    struct sc_delta_optimization o = {t, sc_delta_now_ms(t), .purges = m->action == SC_MAINTAIN_PURGE};
+    struct sc_delta_optimization o = {t, sc_delta_now_ms(t), .purges = m->action == SC_MAINTAIN_PURGE,
+                                      .compaction = {t->x, sizeof(struct sc_delta_file), scan, t}};
     SC_TRY(read_settings(&o));
     SC_TRY(o.purges ? sc_delta_set_text(t->a, &t->parameters, "applyPurge", SC_STR("true")) : choose_order(&o, m));
     if (t->clustering.n)
         SC_TRY(order_by_clustering(&o));
-    if (o.order.n > SC_DELTA_Z_BITS)
-        return SC_DELTA_ERR(t, NOT_ALLOWED, SC_F("an order by more than %u columns", SC_DELTA_Z_BITS));
+    if (o.order.n > SC_Z_ORDER_BITS)
+        return SC_DELTA_ERR(t, NOT_ALLOWED, SC_F("an order by more than %u columns", SC_Z_ORDER_BITS));
     SC_TRY(choose_partitions(&o, m->where));
     SC_TRY(sc_delta_pack_bins(&o));
-    if (o.bins.n)
+    if (o.compaction.bins.n)
         SC_TRY(sc_delta_end(t, rewrite(&o)));
     return sc_delta_report_optimization(&o);
 }

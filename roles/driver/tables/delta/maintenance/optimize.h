@@ -4,18 +4,10 @@
 
 #include "maintenance.h"
 
-#define SC_DELTA_Z_BITS 62u /* of a place on the curve; each column needs at least one */
-
 /* Files that were clustered together are a cube. Delta knows them by this provider and these tags. */
 #define SC_DELTA_CLUSTERING_PROVIDER "liquid"
 #define SC_DELTA_CUBE_ID "ZCUBE_ID"
 #define SC_DELTA_CUBE_COLUMNS "ZCUBE_ZORDER_BY"
-
-struct sc_delta_bin { /* files of one partition whose rows are merged */
-    struct sc_data_files files;
-    uint32_t n_outputs; /* 1 unless the rows are ordered */
-    uint64_t rows;      /* at most */
-};
 
 struct sc_delta_optimization {
     struct sc_delta_transaction *t;
@@ -27,15 +19,13 @@ struct sc_delta_optimization {
     double max_deleted_ratio;
     struct sc_data_files considered;
     /* After sc_delta_pack_bins. */
-    SC_VEC(struct sc_delta_bin) bins;
+    struct sc_compaction compaction;
     uint64_t n_partitions, n_cubes;
     struct sc_data_files in_cubes; /* of the considered files */
 };
 
 /* Their files become t->removed (bins.c). */
 struct sc_error *sc_delta_pack_bins(struct sc_delta_optimization *o);
-/* Writes t->added (rewrite.c). */
-struct sc_error *sc_delta_rewrite_bins(const struct sc_delta_optimization *o);
 /* For the history, and as the statement's result (metrics.c). */
 struct sc_error *sc_delta_add_optimize_metrics(struct sc_delta_transaction *t);
 struct sc_error *sc_delta_report_optimization(const struct sc_delta_optimization *o);

@@ -1,15 +1,16 @@
 #include "modify.h"
 #include "roles/common/formats/scan/origin.h"
 #include "roles/driver/tables/delta/labels.h"
+#include "roles/driver/tables/snapshot/compaction.h"
 
 #define OWN_ORIGIN_COLUMN SC_STR("__sparkc_metadata") /* a column of the table that would hide _metadata */
 
 struct sc_error *sc_delta_number_files(struct sc_delta_modify *m) {
     const struct sc_data_files live = sc_delta_live_files(&m->t);
-    const struct sc_str name = SC_ROW_FILE;
     for (uint32_t i = 0; i < live.n; i++) {
         SC_TRY_ALLOC(sc_vec_push(m->t.a, &m->numbered, live.v[i]));
-        SC_TRY(sc_delta_label_file(m->t.a, &name, &i, 1, &m->numbered.v[i]));
+        const struct sc_option number = {SC_ROW_FILE, sc_str_c(sc_arena_printf(m->t.a, "%" PRIu32, i))};
+        SC_TRY(sc_data_file_label(m->t.a, sizeof(struct sc_delta_file), &number, 1, &m->numbered.v[i]));
     }
     return NULL;
 }

@@ -4,6 +4,7 @@
 
 #include "expressions.h"
 #include "files.h"
+#include "roles/driver/tables/snapshot/checks.h"
 #include "roles/driver/tables/snapshot/row_change.h"
 
 /* Converts the plan's columns, as sc_delta_match has matched them, computes the missing ones, checks the rows and
@@ -28,15 +29,9 @@ struct sc_error *sc_delta_advance_identities(struct sc_delta_transaction *t, int
 
 sc_sql sc_delta_value_of(struct sc_arena *a, const struct sc_delta_column *c); /* which is in no collection */
 
-struct sc_delta_constraint {
-    enum sc_error_class cls;
-    const char *name;
-};
-
 struct sc_delta_checks {
     struct sc_delta_transaction *t;
-    SC_VEC(struct sc_delta_constraint) all;
-    struct sc_sql_list branches; /* of a CASE */
+    struct sc_row_checks list;
 };
 
 /* Makes the plan fail if a row violates a constraint of the table or the predicate, which may be NULL. */

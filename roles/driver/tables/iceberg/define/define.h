@@ -19,5 +19,8 @@ struct sc_error *sc_iceberg_check_layout(const struct sc_iceberg_table *t, const
 
 /* The provider's method. */
 struct sc_error *sc_iceberg_describe(struct sc_run *x, const struct sc_table *t, struct sc_table *ret);
+/* COLUMN_NOT_FOUND if the schema has none of that name. */
+struct sc_error *sc_iceberg_find_field(const struct sc_iceberg_table *t, const struct sc_iceberg_schema *s,
+                                       const struct sc_ast_name *name, struct sc_iceberg_field **ret);
 
 #endif

@@ -19,8 +19,6 @@ struct sc_error *sc_iceberg_store_schema(struct sc_iceberg_table *t, struct sc_i
 struct sc_iceberg_field *sc_iceberg_field_at(const struct sc_iceberg_schema *s, const struct sc_ast_name *name);
 struct sc_iceberg_field *sc_iceberg_field_at_path(struct sc_arena *a, const struct sc_iceberg_schema *s,
                                                   struct sc_str path);
-struct sc_error *sc_iceberg_find_field(const struct sc_iceberg_table *t, const struct sc_iceberg_schema *s,
-                                       const struct sc_ast_name *name, struct sc_iceberg_field **ret);
 /* Each appends to parent's children. In the second, the field and all below it but map keys are optional. */
 struct sc_error *sc_iceberg_declare_field(const struct sc_iceberg_table *t, struct sc_iceberg_field *parent,
                                           const struct sc_ast_column *c, struct sc_iceberg_field **ret);

@@ -2,13 +2,13 @@
  */
 #include "private.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/tables/iceberg/define/define.h"
 #include "roles/driver/tables/iceberg/write/deletes.h"
+#include "roles/driver/tables/snapshot/compaction.h"
 
 #define TARGET_BYTES ((int64_t)512 << 20)
 #define INPUT_FILES 5
 #define DELETE_RATIO 0.3
-#define FIRST_OUTPUT SC_STR("__sparkc_first_output")
-#define OUTPUT_ROWS SC_STR("__sparkc_output_rows") /* of the data file, for each of its outputs */
 
 enum option {
     TARGET,
@@ -30,9 +30,26 @@ struct rewrite {
     int64_t numbers[NUMBERS];
     bool takes_all, keeps_sequence;
     double delete_ratio;
-    struct sc_data_files chosen; /* with the two labels */
-    uint64_t n_outputs, bytes;
+    struct sc_compaction compaction;
+    uint64_t bytes;
 };
+
+static struct sc_error *scan(const struct sc_compaction *c, struct sc_data_files labelled, bool with_position,
+                             const struct sc_logical **ret) {
+    struct sc_iceberg_transaction *t = c->arg;
+    const struct sc_schema lineage = sc_iceberg_lineage(t);
+    struct sc_schema extra = {0, SC_NEW_N(t->a, struct sc_field, lineage.n + SC_COMPACTION_LABELS + 1)};
+    struct sc_ast_rel from;
+    SC_TRY_ALLOC(extra.fields);
+    for (uint32_t i = 0; i < lineage.n; i++)
+        extra.fields[extra.n++] = lineage.fields[i];
+    for (uint32_t i = 0; c->names[0].n && i < SC_COMPACTION_LABELS; i++)
+        extra.fields[extra.n++] = (struct sc_field){c->names[i], sc_type_of(SC_T_INT), true};
+    if (with_position)
+        extra.fields[extra.n++] = (struct sc_field){SC_ROW_POSITION, sc_type_of(SC_T_LONG), true};
+    SC_TRY(sc_iceberg_rows_of(t, labelled, extra, &from));
+    return sc_select_from(t->table.x, from, (struct sc_ast_select){0}, ret);
+}
 
 /* ---- options ---- */
 
@@ -67,8 +84,8 @@ static struct sc_error *begin(struct sc_iceberg_invocation *c, struct rewrite *r
     const struct sc_iceberg_metadata *m = &c->t.table.metadata;
     const struct sc_value *options = sc_iceberg_argument(c, "options");
     const int64_t target = sc_json_get_integer(m->properties, "write.target-file-size-bytes", TARGET_BYTES);
-    *r = (struct rewrite){c,     &c->t, {SC_MAX(target, 1), -1, -1, INPUT_FILES, INT64_MAX, m->spec->id},
-                          false, true,  DELETE_RATIO};
+    *r = (struct rewrite){c,    &c->t,        {SC_MAX(target, 1), -1, -1, INPUT_FILES, INT64_MAX, m->spec->id}, false,
+                          true, DELETE_RATIO, {c->t.table.x, sizeof(struct sc_iceberg_task), scan, &c->t}};
     for (uint32_t i = 0; !options->null && i + 1 < options->n_items; i += 2)
         SC_TRY(take_option(r, options->items[i].s, options->items[i + 1].null ? SC_STR("") : options->items[i + 1].s));
     r->numbers[TARGET] = SC_MIN(r->numbers[TARGET], INT64_MAX / 16);
@@ -88,11 +105,7 @@ static struct sc_error *group(struct sc_arena *a, const struct sc_data_file *fil
     if (spec_id < 0 || task->spec->id == spec_id)
         sc_iceberg_put_partition_key(&b, task->spec, task->entry->partition);
     SC_TRY(sc_buf_finish(&b, a, &key));
-    struct sc_data_files *files = sc_map_get(to, key);
-    return (files || ((files = SC_NEW(a, struct sc_data_files)) && sc_map_put(a, to, key, files))) &&
-                   sc_vec_push(a, files, file)
-               ? NULL
-               : sc_error_no_memory();
+    return sc_data_files_group(a, to, key, file);
 }
 
 static int64_t total_of(const struct sc_iceberg_transaction *t, const char *key) {
@@ -125,27 +138,35 @@ static bool is_worth_it(const struct rewrite *r, const struct sc_data_files *fil
            (files->n > 1 && ((int64_t)files->n >= r->numbers[INPUTS] || bytes > (double)r->numbers[TARGET]));
 }
 
-/* The files are laid end to end, and cut into outputs of equal size: a large one by its rows, the others whole. */
-static struct sc_error *choose(struct rewrite *r, const struct sc_data_files *files) {
-    struct sc_arena *a = r->t->a;
+static struct sc_error *add_bin(struct rewrite *r, struct sc_data_files files) {
     const uint64_t target = (uint64_t)r->numbers[TARGET];
-    uint64_t filled = target;
-    for (size_t i = 0; i < files->n; i++) {
-        const struct sc_data_file *f = files->v[i];
-        const uint64_t n_parts = SC_MAX((f->size + target / 2) / target, (uint64_t)1);
-        const bool is_first = n_parts > 1 || filled + f->size / 2 >= target;
-        filled = n_parts > 1 ? target : (is_first ? 0 : filled) + f->size;
-        r->n_outputs += is_first ? n_parts : 0;
-        r->bytes += f->size;
-        if (r->n_outputs > SC_REPARTITION_MAX)
-            return SC_ICEBERG_REFUSE(r->c, SC_F("it would write more than %" PRIu32 " files; select fewer with `where`",
-                                                SC_REPARTITION_MAX));
-        SC_TRY_ALLOC(sc_vec_push(a, &r->t->touched, f));
-        SC_TRY_ALLOC(sc_vec_push(a, &r->t->removed, sc_iceberg_task_of(f)->entry));
-        SC_TRY(sc_iceberg_label(a, FIRST_OUTPUT, sc_str_c(sc_arena_printf(a, "%" PRIu64, r->n_outputs - n_parts)), &f));
-        SC_TRY(sc_iceberg_label(a, OUTPUT_ROWS,
-                                sc_str_c(sc_arena_printf(a, "%" PRIu64, (uint64_t)f->rows / n_parts + 1)), &f));
-        SC_TRY_ALLOC(sc_vec_push(a, &r->chosen, f));
+    uint64_t bytes = 0, rows = 0;
+    for (size_t i = 0; i < files.n; i++) {
+        bytes += files.v[i]->size;
+        rows += (uint64_t)files.v[i]->rows;
+        SC_TRY_ALLOC(sc_vec_push(r->t->a, &r->t->touched, files.v[i]));
+        SC_TRY_ALLOC(sc_vec_push(r->t->a, &r->t->removed, sc_iceberg_task_of(files.v[i])->entry));
+    }
+    const uint64_t n_outputs =
+        files.n > 1 && !r->compaction.order.n ? 1 : SC_MAX((bytes + target / 2) / target, (uint64_t)1);
+    r->bytes += bytes;
+    if (r->compaction.n_outputs + n_outputs > SC_REPARTITION_MAX)
+        return SC_ICEBERG_REFUSE(
+            r->c, SC_F("it would write more than %" PRIu32 " files; select fewer with `where`", SC_REPARTITION_MAX));
+    return sc_compaction_add(&r->compaction, (struct sc_bin){files, (uint32_t)n_outputs, rows});
+}
+
+/* The files are laid end to end, and cut into outputs of equal size: a large one by its rows, the others whole. A
+ * Z-order is of the whole partition. */
+static struct sc_error *choose(struct rewrite *r, const struct sc_data_files *files) {
+    const uint64_t target = r->compaction.order.n ? UINT64_MAX : (uint64_t)r->numbers[TARGET];
+    for (size_t first = 0, end; first < files->n; first = end) {
+        uint64_t filled = files->v[first]->size;
+        for (end = first + 1; end < files->n && filled + files->v[end]->size / 2 < target &&
+                              files->v[end]->size - files->v[end]->size / 3 < target;
+             end++)
+            filled += files->v[end]->size;
+        SC_TRY(add_bin(r, (struct sc_data_files){files->v + first, end - first}));
     }
     return NULL;
 }
@@ -171,7 +192,23 @@ static struct sc_error *choose_all(struct rewrite *r) {
     return NULL;
 }
 
-static struct sc_error *choose_strategy(const struct rewrite *r, struct sc_iceberg_layout *ret) {
+static struct sc_error *choose_zorder(struct rewrite *r, const struct sc_ast_expr *call) {
+    const struct sc_iceberg_table *t = &r->t->table;
+    if (!call->n_args || call->n_args > SC_Z_ORDER_BITS)
+        return SC_ICEBERG_REFUSE(r->c, SC_F("zorder takes from 1 to %u columns", SC_Z_ORDER_BITS));
+    for (uint32_t i = 0; i < call->n_args; i++) {
+        struct sc_iceberg_field *f = NULL;
+        if (call->args[i]->kind == SC_A_COLUMN)
+            SC_TRY(sc_iceberg_find_field(t, t->metadata.schema, &call->args[i]->name, &f));
+        if (!f || f->children.n || f->type->id == SC_T_VARIANT || sc_iceberg_is_in_collection(f))
+            return SC_ICEBERG_REFUSE(r->c, "zorder takes only columns and fields of primitive types");
+        SC_TRY_ALLOC(
+            sc_vec_push(t->a, &r->compaction.order, ((struct sc_order_column){sc_iceberg_value_of(t->a, f), f->type})));
+    }
+    return NULL;
+}
+
+static struct sc_error *choose_strategy(struct rewrite *r, struct sc_iceberg_layout *ret) {
     const struct sc_value *strategy = sc_iceberg_argument(r->c, "strategy"),
                           *order = sc_iceberg_argument(r->c, "sort_order");
     const struct sc_iceberg_table *t = &r->t->table;
@@ -191,58 +228,40 @@ static struct sc_error *choose_strategy(const struct rewrite *r, struct sc_icebe
     SC_TRY(sc_parse(t->a, &t->x->s->conf, text, 0, &s, &end));
     ret->order = s->query;
     bool is_plain = end >= text.n && s->query->n_order && !s->query->limit && !s->query->offset;
+    const struct sc_ast_expr *first = is_plain ? s->query->order[0].expr : NULL;
+    if (first && s->query->n_order == 1 && first->kind == SC_A_CALL && sc_str_ieqc(first->name.parts[0], "zorder")) {
+        ret->distribution = SC_ICEBERG_AS_ORDERED;
+        ret->order = NULL;
+        return choose_zorder(r, first);
+    }
     for (uint32_t i = 0; i < s->query->n_order; i++)
         is_plain &= s->query->order[i].expr->kind == SC_A_COLUMN;
-    return is_plain ? NULL
-                    : SC_ICEBERG_LACKS(t, "a sort_order with zorder, with a transform, or with more than columns");
-}
-
-static struct sc_error *plan_rows(struct rewrite *r, bool packs, const struct sc_logical **ret) {
-    struct sc_arena *a = r->t->a;
-    const struct sc_schema lineage = sc_iceberg_lineage(r->t);
-    const struct sc_type *bigint = sc_type_of(SC_T_LONG);
-    struct sc_field extra[5] = {
-        {FIRST_OUTPUT, bigint, true}, {OUTPUT_ROWS, bigint, true}, {SC_ROW_POSITION, bigint, true}};
-    const uint32_t n_own = r->t->table.metadata.schema->columns.n, n_hidden = 3;
-    const sc_sql part = SC_SQL_CALL(a, "div", sc_sql_column(a, SC_ROW_POSITION), sc_sql_column(a, OUTPUT_ROWS));
-    const struct sc_ast_sort output = {
-        sc_sql_cast(a, SC_SQL_CALL(a, "+", sc_sql_column(a, FIRST_OUTPUT), part), sc_type_of(SC_T_INT))};
-    const struct sc_ast_repartition by_output = {SC_PARTITIONING_BY_ID, (uint32_t)r->n_outputs, 1, &output};
-    struct sc_sql_list items = {0};
-    struct sc_ast_rel from;
-    SC_TRY_ALLOC(output.expr);
-    memcpy(extra + n_hidden, lineage.fields, lineage.n * sizeof *extra);
-    SC_TRY(sc_iceberg_rows_of(r->t, r->chosen, (struct sc_schema){n_hidden + lineage.n, extra}, &from));
-    SC_TRY(sc_select_from(r->t->table.x, from, (struct sc_ast_select){.repartition = packs ? &by_output : NULL}, ret));
-    for (uint32_t i = 0; i < (*ret)->n_out; i++)
-        if (i < n_own || i >= n_own + n_hidden)
-            SC_TRY(sc_sql_add(a, &items, sc_sql_column(a, (*ret)->out[i].name)));
-    return sc_select(r->t->table.x, items, ret);
+    return is_plain ? NULL : SC_ICEBERG_LACKS(t, "a sort_order with a transform, or with more than columns or zorder");
 }
 
 /* With the sequence number of the snapshot that was read, later equality deletes still apply to the new files. */
 static struct sc_error *rewrite_data(struct rewrite *r) {
     struct sc_iceberg_transaction *t = r->t;
     struct sc_iceberg_layout layout;
-    const struct sc_logical *plan;
+    struct sc_compaction *c = &r->compaction;
     SC_TRY(choose_strategy(r, &layout));
     SC_TRY(choose_all(r));
-    if ((t->is_void = !r->chosen.n))
+    if ((t->is_void = !c->bins.n))
         return NULL;
-    layout.n_ranges = layout.distribution == SC_ICEBERG_RANGES ? (uint32_t)r->n_outputs : 0;
-    SC_TRY(plan_rows(r, !layout.n_ranges, &plan));
-    SC_TRY(sc_iceberg_write_rows(t, plan, layout));
+    layout.n_ranges = layout.distribution == SC_ICEBERG_RANGES ? (uint32_t)c->n_outputs : 0;
+    SC_TRY(layout.n_ranges ? scan(c, t->touched, false, &c->plan) : sc_compaction_plan(c));
+    SC_TRY(sc_iceberg_write_rows(t, c->plan, layout));
     t->allows_new_equalities = r->keeps_sequence;
     for (size_t i = 0; i < t->added.n && r->keeps_sequence; i++)
         ((struct sc_iceberg_entry *)(uintptr_t)t->added.v[i])->sequence = t->base->sequence;
-    return sc_iceberg_check_row_count(t, r->chosen, 0);
+    return sc_iceberg_check_row_count(t, t->touched, 0);
 }
 
 struct sc_error *sc_iceberg_rewrite_data_files(struct sc_iceberg_invocation *c) {
     struct rewrite r;
     SC_TRY(begin(c, &r));
     SC_TRY(sc_iceberg_end(&c->t, rewrite_data(&r)));
-    return sc_iceberg_add_result(c, (struct sc_value[]){{.i = (int64_t)r.chosen.n},
+    return sc_iceberg_add_result(c, (struct sc_value[]){{.i = (int64_t)c->t.touched.n},
                                                         {.i = (int64_t)c->t.added.n},
                                                         {.i = (int64_t)r.bytes},
                                                         {.i = 0},

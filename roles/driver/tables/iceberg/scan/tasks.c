@@ -3,6 +3,7 @@
 #include "base/calendar.h"
 #include "base/uuid.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/tables/snapshot/compaction.h"
 #include "roles/driver/tables/snapshot/row_change.h"
 #include "scan.h"
 
@@ -77,19 +78,7 @@ static struct sc_error *add_constants(struct sc_arena *a, struct sc_iceberg_task
 
 struct sc_error *sc_iceberg_label(struct sc_arena *a, struct sc_str name, struct sc_str text,
                                   const struct sc_data_file **task) {
-    const uint32_t n = (*task)->n_constants;
-    struct sc_iceberg_task *copy = SC_NEW(a, struct sc_iceberg_task);
-    struct sc_option *constants = SC_NEW_N(a, struct sc_option, n + 1);
-    if (!copy || !constants || !text.p)
-        return sc_error_no_memory();
-    *copy = *sc_iceberg_task_of(*task);
-    for (uint32_t i = 0; i < n; i++)
-        constants[i] = copy->file.constants[i];
-    constants[n] = (struct sc_option){name, text};
-    copy->file.constants = constants;
-    copy->file.n_constants++;
-    *task = &copy->file;
-    return NULL;
+    return sc_data_file_label(a, sizeof(struct sc_iceberg_task), &(struct sc_option){name, text}, 1, task);
 }
 
 /* ---- deletes ---- */

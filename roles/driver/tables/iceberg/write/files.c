@@ -9,6 +9,7 @@
 #include "roles/common/value/text.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/tables/files/write.h"
+#include "roles/driver/tables/snapshot/checks.h"
 
 #define TARGET_BYTES ((int64_t)512 << 20)
 #define SAMPLE_ROWS 100000 /* in fewer, the footers of files outweigh their rows */
@@ -280,12 +281,36 @@ static struct sc_error *make_output(struct job *job, uint32_t n_columns, struct 
     return sc_iceberg_parquet_options(t, &mapping, &ret->options, &ret->n_options);
 }
 
+/* ---- required fields ---- */
+
+static struct sc_error *require(struct sc_row_checks *k, const char *name, const struct sc_iceberg_field *f,
+                                const struct sc_field_step *inner) {
+    const struct sc_iceberg_field *parent = f->parent;
+    const struct sc_field_step step = {parent->type->id, f->name, .skips_null_struct = true, .inner = inner,
+                                       .is_key = f == parent->children.v[0]};
+    return parent->parent ? require(k, name, parent, &step)
+                          : sc_row_checks_add_not_null(k, (struct sc_row_check){SC_E_NOT_NULL_VIOLATED, name}, &step);
+}
+
+static struct sc_error *check_required(const struct sc_iceberg_transaction *t, struct sc_row_checks *k,
+                                       const struct sc_logical **plan) {
+    const struct sc_iceberg_schema *s = t->table.metadata.schema;
+    for (uint32_t i = 0; i < s->by_id.n; i++) {
+        const struct sc_iceberg_field *f = s->by_id.entries[i].value;
+        if (f->is_required && (f->parent->type->id != SC_T_MAP || f != f->parent->children.v[0]))
+            SC_TRY(require(k, sc_iceberg_field_path(t->a, f), f, NULL));
+    }
+    return sc_row_checks_apply(k, plan);
+}
+
 struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const struct sc_logical *plan,
                                        struct sc_iceberg_layout layout) {
     const struct sc_iceberg_field *lacking = t->table.metadata.schema->unsupported;
     const struct sc_str format = setting_of(t, "write-format", NULL, "write.format.default", "parquet");
     struct job job = {{publish, .may_forgo_leases = true}, t, layout};
+    struct sc_row_checks checks = {t->table.x};
     struct sc_output output;
+    const char *details;
     if (lacking)
         return SC_ICEBERG_LACKS(&t->table, SC_F("the type %s of %s", lacking->type_name.p, lacking->name.p));
     if (!sc_format_has(format, SC_FORMAT_TABLE_DATA))
@@ -299,8 +324,13 @@ struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const s
     job.layout.spec = layout.spec ? layout.spec : t->table.metadata.spec;
     SC_TRY(list_keys(&job));
     SC_TRY(make_output(&job, plan->n_out, &output));
-    SC_TRY(sc_iceberg_check_required(t, &plan));
+    SC_TRY(check_required(t, &checks, &plan));
     SC_TRY(distribute(&job, &plan));
     SC_TRY(add_directories(&job, &plan));
-    return sc_iceberg_explain_null(t, sc_run_write(t->table.x, plan, &output));
+    struct sc_error *e = sc_run_write(t->table.x, plan, &output);
+    const struct sc_row_check *violated = sc_row_checks_violated(&checks, e, &details);
+    if (!violated)
+        return e;
+    sc_error_free(e);
+    return SC_ERR(NOT_NULL_VIOLATED, {"name", violated->name}, {"tableName", t->table.name});
 }

@@ -18,7 +18,6 @@ void sc_iceberg_write_summary(struct sc_iceberg_transaction *t, const struct sc_
 
 /* ---- partitions.c ---- */
 
-sc_sql sc_iceberg_value_of(struct sc_arena *a, const struct sc_iceberg_field *f); /* which is in no collection */
 sc_sql sc_iceberg_transformed(struct sc_arena *a, struct sc_transform t, const struct sc_iceberg_field *source);
 /* What names the directory of a row's value of f. It loses nothing, so that the next function can read it back. */
 sc_sql sc_iceberg_directory_of(struct sc_arena *a, const struct sc_iceberg_partition_field *f);
@@ -29,13 +28,6 @@ struct sc_error *sc_iceberg_parse_partition(struct sc_arena *a, const struct sc_
 /* metrics.c: sets e's maps from what a writer has reported of the current schema's columns. */
 struct sc_error *sc_iceberg_take_metrics(const struct sc_iceberg_table *t, struct sc_str reported,
                                          struct sc_iceberg_entry *e);
-
-/* ---- required.c ---- */
-
-/* Makes the plan, which begins with the schema's columns, fail where a required field is null. */
-struct sc_error *sc_iceberg_check_required(struct sc_iceberg_transaction *t, const struct sc_logical **plan);
-/* Takes the error of that plan's job, or NULL, and returns the one to report. */
-struct sc_error *sc_iceberg_explain_null(const struct sc_iceberg_transaction *t, struct sc_error *e);
 
 /* files.c: Parquet's options, by the table's properties and the writer's options. */
 struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction *t,

@@ -103,6 +103,10 @@ struct sc_schema sc_iceberg_lineage(const struct sc_iceberg_transaction *t);
 struct sc_error *sc_iceberg_check_row_count(const struct sc_iceberg_transaction *t, struct sc_data_files copied,
                                             uint64_t n_new);
 
+/* ---- partitions.c ---- */
+
+sc_sql sc_iceberg_value_of(struct sc_arena *a, const struct sc_iceberg_field *f); /* which is in no collection */
+
 /* ---- insert.c ---- */
 
 /* Writes change->insert, and defines the table if it is new or replaced. It takes `prepare` for an overwrite. */

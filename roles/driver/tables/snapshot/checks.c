@@ -1,0 +1,58 @@
+#include "checks.h"
+
+#define RAISED "A row violates the table's constraint number "
+
+struct sc_error *sc_row_checks_add(struct sc_row_checks *k, struct sc_row_check check, sc_sql is_violated,
+                                   struct sc_sql_list details) {
+    struct sc_arena *a = k->x->a;
+    struct sc_sql_list message = {0};
+    SC_TRY(sc_sql_add(a, &message, sc_sql_string(a, sc_str_c(sc_arena_printf(a, RAISED "%zu: ", k->all.n)))));
+    for (size_t i = 0; i < details.n; i++)
+        SC_TRY(sc_sql_add(a, &message, details.v[i]));
+    SC_TRY_ALLOC(check.name ? sc_vec_push(a, &k->all, check) : NULL);
+    SC_TRY(sc_sql_add(a, &k->branches, is_violated));
+    return sc_sql_add(a, &k->branches,
+                      SC_SQL_CALL(a, "raise_error", sc_sql_node(a, SC_A_CALL, SC_STR("concat"), message.v, message.n)));
+}
+
+/* Is the field at the end of the path null somewhere in the value? */
+static sc_sql has_null(struct sc_arena *a, sc_sql value, const struct sc_field_step *step) {
+    if (!step)
+        return SC_SQL_CALL(a, "isnull", value);
+    if (step->container == SC_T_STRUCT) {
+        const sc_sql inner = has_null(a, SC_SQL(a, FIELD, step->name, value), step->inner);
+        return step->skips_null_struct ? SC_SQL_CALL(a, "and", SC_SQL_CALL(a, "isnotnull", value), inner) : inner;
+    }
+    if (step->container == SC_T_MAP)
+        value = SC_SQL_CALL(a, step->is_key ? "map_keys" : "map_values", value);
+    return SC_SQL_CALL(a, "exists", value,
+                       SC_SQL(a, LAMBDA, step->name, has_null(a, sc_sql_column(a, step->name), step->inner)));
+}
+
+struct sc_error *sc_row_checks_add_not_null(struct sc_row_checks *k, struct sc_row_check check,
+                                            const struct sc_field_step *path) {
+    struct sc_arena *a = k->x->a;
+    return sc_row_checks_add(k, check, has_null(a, sc_sql_column(a, path->name), path->inner), (struct sc_sql_list){0});
+}
+
+struct sc_error *sc_row_checks_apply(struct sc_row_checks *k, const struct sc_logical **plan) {
+    struct sc_arena *a = k->x->a;
+    if (!k->all.n)
+        return NULL;
+    SC_TRY(sc_sql_add(a, &k->branches, sc_sql_true(a)));
+    return sc_select_where(k->x, sc_sql_node(a, SC_A_CASE, SC_STR(""), k->branches.v, k->branches.n), plan);
+}
+
+const struct sc_row_check *sc_row_checks_violated(const struct sc_row_checks *k, const struct sc_error *e,
+                                                  const char **ret_details) {
+    for (; e; e = e->cause) {
+        const char *message = sc_error_param(e, SC_STR("errorMessage"));
+        char *rest;
+        if (!message || !sc_str_starts(sc_str_c(message), SC_STR(RAISED)))
+            continue;
+        const size_t i = strtoul(message + strlen(RAISED), &rest, 10);
+        *ret_details = rest + strspn(rest, ": ");
+        return i < k->all.n ? &k->all.v[i] : NULL;
+    }
+    return NULL;
+}
