@@ -123,7 +123,7 @@ static struct sc_error *read_replacement(const struct sc_delta_transaction *t, s
                                                 given};
     if (text.p && (given || has_static_partition(t->change->insert)))
         return SC_DELTA_ERR(t, OPTION, "replaceWhere", "left out, since the write has its own condition");
-    if ((text.p || given) && o->is_dynamic)
+    if ((text.p || given) && o->is_dynamic && (!t->snapshot || t->partition.n))
         return SC_DELTA_ERR(t, PREDICATE_DYNAMIC, NULL);
     if (replaces_table && t->snapshot && (text.p || o->is_dynamic))
         return SC_DELTA_ERR(t, NOT_ALLOWED, "keeping some rows when it is replaced; use an overwrite");
