@@ -13,9 +13,13 @@ $(SWEEP_BIN): $(SWEEP_OBJ) $(LIB_A)
 	$(Q)$(CC) $(CFLAGS) -no-pie -o $@ $^ $(SWEEP_WRAPPED:%=-Wl,--wrap=%) $(LDFLAGS) $(TEST_LDFLAGS) $(LIBS)
 
 .PHONY: sweep
-sweep: ## fail every allocation and file system call of small writes in turn; ONLY=name picks some
+sweep: ## fail every allocation, file system call and catalog call of small writes in turn; ONLY=name picks some, SWEEP_SECONDS=n samples
+ifneq ($(ONLY),catalogs)
 	@$(MAKE) --no-print-directory BUILD=$(BUILD)/sweep OPT='-O0 -g1 -include tests/fault/sweep/arena_faults.h' \
 	    $(BUILD)/sweep/tests/fault/sweep
-	$(BUILD)/sweep/tests/fault/sweep --arenas --only '$(ONLY)'
-	$(if $(filter-out catalogs,$(ONLY)),,@$(MAKE) --no-print-directory all $(BUILD)/connect-venv/ready; \
-	    SC_SWEEP=1 SC_TEST_DEADLINE=1200 tests/run.py --build $(BUILD) test_catalog_faults)
+	$(BUILD)/sweep/tests/fault/sweep --arenas --only '$(ONLY)' --seconds '$(or $(SWEEP_SECONDS),0)'
+endif
+ifeq ($(filter-out catalogs,$(ONLY)),)
+	@$(MAKE) --no-print-directory all $(BUILD)/connect-venv/ready
+	SC_SWEEP=1 SC_TEST_DEADLINE=1200 tests/run.py --build $(BUILD) test_catalog_faults
+endif

@@ -45,7 +45,9 @@ def all_checks(seed):
     for at in range(0, len(targets), FUZZ_TARGETS_TOGETHER):
         group = targets[at : at + FUZZ_TARGETS_TOGETHER]
         yield make(f"fuzz-{group[0]}-to-{group[-1]}", "fuzz", f"FUZZ={' '.join(group)}")
-    yield from map(make, ["asan", "tsan", "sweep", "mutations", "scale", "check-tpcds"])
+    for part in "files", "delta", "iceberg", "catalogs":
+        yield make(f"sweep-{part}", "sweep", f"ONLY={part}", f"SWEEP_SECONDS={RANDOM_SECONDS}")
+    yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds"])
     yield make("sim", "sim", "SEEDS=1000")
     yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")
     yield from (make(f"package-{name}", name) for name in ("deb", "wheel"))

@@ -70,6 +70,8 @@ SOURCES = [
     "spark.read.schema(SCHEMA).parquet(data + '/partitioned').select(COLUMNS)",
     "spark.read.parquet(data + '/nested').selectExpr('id', '$NESTED k', '$NESTED v', '<r.s|get(rs, 0).s> s')",
     "<rejoined(spark.read.parquet(data + '/sorted'))|through_views(spark, data + '/scattered', $N)>",
+    "spark.read.format('delta').load(data + '/delta')",
+    "spark.read.format('iceberg').load(data + '/iceberg')",
     "spark.read.csv(data + '/text', SCHEMA, header=True)",
     "spark.createDataFrame(table(range(0, <40|900|9000>, 3)), SCHEMA)",
     "spark.range(<900|0, 900, 1, 5|0, 3, 1, 4>)"
@@ -178,6 +180,16 @@ def write_tables(directory):
         csv.write_csv(scattered, directory / f"text/{n}.csv")
         (directory / f"partitioned/k={n}").mkdir(parents=True)
         parquet.write_table(table(ids).drop_columns("k"), directory / f"partitioned/k={n}/0.parquet")
+
+
+def write_table_formats(spark, directory):
+    """Several commits, and deleted rows that the files still hold."""
+    masks = {"delta": "'delta.enableDeletionVectors' = 'true'", "iceberg": "'write.delete.mode' = 'merge-on-read'"}
+    for using, mask in masks.items():
+        name, rows = f"{using}.`{directory / using}`", f"SELECT * FROM parquet.`{directory}/sorted`"
+        spark.sql(f"CREATE TABLE {name} USING {using} TBLPROPERTIES ({mask}) AS {rows} WHERE id < {FILE_ROWS}")
+        spark.sql(f"INSERT INTO {name} {rows} WHERE id >= {FILE_ROWS}")
+        spark.sql(f"DELETE FROM {name} WHERE id % 7 = 2")
 
 
 def joined(left, right, how):

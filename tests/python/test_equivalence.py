@@ -63,6 +63,7 @@ def engines(remote, tmp_path):
             server = stack.enter_context(connect_server("--master", master))
             sessions.append(SparkSession.builder.remote(server.url).create())
             stack.callback(sessions[-1].stop)
+        programs.write_table_formats(sessions[0], tmp_path)
         yield {
             "reference": Engine(sessions[0], tmp_path, 2048, excluded="*"),
             "threads": Engine(sessions[1], tmp_path, 64),

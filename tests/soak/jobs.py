@@ -8,7 +8,7 @@ import urllib.parse
 from pathlib import Path
 
 from cluster import Violation
-from drivers import Failed, Program, run_sql
+from drivers import KILLED, Failed, Program, run_sql
 from harness import WAIT_S, until
 
 LOCAL = {"spark.master": "local[1]"}
@@ -92,49 +92,49 @@ class Queries(Lane):
 
 
 class Writes(Lane):
-    """After a write that succeeds the table has the new rows; after any other, the old ones or the new ones."""
+    """A table of each format has the new rows or the old ones, as the write's outcome says."""
 
     kinds = ("append", "overwrite", "dynamic_overwrite")
     CATALOG = {"spark.sql.catalogImplementation": "hive"}
+    FORMATS = ("parquet", "delta", "iceberg")
 
     def __init__(self, cluster, rng):
         super().__init__(cluster, rng)
-        self.table = []
-        create = "CREATE TABLE t (id BIGINT, v BIGINT, p BIGINT) USING parquet PARTITIONED BY (p)"
-        run_sql(cluster, create, LOCAL | self.CATALOG, is_killable=False)
+        self.tables = {name: [] for name in self.FORMATS}
+        create = "CREATE TABLE {0} (id BIGINT, v BIGINT, p BIGINT) USING {0} PARTITIONED BY (p);"
+        run_sql(cluster, "".join(map(create.format, self.FORMATS)), LOCAL | self.CATALOG, is_killable=False)
 
     def run(self, kind):
-        data, first = Data(self.rng, 6000), self.rng.randint(0, 4)
+        data, first, name = Data(self.rng, 6000), self.rng.randint(0, 4), self.rng.choice(self.FORMATS)
         new = totals((first + k % 3, i * v) for i, k, v in data.rows())
-        after = self.apply(kind, new)
+        before, after = self.tables[name], self.apply(name, kind, new)
         rows = f"SELECT id, v, {first} + k % 3 FROM ({self.linger(f'{data.sql} DISTRIBUTE BY k')})"
-        sql = f"INSERT {'INTO' if kind == 'append' else 'OVERWRITE'} t {rows}"
+        sql = f"INSERT {'INTO' if kind == 'append' else 'OVERWRITE'} {name} {rows}"
         mode = {"spark.sql.sources.partitionOverwriteMode": "dynamic" if kind == "dynamic_overwrite" else "static"}
-        allowed = [after]
         try:
             run_sql(self.cluster, sql, self.settings() | self.CATALOG | mode)
-        except Failed:
-            allowed.append(self.table)
-            self.verify(sql, allowed)
+        except Failed as failed:
+            is_open = failed.outcome in (KILLED, "COMMIT_STATE_UNKNOWN", "INCOMPLETE_COMMIT")
+            self.verify(name, sql, [before, after] if is_open else [before])
             raise
-        self.verify(sql, allowed)
+        self.verify(name, sql, [after])
 
-    def apply(self, kind, new):
-        partitions = {p: [p, count, total] for p, count, total in self.table if kind != "overwrite"}
+    def apply(self, name, kind, new):
+        partitions = {p: [p, count, total] for p, count, total in self.tables[name] if kind != "overwrite"}
         for p, count, total in new:
             _, old_count, old_total = partitions.get(p, [p, 0, 0]) if kind == "append" else [p, 0, 0]
             partitions[p] = [p, old_count + count, old_total + total]
         return sorted(partitions.values())
 
-    def verify(self, sql, allowed):
+    def verify(self, name, sql, allowed):
         def read():
-            query = "SELECT p, count(*), sum(id * v) FROM t GROUP BY p ORDER BY p"
+            query = f"SELECT p, count(*), sum(id * v) FROM {name} GROUP BY p ORDER BY p"
             with contextlib.suppress(Failed):  # completing a commit requires disk space
                 return [run_sql(self.cluster, query, LOCAL | self.CATALOG, is_killable=False)]
 
-        (self.table,) = until("a readable table", read, 1)
-        if self.table not in allowed:
-            raise Violation(f"after {sql} the table has {self.table}, not one of {allowed}")
+        (self.tables[name],) = until("a readable table", read, 1)
+        if self.tables[name] not in allowed:
+            raise Violation(f"after {sql} the table has {self.tables[name]}, not one of {allowed}")
 
 
 class PySpark(Lane):

@@ -13,6 +13,7 @@
 
 #define STRIDE 1000003u /* a prime above any number of calls: a sweep that is cut short is spread over all of them */
 #define MODES 4u        /* memory or I/O, once or persistent */
+#define NAME_BYTES 64
 #define REPORTS_MAX 256
 #define PROBLEMS_MAX 40 /* end a sweep: each hang takes a whole deadline */
 
@@ -21,6 +22,7 @@ struct options {
     unsigned k, deadline_s;
     double seconds; /* for all sweeps; 0: no limit */
     bool requires_arenas;
+    unsigned n_sweeps; /* that `only` picks */
 };
 
 static double now_s(void) {
@@ -63,15 +65,20 @@ static void report(const char *name, const struct trial *trial) {
     print_stack("the problem:", &trial->stack);
 }
 
-static bool sweep(const struct scenario *scenario, enum inject_kind kind, bool is_persistent,
-                  const struct options *options, struct trial *trial) {
-    char name[64];
-    (void)snprintf(name, sizeof name, "%s/%s/%s", scenario->name, kind == INJECT_IO ? "io" : "memory",
-                   is_persistent ? "persistent" : "once");
-    if (!strstr(name, options->only))
+static bool is_picked(const struct scenario *scenario, unsigned mode, const struct options *options,
+                      char name[NAME_BYTES]) {
+    (void)snprintf(name, NAME_BYTES, "%s/%s/%s", scenario->name, mode / 2 ? "memory" : "io",
+                   mode % 2 ? "persistent" : "once");
+    return strstr(name, options->only) != NULL;
+}
+
+static bool sweep(const struct scenario *scenario, unsigned mode, const struct options *options, struct trial *trial) {
+    const enum inject_kind kind = mode / 2 ? INJECT_MEMORY : INJECT_IO;
+    const bool is_persistent = mode % 2;
+    char name[NAME_BYTES];
+    if (!is_picked(scenario, mode, options, name))
         return true;
-    const size_t n_sweeps = MODES * n_scenarios;
-    const double end = now_s() + options->seconds / (double)n_sweeps;
+    const double end = now_s() + options->seconds / (double)options->n_sweeps;
     *trial = (struct trial){.plan.kind = kind};
     trial_prepare(scenario, trial);
     const unsigned n_calls = trial->plan.calls;
@@ -136,9 +143,11 @@ int main(int argc, char **argv) {
     }
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     bool ok = true;
+    for (size_t i = 0; i < n_scenarios * MODES; i++)
+        options.n_sweeps += is_picked(&scenarios[i / MODES], i % MODES, &options, (char[NAME_BYTES]){0});
     for (size_t i = 0; i < n_scenarios; i++)
         for (unsigned mode = 0; mode < MODES; mode++)
-            ok &= sweep(&scenarios[i], mode / 2 ? INJECT_MEMORY : INJECT_IO, mode % 2, &options, trial);
+            ok &= sweep(&scenarios[i], mode, &options, trial);
     trial_remove(directory);
     return !ok;
 }
