@@ -66,6 +66,8 @@ def many_rows_in_order(s):
 def errors_have_class_and_state(s):
     assert s.sql("SELECT * FROM nowhere")[:2] == ("TABLE_OR_VIEW_NOT_FOUND", "42P01")
     assert s.sql("SELECT 1; SELECT 2")[0] == "INVALID_ARGUMENT"
+    assert s.sql("CREATE TEMP VIEW early AS SELECT 1; SELECT 2")[0] == "INVALID_ARGUMENT"
+    assert s.sql("TABLE early")[0] == "TABLE_OR_VIEW_NOT_FOUND"
     assert s.sql("SELECT 1 AS one").to_pylist() == [{"one": 1}]
 
 

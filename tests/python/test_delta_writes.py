@@ -280,3 +280,32 @@ def test_two_executors(remote, tmp_path):
     check_random_writes(remote, tmp_path, FEATURES)
     with pytest.raises(PySparkException, match="DELTA_NOT_NULL_CONSTRAINT_VIOLATED"):
         remote.sql(f"INSERT INTO delta.`{tmp_path}` (id) SELECT nullif(id, 9) FROM range(0, 100, 1, 4)")
+
+
+@pytest.mark.parametrize("using", ["delta", "iceberg"])
+def test_a_dataframe_outlives_a_new_field(spark, tmp_path, using):
+    name = f"{using}.`{tmp_path}/t`"
+    nested = "named_struct('x', id, 'y', -id)"
+    spark.sql(f"CREATE TABLE {name} USING {using} AS SELECT {nested} s, array({nested}) l FROM range(1, 2)")
+    spark.table(name).createOrReplaceTempView("before")  # the stock client itself keeps only the name
+    before = spark.table("before")
+    spark.sql(f"ALTER TABLE {name} ADD COLUMNS (s.w BIGINT FIRST, l.element.w BIGINT FIRST)")
+    spark.sql(f"INSERT INTO {name} SELECT s, array(s) FROM (SELECT named_struct('w', 9L, 'x', 2L, 'y', -2L) s)")
+    assert sorted((tuple(r.s), tuple(r.l[0])) for r in before.collect()) == [((1, -1), (1, -1)), ((2, -2), (2, -2))]
+    assert before.filter("s.x = 2").select("s.y").first()[0] == -2
+    spark.sql(f"REPLACE TABLE {name} USING {using} AS SELECT named_struct('x', 1L) s, array({nested}) l FROM range(1)")
+    with pytest.raises(PySparkException, match="dropped or changed"):
+        before.collect()
+
+
+def test_changes_beyond_the_last_commit(spark, tmp_path):
+    spark.sql(
+        f"CREATE TABLE delta.`{tmp_path}` USING delta TBLPROPERTIES (delta.enableChangeDataFeed = true) AS SELECT 1"
+    )
+    counts = {"'2100-01-01'": 0, "5": 0, "0, '2100-01-01'": 1}
+    queries = {f"SELECT * FROM table_changes_by_path('{tmp_path}', {bounds})": n for bounds, n in counts.items()}
+    for query in queries:
+        with pytest.raises(PySparkException):
+            spark.sql(query).count()
+    spark.conf.set("spark.databricks.delta.changeDataFeed.timestampOutOfRange.enabled", "true")
+    assert {query: spark.sql(query).count() for query in queries} == queries

@@ -305,3 +305,30 @@ def test_show_table_extended_lists_also_a_table_that_cannot_be_read(spark, call,
     assert lines[:5] == ["Catalog: ice", "Namespace: db", "Table: t", "Type: MANAGED", "Comment: orders"]
     assert lines[5:7] == [f"Location: file:{tmp_path}/db/t", "Provider: iceberg"]
     assert lines[-3:] == ["Schema: root", " |-- id: long (nullable = true)", " |-- day: date (nullable = true)"]
+
+
+def test_an_audit_branch_gets_what_names_no_other(spark, call):
+    sql = call.sql
+    sql(f"CREATE TABLE {T} USING iceberg TBLPROPERTIES ('write.wap.enabled' = 'true') AS SELECT 1 id")
+    sql(f"ALTER TABLE {T} CREATE BRANCH repair")
+    spark.conf.set("spark.wap.branch", "audit")
+    sql(f"INSERT INTO {T}.branch_repair VALUES (2)")
+    sql(f"INSERT INTO {T} VALUES (3)")
+    assert [sql(f"SELECT id FROM {T}.branch_{b} ORDER BY 1") for b in ("repair", "audit")] == [[1, 2], [1, 3]]
+    sql(f"REPLACE TABLE {T} USING iceberg AS SELECT 4 id")
+    assert sql(f"TABLE {T}.branch_audit") == [4]
+    spark.conf.unset("spark.wap.branch")
+    assert sql(IDS) == []
+    spark.conf.set("spark.wap.id", "later")
+    sql(f"REPLACE TABLE {T} USING iceberg AS SELECT 5 id")
+    spark.conf.unset("spark.wap.id")
+    assert sql(IDS) == []
+    call("publish_changes", "'later'")
+    assert sql(IDS) == [5]
+
+
+def test_drop_keeps_files_that_others_may_use(call, tmp_path):
+    append_each(call.sql, 1, clauses="TBLPROPERTIES ('gc.enabled' = 'false')")
+    before = files_of(tmp_path)
+    call.sql(f"DROP TABLE {T}")
+    assert call.sql("SHOW TABLES IN ice.db") == [] and files_of(tmp_path) == before != set()

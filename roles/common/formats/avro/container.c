@@ -105,6 +105,7 @@ struct sc_error *sc_avro_load(struct sc_table_file *f, const struct sc_cancel *c
 static bool inflate_block(struct sc_str from, struct sc_buf *to) {
     z_stream z = {.next_in = (Bytef *)(uintptr_t)from.p, .avail_in = (uInt)from.n};
     int r = inflateInit2(&z, -MAX_WBITS);
+    to->failed = r == Z_MEM_ERROR;
     if (r != Z_OK) return false;
     while (r == Z_OK) {
         unsigned char *out = sc_buf_reserve(to, 64 << 10);
@@ -116,6 +117,7 @@ static bool inflate_block(struct sc_str from, struct sc_buf *to) {
         if (r == Z_OK && !z.avail_in && z.avail_out) break;
     }
     inflateEnd(&z);
+    to->failed |= r == Z_MEM_ERROR;
     return r == Z_STREAM_END;
 }
 

@@ -29,7 +29,7 @@ struct sc_avro_header {
 struct sc_error *sc_avro_load(struct sc_table_file *f, const struct sc_cancel *cancel);
 
 const char *sc_avro_codec_name(unsigned codec); /* as files have it: "null", "zstandard" */
-/* The bytes of a block as they were before they were packed: from->p itself, or in `to`. False: they are damaged, or there is no memory. */
+/* The bytes of a block as they were before they were packed: from->p itself, or in `to`. False: they are damaged or, if `to` has failed, too large or there is no memory. */
 bool sc_avro_unpack(uint8_t codec, struct sc_str from, struct sc_buf *to, struct sc_str *ret);
 /* Appends them packed; `level` is for deflate, zstandard and xz. */
 struct sc_error *sc_avro_pack(uint8_t codec, int level, struct sc_str from, struct sc_buf *to);

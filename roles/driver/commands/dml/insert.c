@@ -190,7 +190,9 @@ struct sc_error *sc_run_insert(struct sc_run *x, const struct sc_ast_statement *
         SC_TRY_ALLOC(next);
         *next = *s;
         next->insert = *more;
-        SC_TRY(insert(x, next));
+        struct sc_error *e = insert(x, next);
+        if (e) sc_warn(x->s->env.warner, "The INSERT clauses before the one that has failed are committed.");
+        SC_TRY(e);
     }
     return NULL;
 }

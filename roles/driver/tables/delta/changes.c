@@ -1,5 +1,6 @@
 #include "changes.h"
 
+#include "roles/common/conf/flag.h"
 #include "roles/common/value/text.h"
 
 struct file_change { /* what one commit does to one path; each may be NULL */
@@ -226,6 +227,20 @@ struct sc_error *sc_delta_changes_of_snapshot(const struct sc_delta_log *log, co
 
 /* ---- the range ---- */
 
+static bool allows_late_bounds(const struct sc_delta_table *d) {
+    return sc_conf_flag(&d->x->s->conf, "spark.databricks.delta.changeDataFeed.timestampOutOfRange.enabled", false);
+}
+
+static struct sc_error *find_bound(struct sc_delta_table *d, struct sc_delta_point point,
+                                   enum sc_delta_rounding rounding, int64_t *ret) {
+    struct sc_error *e = sc_delta_table_version(d, point, rounding, ret);
+    if (!e || e->cls != SC_E_DELTA_TIMESTAMP_LATE || !allows_late_bounds(d))
+        return e;
+    sc_error_free(e);
+    *ret = d->latest->version + 1;
+    return NULL;
+}
+
 static struct sc_error *find_range(struct sc_delta_table *d, struct sc_delta_changes *ret) {
     const struct sc_param path = {"path", d->log.root.p};
     if (d->as_of.version.p || d->as_of.timestamp.p)
@@ -233,8 +248,13 @@ static struct sc_error *find_range(struct sc_delta_table *d, struct sc_delta_cha
     if (!d->start.version.p && !d->start.timestamp.p)
         return SC_ERR(DELTA_CHANGES_NO_START, path);
     SC_TRY(sc_delta_table_history(d));
-    SC_TRY(sc_delta_table_version(d, d->start, SC_DELTA_AT_OR_AFTER, &ret->start));
-    SC_TRY(sc_delta_table_version(d, d->end, SC_DELTA_AT_OR_BEFORE, &ret->end));
+    SC_TRY(find_bound(d, d->start, SC_DELTA_AT_OR_AFTER, &ret->start));
+    SC_TRY(find_bound(d, d->end, SC_DELTA_AT_OR_BEFORE, &ret->end));
+    if (ret->start > d->latest->version && allows_late_bounds(d)) {
+        ret->end = d->latest->version;
+        ret->start = ret->end + 1;
+        return NULL;
+    }
     const struct sc_param start = {"start", SC_F("%" PRId64, ret->start)};
     const bool is_between_commits = !d->start.version.p && !d->end.version.p && ret->end == ret->start - 1;
     if (ret->end != SC_DELTA_LATEST && ret->end < ret->start && !is_between_commits)
@@ -251,8 +271,10 @@ struct sc_error *sc_delta_find_changes(struct sc_delta_table *d, struct sc_delta
     const struct sc_delta_commit *commits;
     *ret = (struct sc_delta_changes){0};
     SC_TRY(find_range(d, ret));
-    SC_TRY(sc_delta_table_snapshot(d, ret->start, &first));
     ret->snapshot = d->latest;
+    if (ret->start > d->latest->version)
+        return NULL;
+    SC_TRY(sc_delta_table_snapshot(d, ret->start, &first));
     if (d->latest->metadata.is_mapped) /* as in Delta, since columns may have been renamed or dropped after the range */
         SC_TRY(sc_delta_table_snapshot(d, ret->end, &ret->snapshot));
     SC_TRY(sc_delta_commit_range(&d->log, ret->start, ret->end, &commits));

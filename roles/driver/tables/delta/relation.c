@@ -2,6 +2,7 @@
  * for both, below a projection that chooses. */
 #include "relation.h"
 
+#include "base/names/name.h"
 #include "roles/common/formats/scan/origin.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "statistics.h"
@@ -52,7 +53,7 @@ static struct sc_error *keep_partition(const struct sc_delta_table *d, const str
     for (const uint32_t *at = m->partition; at < m->partition + m->n_partition; at++) {
         const struct sc_statistics_column column = {NULL, m->columns.children[*at].physical_name,
                                                     m->schema.fields[*at].type};
-        if (!sc_str_ieq(m->schema.fields[*at].name, part.key))
+        if (!sc_names_match(SC_NAMES(m->schema.fields, m->schema.n, name), *at, part.key))
             continue;
         SC_TRY(sc_file_set_keep_partition(d->x->a, set, &column, part.value, d->zone));
         if (set->n_files || d->reads_changes)

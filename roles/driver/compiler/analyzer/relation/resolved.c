@@ -161,20 +161,31 @@ static struct sc_error *copy_expr(const struct sc_expr *e, void *ctx, const stru
     return error || *ret ? error : sc_error_no_memory();
 }
 
-static bool find_field(const struct sc_an *an, const struct sc_schema *s, const struct sc_field *f, uint32_t *ret) {
-    for (*ret = 0; *ret < s->n; ++*ret)
-        if (sc_an_name_means(an, SC_NAMES(s->fields, s->n, name), *ret, f->name) &&
-            sc_type_eq(s->fields[*ret].type, f->type))
-            return true;
-    return false;
+static bool find_field(const struct sc_an *an, const struct sc_schema *s, const struct sc_field *f, bool is_versioned,
+                       uint32_t *ret);
+
+/* Can a scan of a versioned table, which reads nested fields by name, still give the old type? */
+static bool still_has(const struct sc_an *an, const struct sc_field *was, const struct sc_field *now) {
+    const struct sc_type *old = was->type, *new = now->type;
+    const struct sc_schema fields = {new->n_fields, (struct sc_field *)(uintptr_t) new->fields}; /* not written */
+    if (now->nullable && !was->nullable)
+        return false;
+    if (!old->n_fields || old->id != new->id || old->udt.n || new->udt.n)
+        return sc_type_eq(old, new);
+    for (uint32_t i = 0, at; i < old->n_fields; i++)
+        if (old->id == SC_T_STRUCT ? !find_field(an, &fields, &old->fields[i], true, &at)
+                                   : !still_has(an, &old->fields[i], &new->fields[i]))
+            return false;
+    return true;
 }
 
-/* The types are equal. */
-static bool gains_nulls(const struct sc_field *was, const struct sc_field *now) {
-    for (uint32_t i = 0; i < was->type->n_fields; i++)
-        if (gains_nulls(&was->type->fields[i], &now->type->fields[i]))
+static bool find_field(const struct sc_an *an, const struct sc_schema *s, const struct sc_field *f, bool is_versioned,
+                       uint32_t *ret) {
+    for (*ret = 0; *ret < s->n; ++*ret)
+        if (sc_an_name_means(an, SC_NAMES(s->fields, s->n, name), *ret, f->name) &&
+            (is_versioned ? still_has(an, f, &s->fields[*ret]) : sc_type_eq(s->fields[*ret].type, f->type)))
             return true;
-    return now->nullable && !was->nullable;
+    return false;
 }
 
 /* Points a RELATION node at the files that its table has now. */
@@ -195,11 +206,12 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
     for (uint32_t i = 0; i < n->n_out; i++) {
         const struct sc_field *field = &was->schema.fields[n->relation.columns[i]];
         const bool is_metadata = sc_relation_is_metadata_column(was, n->relation.columns[i]);
-        const bool is_found = find_field(an, is_metadata ? &now->metadata_columns : &now->schema, field, &columns[i]) &&
+        const bool is_found = find_field(an, is_metadata ? &now->metadata_columns : &now->schema, field,
+                                         was->is_versioned && !is_metadata, &columns[i]) &&
                               (is_metadata || !sc_relation_is_metadata_column(now, columns[i]));
         if (is_metadata)
             columns[i] += now->first_metadata_column;
-        if (was->is_versioned && (!is_found || gains_nulls(field, &now->schema.fields[columns[i]])))
+        if (was->is_versioned && !is_found)
             return SC_ERR(DELTA_SCHEMA_CHANGED, {"column", sc_an_quote(an, &field->name, 1)}, {"tableName", name});
         if (!is_found)
             return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot read the table %s", name)},

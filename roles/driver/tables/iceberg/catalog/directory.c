@@ -100,7 +100,7 @@ struct sc_error *sc_iceberg_directory_load(struct sc_run *x, struct sc_iceberg_v
     }
 }
 
-struct sc_error *sc_iceberg_directory_remove(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory) {
+struct sc_error *sc_iceberg_directory_forget(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory) {
     struct sc_listing files;
     struct sc_str metadata;
     int64_t newest = -1;
@@ -115,7 +115,7 @@ struct sc_error *sc_iceberg_directory_remove(struct sc_arena *a, const struct sc
                 SC_TRY(s->remove(s->self, files.v[i].path));
         }
     }
-    return s->remove(s->self, directory);
+    return NULL;
 }
 
 /* ---- committing ---- */

@@ -10,8 +10,8 @@
 /* Has it a numbered metadata file? */
 struct sc_error *sc_iceberg_directory_is_table(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory,
                                                bool *ret);
-/* With all its files. After a crash it has its newest version, or is not a table. */
-struct sc_error *sc_iceberg_directory_remove(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory);
+/* Removes the numbered metadata files, and so the table. After a crash it has its newest version, or is not a table. */
+struct sc_error *sc_iceberg_directory_forget(struct sc_arena *a, const struct sc_storage *s, struct sc_str directory);
 /* These are pointer.h's functions, for a `v` that has its storage, and the directory as its path. */
 struct sc_error *sc_iceberg_directory_load(struct sc_run *x, struct sc_iceberg_version *v);
 struct sc_error *sc_iceberg_directory_swap(struct sc_run *x, struct sc_iceberg_swap *swap);

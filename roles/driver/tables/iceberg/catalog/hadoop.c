@@ -226,14 +226,36 @@ static struct sc_error *check_purge(struct sc_run *x, const struct sc_namespace 
     return NULL;
 }
 
+/* A table whose metadata is damaged can still be dropped. */
+static struct sc_error *shares_files(struct sc_run *x, struct sc_iceberg_version v, bool *ret) {
+    struct sc_str value = {0};
+    v.a = x->a;
+    struct sc_error *e = sc_iceberg_directory_load(x, &v);
+    if (!e)
+        e = sc_iceberg_version_property(x->a, &v, "gc.enabled", &value);
+    if (e && e->cls != SC_E_ICEBERG_METADATA)
+        return e;
+    sc_error_free(e);
+    *ret = value.n && !sc_str_ieqc(value, "true");
+    return NULL;
+}
+
 /* The directory is the catalog's entry, so it goes with or without PURGE, as in Iceberg. */
 static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                    bool purge) {
     struct sc_iceberg_version v = {0};
+    bool is_shared;
     SC_TRY(locate_table(x, ns, t->name, &v));
     if (purge)
         SC_TRY(check_purge(x, ns, v));
-    return sc_iceberg_directory_remove(x->a, v.storage, v.path);
+    SC_TRY(shares_files(x, v, &is_shared));
+    SC_TRY(sc_iceberg_directory_forget(x->a, v.storage, v.path));
+    x->txn.outcome = SC_COMMITTED;
+    if (!is_shared)
+        return sc_commit_report(SC_COMMITTED, x->reader.warner, v.storage->remove(v.storage->self, v.path));
+    sc_warn(x->reader.warner, "The files in " SC_STR_FMT " stay, since the table has gc.enabled=false.",
+            SC_STR_ARG(v.path));
+    return NULL;
 }
 
 static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,

@@ -5,8 +5,9 @@
 #include "roles/common/serde/avro/schema.h"
 #include "roles/common/value/text.h"
 
-#define UNPACKED_MAX ((size_t)1 << 30) /* bytes of one file */
-#define SKIPS_PER_BYTE 64u             /* values that take no bytes cannot make a file costly */
+#define UNPACK_STEP_MAX ((size_t)1 << 20) /* a buffer that fails so far below its limit lacks memory */
+#define UNPACKED_MAX ((size_t)1 << 30)    /* bytes of one file */
+#define SKIPS_PER_BYTE 64u                /* values that take no bytes cannot make a file costly */
 
 struct step { /* for one field of a record in the file */
     const struct sc_avro *type;
@@ -73,7 +74,7 @@ static struct sc_error *read_header(struct decoder *d) {
     if (d->codec == SC_AVRO_CODECS || d->codec == SC_AVRO_XZ)
         return invalid(d, "Iceberg does not use its compression codec");
     struct sc_error *e = sc_avro_parse(d->a, d->schema, &d->root.type);
-    return e ? sc_error_because(invalid(d, "its Avro schema is invalid"), e) : NULL;
+    return !e || e->cls == SC_E_OUT_OF_MEMORY ? e : sc_error_because(invalid(d, "its Avro schema is invalid"), e);
 }
 
 /* Makes d->r stand at a record, unless the file has ended. */
@@ -94,7 +95,10 @@ static struct sc_error *next_record(struct decoder *d, bool *ret) {
         const bool is_valid = sc_avro_unpack(d->codec, block, &unpacked, &block) && d->left >= 0 &&
                               (uint64_t)d->left <= block.n && (d->unpacked += block.n) <= UNPACKED_MAX;
         block = is_valid ? sc_arena_str(d->a, block) : block;
+        const bool has_no_memory = unpacked.failed && unpacked.n + UNPACK_STEP_MAX < SC_AVRO_BLOCK_MAX;
         sc_buf_free(&unpacked);
+        if (has_no_memory)
+            return sc_error_no_memory();
         if (!is_valid)
             return invalid(d, "a block is corrupt, or the file has more than 1 GiB");
         SC_TRY_ALLOC(block.p);

@@ -98,7 +98,7 @@ static struct sc_error *check_retention(const struct sc_iceberg_invocation *c) {
     for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
         int64_t number;
         if (!sc_parse_i64(sc_iceberg_property(&c->t.table.metadata, keys[i], "1"), false, &number) || number < 0)
-            return SC_ICEBERG_REFUSE(c, SC_F("its property %s must be a whole number that is not negative", keys[i]));
+            return SC_ICEBERG_REFUSE(c, SC_F("its property %s must be an integer that is not negative", keys[i]));
     }
     return NULL;
 }

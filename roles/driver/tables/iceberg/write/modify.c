@@ -222,6 +222,12 @@ static struct sc_error *end(struct sc_row_change *c, struct sc_error *failure) {
         sc_error_free(failure);
         failure = SC_ERR(MERGE_CARDINALITY, {"tableName", c->name});
     }
+    if (failure && failure->cls == SC_E_MODIFY_OVERFLOW && failure->cause) { /* Spark's own error says more */
+        struct sc_error *cause = failure->cause;
+        failure->cause = NULL;
+        sc_error_free(failure);
+        failure = cause;
+    }
     const struct sc_storage *s = m->t.table.version.storage;
     for (size_t i = 0; i < m->temporary.n; i++)
         sc_error_free(s->remove(s->self, m->temporary.v[i]));

@@ -275,7 +275,7 @@ static struct sc_error *record(struct producer *p, const struct sc_iceberg_snaps
 static struct sc_error *stage(struct sc_iceberg_transaction *t, bool *ret) {
     const struct sc_conf *conf = &t->table.x->s->conf;
     const struct sc_str id = sc_str_c(sc_conf_get(conf, "spark.wap.id"));
-    *ret = id.n && t->change->kind != SC_CHANGE_MAINTAIN && !t->is_new && !t->is_replaced &&
+    *ret = id.n && t->change->kind != SC_CHANGE_MAINTAIN &&
            sc_iceberg_is_on(&t->table.metadata, "write.wap.enabled", false);
     if (*ret && sc_str_c(sc_conf_get(conf, "spark.wap.branch")).n)
         return SC_ICEBERG_ERR(&t->table, "change", "only one of spark.wap.id and spark.wap.branch may be set");

@@ -1,3 +1,4 @@
+#include "base/names/name.h"
 #include "base/uuid.h"
 #include "private.h"
 #include "roles/common/storage/path.h"
@@ -122,7 +123,7 @@ static struct sc_error *columns_of(struct sc_arena *a, const struct sc_iceberg_m
     *ret = (struct sc_metastore_columns){0};
     for (uint32_t i = 0; m->schema && i < m->schema->columns.n; i++) {
         const struct sc_field *f = &m->schema->columns.fields[i];
-        struct sc_metastore_column c = {sc_arena_lower(a, f->name), .comment = f->comment};
+        struct sc_metastore_column c = {sc_name_lower(a, f->name), .comment = f->comment};
         bool is_known;
         SC_TRY(sc_external_hive_type(a, f->type, &c.type, &is_known));
         if (!is_known)
