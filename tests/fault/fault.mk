@@ -17,7 +17,7 @@ sweep: ## fail every allocation, file system call and catalog call of small writ
 ifneq ($(ONLY),catalogs)
 	@$(MAKE) --no-print-directory BUILD=$(BUILD)/sweep OPT='-O0 -g1 -include tests/fault/sweep/arena_faults.h' \
 	    $(BUILD)/sweep/tests/fault/sweep
-	$(BUILD)/sweep/tests/fault/sweep --arenas --only '$(ONLY)' --seconds '$(or $(SWEEP_SECONDS),0)'
+	$(BUILD)/sweep/tests/fault/sweep --arenas --only '$(ONLY)' --seconds '$(or $(SWEEP_SECONDS),0)' --seed '$(or $(SEED),0)'
 endif
 ifeq ($(filter-out catalogs,$(ONLY)),)
 	@$(MAKE) --no-print-directory all $(BUILD)/connect-venv/ready

@@ -46,7 +46,7 @@ def all_checks(seed):
         group = targets[at : at + FUZZ_TARGETS_TOGETHER]
         yield make(f"fuzz-{group[0]}-to-{group[-1]}", "fuzz", f"FUZZ={' '.join(group)}")
     for part in "files", "delta", "iceberg", "catalogs":
-        yield make(f"sweep-{part}", "sweep", f"ONLY={part}", f"SWEEP_SECONDS={RANDOM_SECONDS}")
+        yield make(f"sweep-{part}", "sweep", f"ONLY={part}", f"SWEEP_SECONDS={RANDOM_SECONDS}", f"SEED={seed}")
     yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds"])
     yield make("sim", "sim", "SEEDS=1000")
     yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")

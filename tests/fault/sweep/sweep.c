@@ -20,6 +20,8 @@
 struct options {
     const char *only;
     unsigned k, deadline_s;
+    unsigned last;  /* only so many calls at the end fail, which are those around the commit; 0: all */
+    unsigned seed;  /* where a sample begins */
     double seconds; /* for all sweeps; 0: no limit */
     bool requires_arenas;
     unsigned n_sweeps; /* that `only` picks */
@@ -81,7 +83,8 @@ static bool sweep(const struct scenario *scenario, unsigned mode, const struct o
     const double end = now_s() + options->seconds / (double)options->n_sweeps;
     *trial = (struct trial){.plan.kind = kind};
     trial_prepare(scenario, trial);
-    const unsigned n_calls = trial->plan.calls;
+    const unsigned n_calls = options->last ? SC_MIN(options->last, trial->plan.calls) : trial->plan.calls;
+    const unsigned n_before = trial->plan.calls - n_calls;
     if (!n_calls || (options->requires_arenas && !trial->plan.arena_calls)) {
         printf("not ok %s: its calls are not intercepted\n", name);
         return false;
@@ -90,7 +93,8 @@ static bool sweep(const struct scenario *scenario, unsigned mode, const struct o
     unsigned n_survived = 0;
     unsigned n_problems = 0;
     do {
-        const unsigned k = options->k ? options->k : (unsigned)((uint64_t)++n_run * STRIDE % n_calls) + 1;
+        const unsigned k =
+            options->k ? options->k : n_before + (unsigned)(((uint64_t)++n_run * STRIDE + options->seed) % n_calls) + 1;
         *trial = (struct trial){.plan = {.kind = kind, .fail_at = k, .is_persistent = is_persistent}};
         trial_run(scenario, trial, options->deadline_s);
         n_survived += trial->has_succeeded;
@@ -107,6 +111,8 @@ static bool parse(int argc, char **argv, struct options *ret) {
     static const struct option known[] = {{"only", required_argument, NULL, 'o'},
                                           {"seconds", required_argument, NULL, 's'},
                                           {"deadline", required_argument, NULL, 'd'},
+                                          {"last", required_argument, NULL, 'l'},
+                                          {"seed", required_argument, NULL, 'r'},
                                           {"arenas", no_argument, NULL, 'a'},
                                           {0}};
     *ret = (struct options){.only = "", .deadline_s = 300};
@@ -119,6 +125,10 @@ static bool parse(int argc, char **argv, struct options *ret) {
             ret->deadline_s = (unsigned)strtoul(optarg, NULL, 10);
         else if (option == 'k')
             ret->k = (unsigned)strtoul(optarg, NULL, 10);
+        else if (option == 'l')
+            ret->last = (unsigned)strtoul(optarg, NULL, 10);
+        else if (option == 'r')
+            ret->seed = (unsigned)strtoul(optarg, NULL, 10);
         else if (option == 'a')
             ret->requires_arenas = true;
         else
@@ -132,7 +142,8 @@ int main(int argc, char **argv) {
     char in_memory[] = "/dev/shm/sparkc-sweep-XXXXXX"; /* where fsync costs nothing */
     char on_disk[] = "/tmp/sparkc-sweep-XXXXXX";
     if (!parse(argc, argv, &options)) {
-        (void)fprintf(stderr, "usage: sweep [--only NAME] [-k CALL] [--seconds N] [--deadline SECONDS] [--arenas]\n");
+        (void)fprintf(stderr, "usage: sweep [--only NAME] [-k CALL] [--seconds N] [--last CALLS] [--seed N] "
+                              "[--deadline SECONDS] [--arenas]\n");
         return 2;
     }
     struct trial *trial = mmap(NULL, sizeof *trial, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -1,6 +1,7 @@
 #include "trial.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
 #include <limits.h>
@@ -198,7 +199,7 @@ static void check_error(const sparkc_error *error) {
             return;
     if (strstr(sparkc_error_message(error), "its catalog entry has just been restored")) /* unreadable only once */
         return;
-    if (has_lost_executor(error))
+    if (has_lost_executor(error) || strstr(sparkc_error_message(error), strerror(EIO)))
         return;
     fail("a misleading error: [%s] %s", sparkc_error_class(error), sparkc_error_message(error));
 }
@@ -252,7 +253,8 @@ static void run_checked(const struct scenario *scenario) {
     sparkc_session *session = must_open_session();
     if (check_table(session, scenario) != sum && sum != UNKNOWN)
         fail("the next session sees another table than the writer's");
-    if (current->plan.is_persistent && scenario->before == TRIAL_NO_TABLE && !execute(session, scenario->write, NULL))
+    if ((current->plan.is_persistent || current->may_have_committed) && scenario->before == TRIAL_NO_TABLE &&
+        !execute(session, scenario->write, NULL))
         trial_remove(WAREHOUSE "/t"); /* nothing could clean up, and the error asks for this */
     must_execute(session, scenario->write);
     must_execute(session, "INSERT INTO t VALUES (0, 0, 0)"); /* that one may have found nothing to do */

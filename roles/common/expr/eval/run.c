@@ -2,6 +2,8 @@
 #include <time.h>
 
 #include "nested.h"
+
+#include <errno.h>
 #include "roles/common/column/validate.h"
 #include "roles/common/expr/nullability.h"
 #include "pick.h"
@@ -60,7 +62,9 @@ static struct sc_error *explain(struct sc_run *r, const struct step *s, struct s
         r->gave_up = true;
         return SC_ERR(BATCH_MEMORY, {"rows", SC_F("%" PRIu32, n)}, {"limitBytes", SC_F("%zu", b->most)});
     }
-    if (e->cls == SC_E_VALUE_MEMORY || !s->e) return e;
+    const bool is_refused_by_system = errno == ENOMEM; /* the bank is asked first, so the value was within its limit */
+    errno = 0;
+    if (e->cls == SC_E_VALUE_MEMORY || !s->e || is_refused_by_system) return e;
     sc_error_free(e);
     return sc_error_at(SC_ERR(VALUE_MEMORY, {"functionName", SC_F("`%s`", name_of(s->e))}, {"limitBytes", SC_F("%zu", b->most)}), s->e->at);
 }

@@ -1,4 +1,6 @@
 #include "data_file.h"
+
+#include <errno.h>
 #include "roles/common/column/json.h"
 #include "roles/common/serde/forms.h"
 
@@ -24,10 +26,11 @@ struct sc_error *sc_data_file_schema(struct sc_arena *a, const struct sc_schema 
         return NULL;
     struct sc_schema *schema = SC_NEW(a, struct sc_schema);
     SC_TRY_ALLOC(*ret = schema);
+    errno = 0; /* the parser does not say why it fails */
     if (sc_schema_from_json(a, option->value, schema) && schema->n == rows->n &&
         have_same_shape(schema->fields, rows->fields, rows->n))
         return NULL;
-    return sc_option_bad(option, "it is not the schema of the rows");
+    return errno == ENOMEM ? sc_error_no_memory() : sc_option_bad(option, "it is not the schema of the rows");
 }
 
 static void put_bound(struct sc_buf *b, enum sc_phys phys, const struct sc_value *v) {

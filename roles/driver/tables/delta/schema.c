@@ -1,5 +1,7 @@
 /* A table's columns. Spark's types are parsed as everywhere; Delta's additions are in the metadata of fields. */
 #include "base/name_index.h"
+
+#include <errno.h>
 #include "metadata.h"
 #include "roles/common/column/json.h"
 #include "roles/driver/compiler/compile.h"
@@ -140,7 +142,10 @@ struct sc_error *sc_delta_parse_schema(struct sc_arena *a, struct sc_delta_metad
         return invalid(&p, "it has the unknown column mapping mode", mode);
     m->is_mapped &= m->reader_version >= 2; /* before that, it was a property like any other */
     SC_TRY(sc_json_tree_parse(a, text, &json));
+    errno = 0; /* the parser does not say why it fails */
     const struct sc_type *row = json ? sc_type_from_json(a, text) : NULL;
+    if (!row && errno == ENOMEM)
+        return sc_error_no_memory();
     if (!row || row->id != SC_T_STRUCT || row->udt.n)
         return invalid(&p, "it has invalid JSON or an unknown type in", SC_STR("schemaString"));
     SC_TRY(walk(&p, json, &row, &m->columns));
