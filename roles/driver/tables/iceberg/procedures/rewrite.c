@@ -192,6 +192,10 @@ static struct sc_error *choose_all(struct rewrite *r) {
     return NULL;
 }
 
+static bool is_zorder(const struct sc_ast_expr *e) {
+    return e->kind == SC_A_CALL && sc_str_ieqc(e->name.parts[0], "zorder");
+}
+
 static struct sc_error *choose_zorder(struct rewrite *r, const struct sc_ast_expr *call) {
     const struct sc_iceberg_table *t = &r->t->table;
     if (!call->n_args || call->n_args > SC_Z_ORDER_BITS)
@@ -228,11 +232,10 @@ static struct sc_error *choose_strategy(struct rewrite *r, struct sc_iceberg_lay
     SC_TRY(sc_parse(t->a, &t->x->s->conf, text, 0, &s, &end));
     ret->order = s->query;
     bool is_plain = end >= text.n && s->query->n_order && !s->query->limit && !s->query->offset;
-    const struct sc_ast_expr *first = is_plain ? s->query->order[0].expr : NULL;
-    if (first && s->query->n_order == 1 && first->kind == SC_A_CALL && sc_str_ieqc(first->name.parts[0], "zorder")) {
+    if (is_plain && s->query->n_order == 1 && is_zorder(s->query->order[0].expr)) {
         ret->distribution = SC_ICEBERG_AS_ORDERED;
         ret->order = NULL;
-        return choose_zorder(r, first);
+        return choose_zorder(r, s->query->order[0].expr);
     }
     for (uint32_t i = 0; i < s->query->n_order; i++)
         is_plain &= s->query->order[i].expr->kind == SC_A_COLUMN;
