@@ -32,6 +32,7 @@ STATEMENTS = {
     "alter": "ALTER TABLE {t} ADD COLUMN more INT",
     "rename": "ALTER TABLE {t} RENAME TO {t}_new",
     "drop": "DROP TABLE {t}",
+    "purge": "DROP TABLE {t} PURGE",
 }
 # The server, the catalog and namespace, the format, and the statements that it lacks.
 TABLES = [
@@ -40,7 +41,7 @@ TABLES = [
     *[("glue", "default", using, ("rename",)) for using in ("parquet", "delta")],
     ("glue", "ice.default", "iceberg", ()),
     ("rest", "ice.db", "iceberg", ()),
-    ("unity", "uc.db", "delta", ("alter", "rename")),
+    ("unity", "uc.db", "delta", ("alter", "rename", "purge")),
 ]
 CHANGES = ("create", "alter", "drop", "add", "Create", "Update", "Delete", "Batch", "POST", "DELETE")
 
@@ -126,6 +127,14 @@ def state_of(spark, name):
     return rows(name), rows(f"{name}_new")
 
 
+def follow_remedy(spark, name, message):
+    """Two changes take two calls, so the server's loss can leave one half done. The error must say what mends it."""
+    if "run MSCK REPAIR TABLE" in message and spark.catalog.tableExists(name):
+        spark.sql(f"MSCK REPAIR TABLE {name} SYNC PARTITIONS")
+    elif "drop one without PURGE" in message and None not in state_of(spark, name):
+        spark.sql(f"DROP TABLE {name}")
+
+
 def faults_of(calls, is_commit):
     """Only a commit to an Iceberg table can tell a conflict with its own repetition from one with a rival."""
     for k, call in enumerate(calls):
@@ -152,12 +161,13 @@ def test_what_is_reported_is_true(sites, kind, namespace, using, action):
         words = {"t": name, "using": using, "at": f"LOCATION '{directory / short}'" if kind == "unity" else ""}
         if action != "create":
             spark.sql(CREATE.format(**words))
-        server.calls, server.fault, reported = [], fault, None
+        server.calls, server.fault, reported, message = [], fault, None, ""
         try:
             spark.sql(STATEMENTS[action].format(**words))
         except PySparkException as e:
-            reported = e.getCondition()
+            reported, message = e.getCondition(), str(e)
         calls, server.calls, server.fault = server.calls, [], None
+        follow_remedy(spark, name, message)
         return reported, state_of(spark, name), calls
 
     try:

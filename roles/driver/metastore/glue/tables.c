@@ -150,11 +150,8 @@ static struct sc_error *drop_table(const struct sc_metastore *m, const struct sc
 }
 
 /* Glue cannot rename, so the table gets a second entry and loses the first. */
-static struct sc_error *rename_table(const struct sc_metastore *m, const struct sc_metastore_table *from,
-                                     const struct sc_metastore_table *to) {
-    if (from->partition_keys.n || sc_str_ieqc(from->type, SC_METASTORE_MANAGED))
-        return SC_ERR(TABLE_OPERATION, {"tableName", sc_metastore_table_name(m, from->database, from->name)},
-                      {"operation", "RENAME in Glue, since it is managed or has partitions"});
+static struct sc_error *move_entry(const struct sc_metastore *m, const struct sc_metastore_table *from,
+                                   const struct sc_metastore_table *to) {
     enum sc_commit_outcome created = SC_NOT_COMMITTED, dropped = SC_NOT_COMMITTED;
     SC_TRY(sc_metastore_create_table(m, to, &created));
     struct sc_error *e = sc_metastore_drop_table(m, from, false, &dropped);
@@ -166,6 +163,19 @@ static struct sc_error *rename_table(const struct sc_metastore *m, const struct 
         sc_error_free(kept);
     }
     return e;
+}
+
+static struct sc_error *rename_table(const struct sc_metastore *m, const struct sc_metastore_table *from,
+                                     const struct sc_metastore_table *to) {
+    if (from->partition_keys.n || sc_str_ieqc(from->type, SC_METASTORE_MANAGED))
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_metastore_table_name(m, from->database, from->name)},
+                      {"operation", "RENAME in Glue, since it is managed or has partitions"});
+    struct sc_error *e = move_entry(m, from, to);
+    if (!e || e->cls != SC_E_STORAGE_OUTCOME_UNKNOWN)
+        return e;
+    struct sc_error *explained =
+        sc_commit_unknown("the new name in Glue (if the table now has both names, drop one without PURGE)", NULL);
+    return sc_error_because(explained, e);
 }
 
 const struct sc_metastore_ops sc_glue_ops = {
