@@ -1,11 +1,54 @@
+import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hive.conf.HiveConf;
 import org.apache.hadoop.hive.metastore.HiveMetaStore;
+import org.apache.hadoop.hive.metastore.MetaStoreEventListener;
+import org.apache.hadoop.hive.metastore.api.MetaException;
+import org.apache.hadoop.hive.metastore.api.Table;
+import org.apache.hadoop.hive.metastore.events.AddPartitionEvent;
+import org.apache.hadoop.hive.metastore.events.AlterTableEvent;
+import org.apache.hadoop.hive.metastore.events.CreateTableEvent;
+import org.apache.hadoop.hive.metastore.events.DropTableEvent;
 import org.apache.hadoop.hive.metastore.txn.TxnDbUtil;
 
 /** The server creates all of its tables but those of locks. */
 public class MetastoreServer {
   public static void main(String[] arguments) throws Throwable {
+    Thread.currentThread().setContextClassLoader(LateFailures.class.getClassLoader());
+    System.setProperty("hive.metastore.event.listeners", LateFailures.class.getName());
     TxnDbUtil.prepDb(new HiveConf());
     HiveMetaStore.main(arguments);
+  }
+
+  /** Makes each change to a table named late_* answer with an error, after it has committed. */
+  public static class LateFailures extends MetaStoreEventListener {
+    public LateFailures(Configuration configuration) {
+      super(configuration);
+    }
+
+    private static void changed(Table table) throws MetaException {
+      if (table != null && table.getTableName().startsWith("late_")) {
+        throw new MetaException("the listener has failed");
+      }
+    }
+
+    @Override
+    public void onCreateTable(CreateTableEvent event) throws MetaException {
+      changed(event.getTable());
+    }
+
+    @Override
+    public void onAlterTable(AlterTableEvent event) throws MetaException {
+      changed(event.getNewTable());
+    }
+
+    @Override
+    public void onDropTable(DropTableEvent event) throws MetaException {
+      changed(event.getTable());
+    }
+
+    @Override
+    public void onAddPartition(AddPartitionEvent event) throws MetaException {
+      changed(event.getTable());
+    }
   }
 }

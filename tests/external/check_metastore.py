@@ -134,6 +134,21 @@ def one_partition_of_many_takes_few_calls(store):
     assert len(store.sql("SHOW PARTITIONS many")) == PARTITIONS
 
 
+def an_error_after_the_commit_is_no_failure(store):
+    """MetastoreServer.java fails every change to these tables after it has committed."""
+    conf = scenarios.iceberg("hive") | {"spark.sql.catalogImplementation": "hive"}
+    for using, namespace in [(f, "default") for f in ("parquet", "delta", "iceberg")] + [("iceberg", "ice.default")]:
+        t = f"{namespace}.late_{using}"
+        done = store.attempt(f"CREATE TABLE {t} USING {using} PARTITIONED BY (p) AS SELECT 1 id, 1 p", conf)
+        assert done.returncode == 0 and "the listener has failed" in done.stderr, (t, done.stderr)
+        store.sql(f"INSERT INTO {t} VALUES (2, 2); ALTER TABLE {t} ADD COLUMN more INT", conf)
+        assert store.sql(f"SELECT id, p, more FROM {t} ORDER BY id", conf) == ["1\t1\tNULL", "2\t2\tNULL"], t
+        store.sql(f"INSERT OVERWRITE {t} BY NAME SELECT 3 id, 3 p, 3 more; ALTER TABLE {t} RENAME TO {t}_2", conf)
+        assert store.sql(f"TABLE {t}_2", conf) == ["3\t3\t3"], t
+        store.sql(f"DROP TABLE {t}_2 PURGE", conf)
+        assert store.sql("SHOW TABLES LIKE 'late_*'", conf) == [], t
+
+
 def kerberos(store):
     warehouse, protection = f"{store.url}/secured", "spark.hadoop.hadoop.rpc.protection"
     with kdc.realm("alice") as realm, metastore_server.with_kerberos(realm, warehouse, "privacy,integrity") as settings:
@@ -150,7 +165,7 @@ def kerberos(store):
 
 
 CASES = [tables_and_views, delta_tables, iceberg_tables, mixed_iceberg_writers_lose_no_commit]
-CASES += [one_partition_of_many_takes_few_calls, kerberos]
+CASES += [one_partition_of_many_takes_few_calls, an_error_after_the_commit_is_no_failure, kerberos]
 
 
 def main(mode="", *arguments):
