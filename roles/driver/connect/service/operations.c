@@ -32,6 +32,7 @@ struct sc_operation {
     struct sc_arena mem;
     struct sc_map tags;
     struct sc_cancel cancel;
+    struct sc_cancel work; /* of its statements; follows `cancel` until the operation has made its change */
     pthread_cond_t changed;
     uint32_t refs; /* calls */
     bool reattachable;
@@ -331,7 +332,8 @@ struct sc_error *sc_operation_begin(struct sc_request *r, const Connect__Execute
         return e;
     }
     r->operation = op;
-    r->cancel = &op->cancel;
+    op->work.parent = &op->cancel;
+    r->cancel = &op->work;
     return NULL;
 }
 
@@ -405,9 +407,10 @@ struct sc_error *sc_operation_send(struct sc_request *r, Connect__ExecutePlanRes
     return e;
 }
 
+/* The token keeps its address, by which statements find their action and their accumulators' collector. */
 void sc_operation_note_change(struct sc_request *r) {
     r->operation->has_changed = true;
-    r->cancel = r->planner.cancel = &r->server->shutdown;
+    r->operation->work.parent = &r->server->shutdown;
 }
 
 void sc_operation_await_release(struct sc_request *r, sc_ms timeout_ms) {

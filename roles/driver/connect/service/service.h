@@ -240,9 +240,9 @@ struct sc_error *sc_operation_send(struct sc_request *r, Connect__ExecutePlanRes
                                    const Connect__ExecutePlanResponse__ArrowBatch *batch, struct sc_buf *data);
 /* Waits until the client has released all responses so far, for at most `timeout_ms`; not if it releases none. */
 void sc_operation_await_release(struct sc_request *r, sc_ms timeout_ms);
-/* Sends the last response, which may have metrics but no result of its own. */
-/* The operation has made its change, so an interruption no longer keeps it from saying so. */
+/* After the change is made, and while no job of it runs: an interruption no longer keeps it from saying so. */
 void sc_operation_note_change(struct sc_request *r);
+/* Sends the last response, which may have metrics but no result of its own. */
 struct sc_error *sc_operation_complete(struct sc_request *r, Connect__ExecutePlanResponse *response);
 /* Takes over the operation's error, or NULL, and returns the error of this call. */
 struct sc_error *sc_operation_end(struct sc_request *r, struct sc_error *e);
