@@ -1,9 +1,11 @@
 #include "deletion_vector.h"
 
+#include <errno.h>
 #include <roaring/roaring.h>
 #include <zlib.h>
 
 #include "base/lazy.h"
+#include "roaring_encode.h"
 #include "sonames.h"
 
 #define PORTABLE_MAGIC 1681511377u
@@ -64,10 +66,11 @@ static bool add_position(uint32_t low, void *arg) {
 static struct sc_error *add_bitmap(struct decoder *d, struct sc_reader *r) {
     const char *bytes = (const char *)r->p;
     const size_t size = r->failed ? 0 : d->library.roaring_bitmap_portable_deserialize_size(bytes, sc_get_left(r));
+    errno = 0;
     roaring_bitmap_t *bitmap =
         size && sc_get_bytes(r, size) ? d->library.roaring_bitmap_portable_deserialize_safe(bytes, size) : NULL;
     if (!bitmap)
-        return invalid(d, "it is not a valid Roaring bitmap");
+        return errno == ENOMEM ? sc_error_no_memory() : invalid(d, "it is not a valid Roaring bitmap");
     const bool is_valid = d->library.roaring_iterate(bitmap, add_position, d);
     d->library.roaring_bitmap_free(bitmap);
     return is_valid || d->is_past_rows ? NULL : invalid(d, "its positions are out of order");
@@ -140,37 +143,13 @@ struct sc_error *sc_deletion_vector_read(const struct sc_reader_env *env, const 
     return e;
 }
 
-static void put_bitmap(const struct roaring *library, const uint64_t *bits, size_t n_words, struct sc_buf *to) {
-    roaring_bitmap_t *bitmap = library->roaring_bitmap_create_with_capacity(0);
-    if (!bitmap) {
-        to->failed = true;
-        return;
-    }
-    for (size_t i = 0; i < n_words; i++) {
-        uint32_t positions[64], n = 0;
-        for (uint64_t word = bits[i]; word; word &= word - 1)
-            positions[n++] = (uint32_t)i * 64 + (uint32_t)__builtin_ctzll(word);
-        if (n)
-            library->roaring_bitmap_add_many(bitmap, n, positions);
-    }
-    library->roaring_bitmap_run_optimize(bitmap);
-    char *bytes = malloc(library->roaring_bitmap_portable_size_in_bytes(bitmap));
-    to->failed |= !bytes;
-    if (bytes)
-        sc_put_bytes(to, bytes, library->roaring_bitmap_portable_serialize(bitmap, bytes));
-    free(bytes);
-    library->roaring_bitmap_free(bitmap);
-}
-
 struct sc_error *sc_deletion_vector_encode(const uint64_t *bits, size_t n_words, struct sc_buf *to) {
     const size_t bitmap_words = ((uint64_t)1 << 32) / 64, n_bitmaps = (n_words + bitmap_words - 1) / bitmap_words;
-    struct roaring library;
-    SC_TRY(load_library(&library));
     sc_put_u32(to, PORTABLE_MAGIC);
     sc_put_u64(to, n_bitmaps);
     for (uint32_t i = 0; i < n_bitmaps; i++) {
         sc_put_u32(to, i);
-        put_bitmap(&library, bits + i * bitmap_words, SC_MIN(bitmap_words, n_words - i * bitmap_words), to);
+        sc_roaring_encode(bits + i * bitmap_words, SC_MIN(bitmap_words, n_words - i * bitmap_words), to);
     }
     return to->failed ? sc_error_no_memory() : NULL;
 }

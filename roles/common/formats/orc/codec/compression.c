@@ -1,6 +1,7 @@
 #include "compression.h"
 
 #include <brotli/decode.h>
+#include <errno.h>
 #include <lz4.h>
 #include <zlib.h>
 
@@ -49,6 +50,7 @@ static size_t zstd(struct sc_pq_codecs *c, const unsigned char *from, size_t n, 
 
 size_t sc_orc_decompress(struct sc_orc_decompressor *d, enum sc_orc_codec codec, const unsigned char *from, size_t n,
                          unsigned char *to, size_t capacity) {
+    errno = 0;
     switch (codec) {
     case SC_ORC_ZLIB:
         return inflate_raw(d, from, n, to, capacity);

@@ -30,8 +30,8 @@ struct sc_orc_decompressor {
     void *zlib;
 };
 
-/* Returns the decompressed size; SIZE_MAX for invalid input, more than `capacity` bytes, or out of memory. SC_PQ_SLACK
- * bytes must follow both buffers. */
+/* Returns the decompressed size; SIZE_MAX for invalid input, more than `capacity` bytes, or out of memory, which alone
+ * sets errno to ENOMEM. SC_PQ_SLACK bytes must follow both buffers. */
 size_t sc_orc_decompress(struct sc_orc_decompressor *d, enum sc_orc_codec codec, const unsigned char *from, size_t n,
                          unsigned char *to, size_t capacity);
 void sc_orc_decompressor_free(struct sc_orc_decompressor *d);

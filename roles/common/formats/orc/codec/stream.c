@@ -1,5 +1,7 @@
 #include "stream.h"
 
+#include <errno.h>
+
 #include "roles/common/formats/parquet/meta/meta.h"
 
 #define READ_AHEAD ((uint64_t)32 << 10)  /* at least, for streams of very small chunks */
@@ -111,6 +113,8 @@ static struct sc_error *read_chunk(struct sc_orc_stream *s, unsigned char *to, s
         *ret_n = sc_orc_decompress(&source->decompressor, source->codec, raw, size, to, source->chunk_bytes);
     else if (size <= source->chunk_bytes)
         memcpy(to, raw, size);
+    if (*ret_n == SIZE_MAX && errno == ENOMEM)
+        return sc_error_no_memory();
     return *ret_n <= source->chunk_bytes ? NULL : sc_orc_stream_corrupt(s, "a chunk cannot be decompressed");
 }
 

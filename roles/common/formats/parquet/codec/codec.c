@@ -1,6 +1,7 @@
 #include "codec.h"
 
 #include <brotli/decode.h>
+#include <errno.h>
 #include <lz4.h>
 #include <zlib.h>
 #include <zstd.h>
@@ -109,6 +110,7 @@ bool sc_pq_codec_plausible(uint8_t codec, size_t n, size_t plain) {
 }
 
 bool sc_pq_decompress(struct sc_pq_codecs *c, uint8_t codec, const unsigned char *from, size_t n, unsigned char *to, size_t plain) {
+    errno = 0;
     return codec < SC_COUNTOF(codecs) && codecs[codec].run && codecs[codec].run(c, from, n, to, plain);
 }
 

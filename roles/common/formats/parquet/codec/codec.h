@@ -12,8 +12,8 @@ struct sc_pq_codecs { /* one thread's; zeroed is ready */
 const char *sc_pq_codec_missing(uint8_t codec, char buf[32]);
 /* Could `n` compressed bytes hold `plain` bytes? Keeps a damaged length from sizing memory. */
 bool sc_pq_codec_plausible(uint8_t codec, size_t n, size_t plain);
-/* False unless `from` decompresses to exactly `plain` bytes. Out of memory counts as that too. SC_PQ_SLACK bytes must follow both:
- * readable behind `from`, writable behind `to`. */
+/* False unless `from` decompresses to exactly `plain` bytes. errno is then ENOMEM if memory was lacking. SC_PQ_SLACK bytes
+ * must follow both: readable behind `from`, writable behind `to`. */
 bool sc_pq_decompress(struct sc_pq_codecs *c, uint8_t codec, const unsigned char *from, size_t n, unsigned char *to, size_t plain);
 void sc_pq_codecs_free(struct sc_pq_codecs *c);
 

@@ -1,5 +1,6 @@
 #include "pages.h"
 
+#include <errno.h>
 #include <zlib.h>
 
 #include "roles/common/formats/parquet/meta/thrift.h"
@@ -171,7 +172,7 @@ struct sc_error *sc_pq_pages_load(struct sc_pq_pages *p, const struct sc_pq_head
     if (levels) SC_TRY(fetch(p, h->body, levels, to->p + levels_at));
     if (!packed) SC_TRY(fetch(p, h->body + levels, size, to->p));
     else if (!sc_pq_decompress(p->codecs, p->codec, body + levels, size, to->p, plain))
-        return sc_pq_corrupt(p->file->path, h->at, "a page cannot be decompressed");
+        return errno == ENOMEM ? sc_error_no_memory() : sc_pq_corrupt(p->file->path, h->at, "a page cannot be decompressed");
     *ret = (struct sc_pq_page){.levels = to->p + levels_at, .values = to->p, .n = plain};
     return NULL;
 }
