@@ -67,6 +67,14 @@ def test_scenario(spark, title):
     assert not [error for error in errors.values() if "INTERNAL_ERROR" in str(error)]
 
 
+def test_a_dataframe_of_a_dropped_column(spark, ice):
+    ice("CREATE TABLE ice.db.t USING iceberg AS SELECT 1 a, 2 b")
+    spark.table("ice.db.t").createTempView("earlier")
+    ice("ALTER TABLE ice.db.t DROP COLUMN b")
+    with pytest.raises(Exception, match="INCOMPATIBLE_TABLE_CHANGE_AFTER_ANALYSIS"):
+        ice("TABLE earlier")
+
+
 @pytest.mark.parametrize("layout", iceberg_model.LAYOUTS)
 def test_random_turns(ice, tmp_path, layout):
     """pyiceberg does not write version 3."""

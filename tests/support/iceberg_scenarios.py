@@ -1,6 +1,7 @@
 """The statements of iceberg_scenarios.txt, with the answers of Spark and Iceberg's library below each.
 
 A scenario has a namespace of its own in the catalog `ice`. An answer is the sorted rows, or "error".
+If the title begins with "error classes", the error's class follows.
 """
 
 from pathlib import Path
@@ -59,7 +60,8 @@ def play(spark, title, steps, errors=None):
             qualified = " ".join(f"{namespace}.{word}" if is_selected(word) else word for word in statement.split(" "))
             played.append((statement, rows_of(spark.sql(qualified))))
         except Exception as error:
-            played.append((statement, ["error"]))
+            has_class = title.startswith("error classes")
+            played.append((statement, [f"error {error.getCondition()}" if has_class else "error"]))
             if errors is not None:
                 errors[statement] = error
     return played

@@ -259,6 +259,7 @@ struct sc_target {
     const struct sc_target_column *columns;
     uint32_t n_partition;        /* the last so many */
     bool only_defaults;          /* the query keeps its columns, which the table's provider matches */
+    bool fills_fields;           /* BY NAME: a nullable field that a struct lacks is null */
 };
 
 /* Analyses an INSERT: its query, with DEFAULT filled in, and the values of PARTITION (a = 1), become all columns of the table in

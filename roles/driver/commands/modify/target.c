@@ -1,6 +1,7 @@
 #include "modify.h"
 #include "base/names/name.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/common/plan/table_formats.h"
 
 /* Is each column that of the child with the same position and name? */
 static bool changes_no_column(const struct sc_logical *n) {
@@ -19,10 +20,11 @@ static const struct sc_fact_request *table_behind(const struct sc_logical *plan)
     return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned ? plan->relation.rel->latest : NULL;
 }
 
-static bool reads_table_format(const struct sc_logical *plan) {
+/* The provider of the first table that the plan reads; NULL unless that has a log. */
+static const struct sc_provider *format_behind(const struct sc_logical *plan) {
     while (plan->n_children)
         plan = plan->children[0];
-    return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned;
+    return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned ? plan->relation.rel->provider : NULL;
 }
 
 static struct sc_error *table_of(struct sc_arena *a, const struct sc_fact_request *path, const struct sc_table **ret) {
@@ -46,6 +48,15 @@ static struct sc_error *find_named(const struct sc_modify *m, struct sc_ast_name
     return sc_run_find(m->x, &name, ret);
 }
 
+/* `view` may be NULL. */
+static struct sc_error *refuse_view(const struct sc_modify *m, const struct sc_table *view) {
+    const struct sc_provider *format = view ? format_behind(m->target) : NULL;
+    if (format && sc_table_format_has(sc_str_c(format->name), SC_TABLE_SPARK_RULES))
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(m->a, view)},
+                      {"operation", SC_F("%s through this view; name the table itself", sc_modify_operation(m->s))});
+    return SC_ERR(MODIFY_TARGET, {"name", sc_modify_operation(m->s)});
+}
+
 struct sc_error *sc_modify_find_target(struct sc_modify *m, const struct sc_table **ret) {
     *ret = NULL;
     if (m->s->target->kind == SC_R_TABLE)
@@ -53,8 +64,8 @@ struct sc_error *sc_modify_find_target(struct sc_modify *m, const struct sc_tabl
     SC_TRY(sc_select_from(m->x, *m->s->target, (struct sc_ast_select){0}, &m->target));
     if ((!*ret || ((*ret)->is_view && (*ret)->temporary)) && table_behind(m->target))
         SC_TRY(table_of(m->a, table_behind(m->target), ret));
-    if (!*ret || ((*ret)->is_view && reads_table_format(m->target)))
-        return SC_ERR(MODIFY_TARGET, {"name", sc_modify_operation(m->s)});
+    if (!*ret || ((*ret)->is_view && format_behind(m->target)))
+        return refuse_view(m, *ret);
     SC_TRY_ALLOC(m->name = sc_table_name(m->a, *ret));
     return NULL;
 }

@@ -73,8 +73,11 @@ static sc_sql convert_struct(struct builder *b, struct typed from, struct typed 
         args[2 * i] = sc_sql_string(b->a, f->name);
         args[2 * i + 1] = given.type ? convert(b, given, old, f->type) : convert(b, old, absent, f->type);
     }
-    if (n_given < from.type->n_fields || (n_given < to->n_fields && !b->m->change->evolves_schema))
+    if (n_given < to->n_fields && !b->m->change->evolves_schema)
         return fail(b, SC_MODIFY_ERR(b->m, FIELDS, {"name", sc_arena_str(b->a, b->column).p},
+                                     {"detail", sc_type_sql(b->a, from.type)}));
+    if (n_given < from.type->n_fields)
+        return fail(b, SC_MODIFY_ERR(b->m, EXTRA_FIELDS, {"name", sc_arena_str(b->a, b->column).p},
                                      {"detail", sc_type_sql(b->a, from.type)}));
     if (kept.type && lacks_fields(from.type, kept.type))
         exists = SC_SQL_CALL(b->a, "or", exists, SC_SQL_CALL(b->a, "isnotnull", kept.value));

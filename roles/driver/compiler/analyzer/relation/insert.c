@@ -288,11 +288,11 @@ static struct sc_error *arrange_fields(struct insert *x, const struct sc_type *t
     bool is_arranged = from->n_fields == to->n_fields;
     for (uint32_t i = 0; i < to->n_fields; i++) {
         uint32_t k = find_field(x, from, to->fields[i].name);
-        if (k == from->n_fields) return NULL; /* assign() refuses what lacks fields */
-        const struct sc_expr *field = sc_expr_field(a, e, k);
+        if (k == from->n_fields && !(x->to->fills_fields && to->fields[i].nullable)) return NULL; /* assign() refuses what lacks fields */
+        const struct sc_expr *field = k < from->n_fields ? sc_expr_field(a, e, k) : sc_expr_literal(a, to->fields[i].type, (struct sc_value){.null = true});
         SC_TRY_ALLOC(field);
         SC_TRY(arrange_fields(x, to->fields[i].type, field, &args[i]));
-        is_arranged &= k == i && args[i] == field && sc_str_eq(from->fields[k].name, to->fields[i].name);
+        is_arranged = is_arranged && k == i && args[i] == field && sc_str_eq(from->fields[k].name, to->fields[i].name);
         fields[i] = (struct sc_field){to->fields[i].name, args[i]->type, args[i]->nullable};
     }
     if (is_arranged) return NULL;

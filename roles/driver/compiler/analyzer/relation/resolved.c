@@ -6,6 +6,7 @@
 #include "relation.h"
 #include "origin.h"
 #include "roles/common/formats/scan/origin.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/driver/compiler/subplan.h"
@@ -211,8 +212,10 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
                               (is_metadata || !sc_relation_is_metadata_column(now, columns[i]));
         if (is_metadata)
             columns[i] += now->first_metadata_column;
-        if (was->is_versioned && !is_found)
+        if (!is_found && was->latest && !sc_table_format_has(was->latest->parts[1], SC_TABLE_SPARK_RULES))
             return SC_ERR(DELTA_SCHEMA_CHANGED, {"column", sc_an_quote(an, &field->name, 1)}, {"tableName", name});
+        if (was->is_versioned && !is_found)
+            return SC_ERR(TABLE_COLUMNS_CHANGED, {"column", sc_an_quote(an, &field->name, 1)}, {"tableName", name});
         if (!is_found)
             return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot read the table %s", name)},
                           {"reason", SC_F("its column " SC_STR_FMT " has been dropped or changed since the DataFrame "

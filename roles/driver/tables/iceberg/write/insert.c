@@ -181,7 +181,7 @@ static struct sc_error *make_target(struct sc_iceberg_transaction *t, struct sc_
     struct sc_map is_fixed = {0};
     if (!columns || !fixed)
         return sc_error_no_memory();
-    *ret = (struct sc_target){t->table.name, 0, columns};
+    *ret = (struct sc_target){t->table.name, 0, columns, .fills_fields = accepts_any_schema(t)};
     for (const struct sc_ast_partition *p = s->partition; p && p < s->partition + s->n_partition; p++) {
         struct sc_iceberg_field *f = sc_iceberg_child(root, p->name);
         if (!f || !sc_iceberg_is_constant(spec, f) || sc_map_get(&is_fixed, f->name))

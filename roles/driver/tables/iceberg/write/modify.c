@@ -1,5 +1,6 @@
 /* DELETE, UPDATE and MERGE: a file that loses rows is copied without them, or gets a delete file. */
 #include "deletes.h"
+#include "private.h"
 #include "roles/driver/compiler/parser/parser.h"
 #include "roles/driver/tables/iceberg/define/define.h"
 
@@ -218,22 +219,12 @@ static struct sc_error *write_change(struct sc_row_change *c) {
 
 static struct sc_error *end(struct sc_row_change *c, struct sc_error *failure) {
     struct modify *m = (struct modify *)c;
-    if (failure && failure->cls == SC_E_MODIFY_SEVERAL_MATCHES) {
-        sc_error_free(failure);
-        failure = SC_ERR(MERGE_CARDINALITY, {"tableName", c->name});
-    }
-    if (failure && failure->cls == SC_E_MODIFY_OVERFLOW && failure->cause) { /* Spark's own error says more */
-        struct sc_error *cause = failure->cause;
-        failure->cause = NULL;
-        sc_error_free(failure);
-        failure = cause;
-    }
     const struct sc_storage *s = m->t.table.version.storage;
     for (size_t i = 0; i < m->temporary.n; i++)
         sc_error_free(s->remove(s->self, m->temporary.v[i]));
     sc_buf_free(&m->puffin.content);
     sc_buf_free(&m->puffin.blobs);
-    return sc_iceberg_end(&m->t, failure);
+    return sc_iceberg_end(&m->t, sc_iceberg_modify_error(c->name, failure));
 }
 
 const struct sc_row_operations sc_iceberg_row_operations = {begin,        evolve, remove_rows,

@@ -9,6 +9,9 @@
 /* conflicts.c: WRITE_CONFLICT unless `touched` and `reads` are the same at the branch's head as at the base. */
 struct sc_error *sc_iceberg_check_conflicts(struct sc_iceberg_transaction *t);
 
+/* errors.c: takes the error of a DELETE, UPDATE or MERGE, which may be NULL, and returns it with Spark's class. */
+struct sc_error *sc_iceberg_modify_error(const char *table, struct sc_error *e);
+
 /* snapshot.c: writes the manifests and their list, and adds the snapshot to table.metadata. */
 struct sc_error *sc_iceberg_add_snapshot(struct sc_iceberg_transaction *t, int64_t now_ms);
 
