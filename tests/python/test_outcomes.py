@@ -4,9 +4,13 @@ import json
 import sys
 
 import pytest
+from delta.connect import DeltaTable
+from observed import Application
 from pyspark.errors import PySparkException
 from pyspark.sql import SparkSession
 from server import ROOT, connect_server
+from support.harness import until
+from support.ports import reserved_port
 
 sys.path.append(str(ROOT / "tests/support"))
 from mock_iceberg_rest import MockIcebergRest, is_commit, refusal
@@ -78,3 +82,30 @@ def test_a_failed_checkpoint_is_no_failed_merge(spark, tmp_path):
     (tmp_path / "_delta_log/_last_checkpoint/in-the-way").rmdir()
     (tmp_path / "_delta_log/_last_checkpoint").rmdir()
     assert ids(spark, name) == [1, 2]
+
+
+def test_no_job_follows_the_commit_of_a_deltatable(tmp_path):
+    """It could fail or be cancelled. SQL returns its counts without one, so both must run as many jobs."""
+    port = reserved_port()
+    with connect_server("--conf", f"spark.ui.port={port}", "--conf", "spark.ui.enabled=true") as server:
+        app = Application(server, port, True)
+        spark = app.spark
+
+        def jobs_until_now(tag):
+            """Events arrive in order, so the UI has all earlier jobs once it has the tagged one."""
+            spark.addTag(tag)
+            spark.range(1).collect()
+            spark.clearTags()
+            until("the UI", app.stages)
+            path = f"/{app.get('')[0]['id']}/jobs"
+            return len(until(tag, lambda: tag in str(jobs := app.get(path)) and jobs))
+
+        for name in "ab":
+            spark.range(2).write.save(f"{tmp_path}/{name}", "delta")
+        table = DeltaTable.forPath(spark, f"{tmp_path}/b")
+        before = jobs_until_now("written")
+        spark.sql(f"DELETE FROM delta.`{tmp_path}/a` WHERE id = 1")
+        between = jobs_until_now("after-sql")
+        table.delete("id = 1")
+        assert jobs_until_now("after-api") - between == between - before
+        spark.stop()

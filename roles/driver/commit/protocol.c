@@ -4,9 +4,10 @@
  * memory. One atomic step then makes all of it count:
  *
  *   a directory of files    its journal becomes durable, or else its only file gets its name (commit.h)
- *   sparkc's own catalog    the entry is replaced, or the step on files is made that its intent names
- * (catalog/intent.h) Delta                   the log's next file is created, unless it exists Iceberg the next numbered
- * metadata file is created, or a catalog moves its pointer a metastore             one call
+ *   sparkc's own catalog    the entry is replaced, or the step on files that its intent names is made (intent.h)
+ *   Delta                   the log's next file is created, unless it exists
+ *   Iceberg                 the next numbered metadata file is created, or a catalog moves its pointer
+ *   a metastore             one call
  *
  * THE OUTCOME
  *
@@ -33,7 +34,8 @@
  *   committed        Nothing is deleted or repeated. Later trouble (a checkpoint, the statement's result, a
  *                    cancellation, lack of memory) is a warning, since whoever sees an error repeats the statement and
  *                    has the rows twice. The exception is a commit that readers cannot see yet: INCOMPLETE_COMMIT and
- *                    METASTORE_NOT_UPDATED say both that it counts and what remains to be done.
+ *                    METASTORE_NOT_UPDATED say both that it counts and what remains to be done. And where the reply
+ *                    itself cannot be delivered, the error is COMMITTED_WITHOUT_RESULT.
  *   unknown          Nothing is deleted or repeated; VACUUM and remove_orphan_files take what turns out to be unused.
  *                    The user gets COMMIT_STATE_UNKNOWN, with the error as its cause.
  *
@@ -77,9 +79,16 @@ struct sc_error *sc_commit_incomplete(const char *what, const char *remedy, stru
     return sc_error_because(or_fixed(e, SC_COUNTOF(params), &fixed), cause);
 }
 
+struct sc_error *sc_commit_result_lost(struct sc_error *cause) {
+    static const struct sc_error fixed = {SC_E_COMMIT_RESULT_LOST, .fixed = true};
+    if (!cause || sc_commit_is_reported(cause))
+        return cause;
+    return sc_error_because(or_fixed(sc_error_new(SC_E_COMMIT_RESULT_LOST, NULL, 0), 0, &fixed), cause);
+}
+
 bool sc_commit_is_reported(const struct sc_error *e) {
     return e && (e->cls == SC_E_STORAGE_OUTCOME_UNKNOWN || e->cls == SC_E_INCOMPLETE_COMMIT ||
-                 e->cls == SC_E_METASTORE_BEHIND);
+                 e->cls == SC_E_METASTORE_BEHIND || e->cls == SC_E_COMMIT_RESULT_LOST);
 }
 
 static void warn_instead(const struct sc_warner *warner, const char *lead, struct sc_error *e) {

@@ -66,6 +66,8 @@ struct sc_error *sc_commit_retry(const struct sc_commit_loop *loop, enum sc_comm
 /* STORAGE_OUTCOME_UNKNOWN and INCOMPLETE_COMMIT. They keep their classes even without memory. */
 struct sc_error *sc_commit_unknown(const char *what, struct sc_error *cause);
 struct sc_error *sc_commit_incomplete(const char *what, const char *remedy, struct sc_error *cause);
+/* For an error in delivering the result of a statement that has committed; NULL stays NULL. */
+struct sc_error *sc_commit_result_lost(struct sc_error *cause);
 /* Is it of a class that tells the user not to repeat the statement blindly? No layer may replace such an error. */
 bool sc_commit_is_reported(const struct sc_error *e);
 /* What to return for work that has ended with e, which may be NULL, after a commit with this outcome. */

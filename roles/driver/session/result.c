@@ -106,7 +106,8 @@ struct sc_error *sc_run_result(struct sc_run *x, struct sc_schema schema, const 
 struct sc_error *sc_result_next(struct sc_result *r, const struct sc_batch **ret) {
     if (r->inner) return sc_result_next(r->inner, ret);
     if (r->outcome != SC_COMMITTED) SC_TRY(sc_cancel_check(r->cancel));
-    SC_TRY(r->cursor ? r->cursor->next(r->cursor, ret) : next_rows(r, ret));
+    struct sc_error *e = r->cursor ? r->cursor->next(r->cursor, ret) : next_rows(r, ret);
+    if (e) return r->outcome == SC_COMMITTED ? sc_commit_result_lost(e) : e;
     if (*ret) r->rows += sc_batch_count(*ret);
     r->last = sc_now(r->clock);
     return NULL;

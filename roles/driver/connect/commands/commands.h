@@ -27,6 +27,6 @@ struct sc_error *sc_connect_set_source(struct sc_df_planner *p, const Connect__R
                                        const Connect__Expression *condition, struct sc_ast_modify *to,
                                        struct sc_dataframe **ret_input);
 /* Runs it, unless the planner has noted an error. `ret_rows` may be NULL. */
-struct sc_error *sc_connect_run(struct sc_df_planner *p, struct sc_ast_statement s, const struct sc_ast_rel **ret_rows);
+struct sc_error *sc_connect_run(struct sc_df_planner *p, struct sc_ast_statement s, struct sc_plan_rows **ret_rows);
 
 #endif

@@ -1,22 +1,23 @@
 /* DataFrame.mergeInto. */
 #include "commands.h"
 #include "roles/driver/cache/action.h"
+#include "roles/driver/commit/protocol.h"
 #include "roles/driver/planner/sources/sources.h"
 #include "roles/driver/planner/step.h"
 
 #define ACTION(name) CONNECT__MERGE_ACTION__ACTION_TYPE__ACTION_TYPE_##name
 
-struct sc_error *sc_connect_run(struct sc_df_planner *p, struct sc_ast_statement s,
-                                const struct sc_ast_rel **ret_rows) {
-    struct sc_plan_rows rows;
+struct sc_error *sc_connect_run(struct sc_df_planner *p, struct sc_ast_statement s, struct sc_plan_rows **ret_rows) {
     struct sc_result *r;
     s.text = SC_STR("");
     SC_TRY(sc_tree_error(p));
+    if (ret_rows)
+        SC_TRY_ALLOC(*ret_rows = SC_NEW(p->a, struct sc_plan_rows));
     SC_TRY(sc_session_run_tree(p->session, &s, p->cancel, &r));
-    struct sc_error *e = sc_plan_read_rows(p, r, &rows);
+    struct sc_error *e = ret_rows ? sc_plan_read_rows(p, r, *ret_rows) : NULL;
+    if (sc_result_has_committed(r))
+        e = sc_commit_result_lost(e);
     sc_result_free(r);
-    if (!e && ret_rows)
-        *ret_rows = sc_tree_rows(p, &rows);
     return e;
 }
 

@@ -4,7 +4,7 @@
 #define SAME_ACTION(name) [CONNECT__DELTA_RELATION__ACTION__KIND_##name##_ACTION] = ACTION(name)
 
 static struct sc_error *update(struct sc_df_planner *p, const Connect__DeltaRelation__Update *m,
-                               Connect__MergeAction__ActionType type, const struct sc_ast_rel **ret) {
+                               Connect__MergeAction__ActionType type, struct sc_plan_rows **ret) {
     const Connect__MergeAction action = {
         .action_type = type, .n_assignments = m->n_assignments, .assignments = m->assignments};
     struct sc_ast_clause clause;
@@ -38,7 +38,7 @@ static bool is_empty_update(const Connect__DeltaRelation__Action *m) {
 }
 
 static struct sc_error *merge(struct sc_df_planner *p, const Connect__DeltaRelation__Merge *m,
-                              const struct sc_ast_rel **ret, struct sc_dataframe **ret_source) {
+                              struct sc_plan_rows **ret, struct sc_dataframe **ret_source) {
     Connect__DeltaRelation__Action *const *actions[] = {m->matched_actions, m->not_matched_actions,
                                                         m->not_matched_by_source_actions};
     const size_t counts[] = {m->n_matched_actions, m->n_not_matched_actions, m->n_not_matched_by_source_actions};
@@ -56,7 +56,7 @@ static struct sc_error *merge(struct sc_df_planner *p, const Connect__DeltaRelat
 }
 
 static struct sc_error *restore(struct sc_df_planner *p, const Connect__DeltaRelation__Restore *m,
-                                const struct sc_ast_rel **ret) {
+                                struct sc_plan_rows **ret) {
     struct sc_ast_statement s = {SC_S_MAINTAIN, .maintenance = {SC_MAINTAIN_RESTORE}};
     if (!m->has_version == !m->timestamp)
         return sc_plan_invalid("a restore needs either a version or a timestamp");
@@ -67,7 +67,7 @@ static struct sc_error *restore(struct sc_df_planner *p, const Connect__DeltaRel
 }
 
 static struct sc_error *optimize(struct sc_df_planner *p, const Connect__DeltaRelation__Optimize *m,
-                                 const struct sc_ast_rel **ret) {
+                                 struct sc_plan_rows **ret) {
     struct sc_ast_name *zorder = SC_NEW_N(p->a, struct sc_ast_name, m->n_zorder_columns);
     struct sc_ast_statement s = {
         SC_S_MAINTAIN,
@@ -104,26 +104,31 @@ static struct sc_error *set_partition_columns(struct sc_df_planner *p, const Con
     return NULL;
 }
 
-/* Its row is the name of the new table: for parquet.`path`, that is delta.`path`. */
+/* The row is the name of the new table: for parquet.`path`, that is delta.`path`. */
+static struct sc_error *report_conversion(struct sc_df_planner *p, const char *identifier, struct sc_ast_name name,
+                                          struct sc_plan_rows **ret) {
+    sc_tree_expr converted = sc_tree_string(p, sc_str_c(identifier));
+    if (name.n == 2 && sc_format_find(name.parts[0])) {
+        SC_TRY(sc_connect_delta_path(p, sc_tree_copy(p, name.parts[1]).p, &name));
+        converted = SC_TEMPLATE(p, "'delta.`' || replace(:a, '`', '``') || '`'", sc_tree_string(p, name.parts[1]));
+    }
+    SC_TRY_ALLOC(*ret = SC_NEW(p->a, struct sc_plan_rows));
+    return sc_plan_collect(p, sc_tree_project(p, NULL, SC_TREE_ARGS(sc_tree_alias(p, converted, SC_STR("value")))),
+                           *ret);
+}
+
 static struct sc_error *convert(struct sc_df_planner *p, const Connect__DeltaRelation__Convert *m,
-                                const struct sc_ast_rel **ret) {
+                                struct sc_plan_rows **ret) {
     struct sc_ast_statement s = {SC_S_CONVERT, .create = {.format = SC_DELTA_FORMAT}};
-    struct sc_ast_name *name = &s.create.name;
-    SC_TRY(sc_connect_delta_identifier(p, m->identifier, name));
+    SC_TRY(sc_connect_delta_identifier(p, m->identifier, &s.create.name));
     if (m->partition_schema_struct || m->partition_schema_string)
         SC_TRY(set_partition_columns(p, m, &s.create));
-    SC_TRY(sc_connect_run(p, s, NULL));
-    sc_tree_expr converted = sc_tree_string(p, sc_str_c(m->identifier));
-    if (name->n == 2 && sc_format_find(name->parts[0])) {
-        SC_TRY(sc_connect_delta_path(p, sc_tree_copy(p, name->parts[1]).p, name));
-        converted = SC_TEMPLATE(p, "'delta.`' || replace(:a, '`', '``') || '`'", sc_tree_string(p, name->parts[1]));
-    }
-    *ret = sc_tree_project(p, NULL, SC_TREE_ARGS(sc_tree_alias(p, converted, SC_STR("value"))));
-    return NULL;
+    SC_TRY(report_conversion(p, m->identifier, s.create.name, ret));
+    return sc_connect_run(p, s, NULL);
 }
 
 struct sc_error *sc_connect_delta_change(struct sc_df_planner *p, const Connect__Any *extension,
-                                         const struct sc_ast_rel **ret, struct sc_dataframe **ret_observed) {
+                                         struct sc_plan_rows **ret, struct sc_dataframe **ret_observed) {
     const Connect__DeltaRelation *m;
     SC_TRY(sc_connect_delta_unpack(p, extension, &connect__delta_relation__descriptor, (void *)&m));
     switch (m->kind_case) {

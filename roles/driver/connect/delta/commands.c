@@ -93,7 +93,7 @@ static struct sc_error *set_properties(struct sc_df_planner *p, const Connect__D
 }
 
 struct sc_error *sc_connect_delta_command(struct sc_df_planner *p, const Connect__Any *extension,
-                                          const struct sc_ast_rel **ret, struct sc_dataframe **ret_observed) {
+                                          struct sc_plan_rows **ret, struct sc_dataframe **ret_observed) {
     struct sc_plan_options properties = {0};
     const Connect__DeltaCommand *m;
     (void)ret, (void)ret_observed;

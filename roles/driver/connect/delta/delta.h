@@ -8,8 +8,8 @@
 struct sc_error *sc_connect_delta_plan(struct sc_df_planner *p, const Connect__Any *extension,
                                        const struct sc_ast_rel **ret);
 struct sc_error *sc_connect_delta_change(struct sc_df_planner *p, const Connect__Any *extension,
-                                         const struct sc_ast_rel **ret, struct sc_dataframe **ret_observed);
+                                         struct sc_plan_rows **ret, struct sc_dataframe **ret_observed);
 struct sc_error *sc_connect_delta_command(struct sc_df_planner *p, const Connect__Any *extension,
-                                          const struct sc_ast_rel **ret, struct sc_dataframe **ret_observed);
+                                          struct sc_plan_rows **ret, struct sc_dataframe **ret_observed);
 
 #endif

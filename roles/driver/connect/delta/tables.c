@@ -68,8 +68,11 @@ static struct sc_error *describe(struct sc_df_planner *p, const Connect__DeltaRe
     struct sc_ast_statement s = {
         SC_S_DESCRIBE,
         .describe = {SC_O_TABLE, .aspect = is_history ? SC_DESCRIBE_HISTORY : SC_DESCRIBE_DETAIL, .limit = UINT64_MAX}};
+    struct sc_plan_rows *rows;
     SC_TRY(sc_connect_delta_table(p, m->table, &s.describe.subject));
-    return sc_connect_run(p, s, ret);
+    SC_TRY(sc_connect_run(p, s, &rows));
+    *ret = sc_tree_rows(p, rows);
+    return NULL;
 }
 
 struct sc_error *sc_connect_delta_plan(struct sc_df_planner *p, const Connect__Any *extension,

@@ -253,28 +253,22 @@ static bool unlocked_command(struct sc_request *r, const Connect__Command *m, st
 /* ---- the call ---- */
 
 /* *ret stays NULL unless the relation stands for a change. */
-static struct sc_error *run_change(struct sc_request *r, const Connect__Relation *m, struct sc_dataframe **ret,
+static struct sc_error *run_change(struct sc_request *r, const Connect__Relation *m, struct sc_plan_rows **ret,
                                    struct sc_dataframe **ret_observed) {
     sc_change_extension *change = m && m->rel_type_case == CONNECT__RELATION__REL_TYPE_EXTENSION
                                       ? sc_change_extension_of(m->extension, true)
                                       : NULL;
-    const struct sc_ast_rel *rows = NULL;
-    struct sc_plan_input report;
-    struct sc_error *e = change ? change(&r->planner, m->extension, &rows, ret_observed) : NULL;
-    if (!e && !rows)
-        return NULL;
-    SC_TRY(changed(r, e));
-    SC_TRY(sc_plan_analyze(&r->planner, rows, &report));
-    *ret = report.df;
-    return NULL;
+    struct sc_error *e = change ? change(&r->planner, m->extension, ret, ret_observed) : NULL;
+    return e || *ret ? changed(r, e) : NULL;
 }
 
 static struct sc_error *relation(struct sc_request *r, const Connect__ExecutePlanRequest *m,
                                  const Connect__Relation *root, struct sc_dataframe **ret_observed) {
-    struct sc_dataframe *df = NULL;
-    SC_TRY(run_change(r, root, &df, ret_observed));
-    if (df)
-        return sc_results_send(r, m, df);
+    struct sc_plan_rows *report = NULL;
+    struct sc_dataframe *df;
+    SC_TRY(run_change(r, root, &report, ret_observed));
+    if (report)
+        return sc_results_send_report(r, m, report);
     SC_TRY(sc_plan_relation(&r->planner, root, &df));
     SC_TRY(sc_action_observe(r->session->sql, r->cancel, *ret_observed = df));
     struct sc_error *e = sc_results_send(r, m, df);

@@ -8,6 +8,7 @@
  * it instead, the client would count a failure and back off. Everything here is under the server's mutex. */
 #include "base/condition.h"
 #include "roles/common/proto/messages.h"
+#include "roles/driver/commit/protocol.h"
 #include "service.h"
 
 #define STATE(name) CONNECT__GET_STATUS_RESPONSE__OPERATION_STATUS__OPERATION_STATE__OPERATION_STATE_##name
@@ -441,6 +442,8 @@ struct sc_error *sc_operation_end(struct sc_request *r, struct sc_error *e) {
         sc_error_free(e);
         e = SC_ERR(OPERATION_ABANDONED, {"handle", op->id.text});
     }
+    if (op->has_changed)
+        e = sc_commit_result_lost(e);
     op->cancel.parent = NULL; /* it may be the call's */
     op->error = e;
     op->phase = r->phase;

@@ -2,6 +2,7 @@
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/column/json.h"
 #include "roles/common/conf/flag.h"
+#include "roles/common/expr/eval/program.h"
 #include "roles/driver/scheduler/progress.h"
 #include "roles/driver/session/sharing.h"
 #include "service.h"
@@ -145,6 +146,10 @@ static struct sc_error *send_early(struct sc_early_rows *early, const struct sc_
     return sc_ipc_writer_rows(s->writer) ? flush(s) : NULL;
 }
 
+static struct sc_error *send_rest(struct sender *s) {
+    return s->schema || sc_ipc_writer_rows(s->writer) ? flush(s) : NULL;
+}
+
 static struct sc_error *send_rows(struct sender *s, struct sc_result *rows) {
     for (;;) {
         const struct sc_batch *b;
@@ -153,22 +158,28 @@ static struct sc_error *send_rows(struct sender *s, struct sc_result *rows) {
             break;
         SC_TRY(add_rows(s, b));
     }
-    return s->schema || sc_ipc_writer_rows(s->writer) ? flush(s) : NULL;
+    return send_rest(s);
+}
+
+static struct sc_error *begin_sending(struct sc_request *r, const Connect__ExecutePlanRequest *m,
+                                      const struct sc_schema *schema, struct sender *s) {
+    const char *rows_setting = sc_session_explicit_setting(r->session->sql, SC_STR(ROWS_KEY), false);
+    long long rows_max = rows_setting ? strtoll(rows_setting, NULL, 10) : 0;
+    *s = (struct sender){.early = {.put = send_early},
+                         .request = r,
+                         .batch_rows_max = rows_max > 0 ? (uint64_t)rows_max : INT32_MAX,
+                         .chunk_bytes = chunk_bytes(m)};
+    struct sc_ipc_options options;
+    SC_TRY(ipc_options(r, &options));
+    SC_TRY(sc_plan_schema_message(&r->mem, schema, &s->schema));
+    return sc_ipc_writer_new(schema, &options, &s->writer);
 }
 
 struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePlanRequest *m,
                                  const struct sc_dataframe *df) {
-    const char *rows_setting = sc_session_explicit_setting(r->session->sql, SC_STR(ROWS_KEY), false);
-    long long rows_max = rows_setting ? strtoll(rows_setting, NULL, 10) : 0;
-    struct sender s = {.early = {.put = send_early},
-                       .request = r,
-                       .batch_rows_max = rows_max > 0 ? (uint64_t)rows_max : INT32_MAX,
-                       .chunk_bytes = chunk_bytes(m)};
-    struct sc_ipc_options options;
+    struct sender s;
     struct sc_result *rows = NULL;
-    SC_TRY(ipc_options(r, &options));
-    SC_TRY(sc_plan_schema_message(&r->mem, &df->schema, &s.schema));
-    SC_TRY(sc_ipc_writer_new(&df->schema, &options, &s.writer));
+    SC_TRY(begin_sending(r, m, &df->schema, &s));
     struct sc_error *e = sc_session_stream(r->session->sql, df, &s.early, r->cancel, &rows);
     sc_request_unlock(r);
     if (!e) {
@@ -181,6 +192,30 @@ struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePla
 }
 
 /* ---- a command's rows ---- */
+
+static struct sc_error *send_values(struct sender *s, const struct sc_plan_rows *rows) {
+    struct sc_arena *a = &s->request->mem;
+    const struct sc_batch b = {.rows = 1, .n_cols = rows->schema.n, .cols = SC_NEW_N(a, struct sc_vec, rows->schema.n)};
+    SC_TRY_ALLOC(b.cols);
+    for (uint64_t i = 0; i < rows->n; i++) {
+        for (uint32_t k = 0; k < b.n_cols; k++) {
+            const struct sc_value *value = &rows->v[i][k];
+            SC_TRY(sc_literal_vec(a, rows->schema.fields[k].type, &value, 1, &b.cols[k]));
+        }
+        SC_TRY(add_rows(s, &b));
+    }
+    return send_rest(s);
+}
+
+struct sc_error *sc_results_send_report(struct sc_request *r, const Connect__ExecutePlanRequest *m,
+                                        const struct sc_plan_rows *rows) {
+    struct sender s;
+    SC_TRY(begin_sending(r, m, &rows->schema, &s));
+    sc_request_unlock(r);
+    struct sc_error *e = send_values(&s, rows);
+    sc_ipc_writer_free(s.writer);
+    return e;
+}
 
 static struct sc_error *write_all(struct sc_ipc_writer *w, struct sc_result *rows, struct sc_buf *out) {
     for (;;) {

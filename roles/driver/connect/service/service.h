@@ -260,6 +260,9 @@ struct sc_error *sc_rpc_execute(struct sc_request *r, const Connect__ExecutePlan
 /* Runs a DataFrame and sends its schema and rows. Called with the session's lock, which it releases. */
 struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePlanRequest *m,
                                  const struct sc_dataframe *df);
+/* The same for the few rows that a change reports. It runs no job, which could fail after the commit. */
+struct sc_error *sc_results_send_report(struct sc_request *r, const Connect__ExecutePlanRequest *m,
+                                        const struct sc_plan_rows *rows);
 /* A command's rows as a LocalRelation in r->mem; with the session's lock. */
 struct sc_error *sc_results_relation(struct sc_request *r, struct sc_result *rows, Connect__Relation **ret);
 /* The `report` of a sc_job_watch; `request` is a sc_request. */

@@ -68,6 +68,10 @@ static void errors_obey_the_outcome(void **state) {
                      SC_E_STORAGE_OUTCOME_UNKNOWN);
     assert_int_equal(take_class(sc_commit_report(SC_COMMITTED, &warner, sc_commit_incomplete("t", "wait", refusal()))),
                      SC_E_INCOMPLETE_COMMIT);
+    assert_null(sc_commit_result_lost(NULL));
+    assert_int_equal(take_class(sc_commit_result_lost(sc_error_no_memory())), SC_E_COMMIT_RESULT_LOST);
+    assert_int_equal(take_class(sc_commit_result_lost(sc_commit_unknown("t", refusal()))),
+                     SC_E_STORAGE_OUTCOME_UNKNOWN);
     assert_int_equal(n_warnings, 0);
     assert_null(sc_commit_report(SC_COMMITTED, &warner, sc_error_no_memory()));
     assert_int_equal(n_warnings, 1);
