@@ -219,7 +219,8 @@ def test_vacuum_spares_what_is_needed_or_foreign(spark, tmp_path):
     t.remove(removed)
     t.commit()
     create(spark, t.path / "a/nested", "", "SELECT 1 id")
-    strays = {t.path / "a/stray", t.path / "_change_data/stray"}
+    spark.sql(f"CREATE TABLE iceberg.`{t.path}/a/iceberg` USING iceberg AS SELECT 1 id")
+    strays = {t.path / "a/stray", t.path / "a/metadata/stray", t.path / "_change_data/stray"}
     make_old(*files_of(tmp_path), *strays, tmp_path / "other/file", t.path / "_x=1/file", t.path / ".x")
     (t.path / "out").symlink_to(tmp_path / "other")
     before, expected = files_of(tmp_path), ids(spark, t)
@@ -316,6 +317,7 @@ def test_refusals(spark, tmp_path, statement, error):
 def test_object_stores(tmp_path, make):
     store = make(tmp_path)
     store.sql(f"{CREATE.format('')}; {append(2)}; CREATE TABLE delta.`@/t/nested` USING delta AS SELECT 1 id")
+    store.sql("CREATE TABLE iceberg.`@/t/iceberg` USING iceberg AS SELECT 1 id")
     store.sql("CREATE TABLE delta.`@/t2` USING delta AS SELECT 1 id")
     store.sql(f"OPTIMIZE {T}; RESTORE {T} VERSION AS OF 0; GENERATE symlink_format_manifest FOR TABLE {T}")
     before = set(store.mock.objects)

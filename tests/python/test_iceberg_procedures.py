@@ -167,6 +167,7 @@ def test_arguments_are_cast_only_implicitly_and_never_to_null(call, tmp_path, an
         ("expire_snapshots", f"{FUTURE}, 'ten'", "CAST_INVALID_INPUT"),
         ("expire_snapshots", f"{FUTURE}, true", "UNEXPECTED_INPUT_TYPE"),
         ("expire_snapshots", f"{FUTURE}, 4294967297", "CAST_OVERFLOW"),
+        ("remove_orphan_files", "location => ''", "the location is empty"),
         ("expire_snapshots", f"snapshot_ids => array({first}, NULL)", "has a null"),
         ("remove_orphan_files", "dry_run => 'maybe'", "CAST_INVALID_INPUT|UNEXPECTED_INPUT_TYPE"),
         ("remove_orphan_files", "dry_run => 0", "UNEXPECTED_INPUT_TYPE"),
@@ -197,7 +198,8 @@ def test_upkeep_of_a_copy_is_refused(call, tmp_path):
     append_each(call.sql, 2)
     call.sql("INSERT OVERWRITE ice.db.copy VALUES (3)")
     age(tmp_path)
-    for text in "remove_orphan_files('db.copy')", f"expire_snapshots('db.copy', {FUTURE})":
+    rewrites = [f"rewrite_{what}('db.copy')" for what in ("data_files", "position_delete_files", "manifests")]
+    for text in "remove_orphan_files('db.copy')", f"expire_snapshots('db.copy', {FUTURE})", *rewrites:
         with pytest.raises(PySparkException, match=r"it lies in .*db/copy, but"):
             call.sql(f"CALL ice.system.{text}")
     call.sql("DROP TABLE ice.db.copy PURGE")

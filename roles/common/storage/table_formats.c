@@ -3,7 +3,6 @@
 #include "base/remote.h"
 #include "path.h"
 
-#define ICEBERG_METADATA "metadata"
 #define ICEBERG_DATA "data"
 
 enum format { PLAIN = 0, DELTA = 1, ICEBERG = 2 };
@@ -18,7 +17,7 @@ struct search {
 static struct sc_error *set_root(struct search *x, struct sc_str root) {
     x->root = root;
     x->log = sc_path_join(x->a, root, SC_STR(SC_DELTA_LOG_DIRECTORY));
-    x->metadata = sc_path_join(x->a, root, SC_STR(ICEBERG_METADATA));
+    x->metadata = sc_path_join(x->a, root, SC_STR(SC_ICEBERG_METADATA_DIRECTORY));
     return x->log.p && x->metadata.p ? NULL : sc_error_no_memory();
 }
 
@@ -40,12 +39,11 @@ static bool may_omit(const struct search *x, const struct sc_listing *l, struct 
     return sc_str_cmp(sc_str_sub(l->v[l->n - 1].path, 0, directory.n), directory) <= 0;
 }
 
-/* The directory alone proves nothing: a saved ML model has one of that name. */
 static bool shows_iceberg(const struct search *x, const struct sc_listing *l) {
     for (size_t i = 0; i < l->n; i++) {
         struct sc_str name;
         if (sc_path_is_within(l->v[i].path, x->metadata, &name) && !memchr(name.p, '/', name.n) &&
-            (sc_str_ends(name, SC_STR(".metadata.json")) || sc_str_eqc(name, "version-hint.text")))
+            sc_marks_iceberg_table(name))
             return true;
     }
     return false;
@@ -113,7 +111,7 @@ static unsigned formats_of_part(struct sc_str path, bool writes) {
     const struct sc_str name = sc_path_base(path);
     if (memchr(name.p, '=', name.n) || (!writes && sc_storage_is_pattern(name)))
         return DELTA | ICEBERG;
-    if (sc_str_eqc(name, ICEBERG_DATA) || (writes && sc_str_eqc(name, ICEBERG_METADATA)))
+    if (sc_str_eqc(name, ICEBERG_DATA) || (writes && sc_str_eqc(name, SC_ICEBERG_METADATA_DIRECTORY)))
         return ICEBERG;
     return writes && sc_str_eqc(name, SC_DELTA_LOG_DIRECTORY) ? DELTA : PLAIN;
 }

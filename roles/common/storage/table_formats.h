@@ -10,6 +10,12 @@
 #include "walk.h"
 
 #define SC_DELTA_LOG_DIRECTORY "_delta_log"
+#define SC_ICEBERG_METADATA_DIRECTORY "metadata"
+
+/* For a file in the latter. The directory alone proves nothing: a saved ML model has one of that name. */
+static inline bool sc_marks_iceberg_table(struct sc_str name) {
+    return sc_str_ends(name, SC_STR(".metadata.json")) || sc_str_eqc(name, "version-hint.text");
+}
 
 /* DELTA_INVALID_FORMAT or ICEBERG_INVALID_FORMAT if `path`, which need not exist, belongs to one; or the storage's
  * error. A remote directory that may not be listed counts as plain. */

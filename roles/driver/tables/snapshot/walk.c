@@ -3,10 +3,9 @@
 #include "base/remote.h"
 #include "net/store/store.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/table_formats.h"
 
 #include <sys/stat.h>
-
-#define LOG_NAME "_delta_log"
 
 static bool is_hidden(const struct sc_table_walker *w, struct sc_str name) {
     return (!name.n || name.p[0] == '.' || name.p[0] == '_') && !(w->is_own && w->is_own(w->table, name));
@@ -23,11 +22,18 @@ static bool may_be_link(const struct sc_table_walker *w, struct sc_str path) {
     return !name || lstat(name, &st) != 0 || S_ISLNK(st.st_mode);
 }
 
-static bool has_log(struct sc_listing entries) {
-    for (size_t i = 0; i < entries.n; i++)
-        if (sc_str_eqc(sc_path_base(entries.v[i].path), LOG_NAME))
-            return true;
-    return false;
+static struct sc_error *shows_table(const struct sc_table_walker *w, struct sc_listing entries, bool *ret) {
+    *ret = false;
+    for (size_t i = 0; i < entries.n && !*ret; i++) {
+        const struct sc_str name = sc_path_base(entries.v[i].path);
+        struct sc_listing metadata = {0};
+        *ret = sc_str_eqc(name, SC_DELTA_LOG_DIRECTORY);
+        if (sc_str_eqc(name, SC_ICEBERG_METADATA_DIRECTORY))
+            SC_TRY(sc_list_if_exists(w->a, w->storage, entries.v[i].path, &metadata.v, &metadata.n));
+        for (size_t k = 0; k < metadata.n; k++)
+            *ret |= sc_marks_iceberg_table(sc_path_base(metadata.v[k].path));
+    }
+    return NULL;
 }
 
 static struct sc_error *walk_directories(const struct sc_table_walker *w, struct sc_str top,
@@ -38,7 +44,10 @@ static struct sc_error *walk_directories(const struct sc_table_walker *w, struct
         struct sc_listing all = {0};
         SC_TRY(sc_cancel_check(w->cancel));
         SC_TRY(sc_list_if_exists(w->a, w->storage, queue.v[at].path, &all.v, &all.n));
-        if (at && has_log(all))
+        bool is_other_table = false;
+        if (at)
+            SC_TRY(shows_table(w, all, &is_other_table));
+        if (is_other_table)
             continue;
         if (at && !all.n)
             SC_TRY_ALLOC(sc_vec_push(w->a, &to->found, queue.v[at]));
@@ -55,10 +64,15 @@ static struct sc_error *walk_directories(const struct sc_table_walker *w, struct
 
 static struct sc_error *find_other_tables(struct sc_arena *a, struct sc_str top, struct sc_listing all,
                                           struct sc_map *to) {
-    for (size_t i = 0; i < all.n; i++)
+    for (size_t i = 0; i < all.n; i++) {
+        const struct sc_str parent = sc_path_parent(all.v[i].path);
+        if (sc_str_eqc(sc_path_base(parent), SC_ICEBERG_METADATA_DIRECTORY) &&
+            sc_marks_iceberg_table(sc_path_base(all.v[i].path)) && !sc_map_put(a, to, sc_path_parent(parent), to))
+            return sc_error_no_memory();
         for (struct sc_str path = all.v[i].path; path.n > top.n; path = sc_path_parent(path))
-            if (sc_str_eqc(sc_path_base(path), LOG_NAME) && !sc_map_put(a, to, sc_path_parent(path), to))
+            if (sc_str_eqc(sc_path_base(path), SC_DELTA_LOG_DIRECTORY) && !sc_map_put(a, to, sc_path_parent(path), to))
                 return sc_error_no_memory();
+    }
     return NULL;
 }
 

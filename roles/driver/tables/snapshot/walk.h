@@ -18,7 +18,7 @@ struct sc_table_entries {
     uint64_t n_directories;            /* that were searched */
 };
 
-/* What lies below a directory of the table, without hidden names, symbolic links and Delta tables. */
+/* What lies below a directory of the table, without hidden names, symbolic links, and Delta or Iceberg tables. */
 struct sc_error *sc_table_walk(const struct sc_table_walker *w, struct sc_str directory, struct sc_table_entries *ret);
 /* With Hadoop's checksum files. */
 struct sc_error *sc_table_delete_entries(struct sc_arena *a, const struct sc_storage *s,

@@ -115,11 +115,9 @@ static bool lies_with_metadata(const struct sc_iceberg_table *t) {
             !sc_iceberg_property(&t->metadata, "write.metadata.path", "").n);
 }
 
-struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_table *t, const char *operation) {
+struct sc_error *sc_iceberg_check_location(const struct sc_iceberg_table *t, const char *operation) {
     const struct sc_str directory = sc_path_parent(sc_path_parent(t->version.path));
     bool is_in_place = true;
-    if (!sc_iceberg_is_on(&t->metadata, "gc.enabled", true))
-        return SC_ICEBERG_ERR(t, operation, "its property gc.enabled is false, so other tables may use its files");
     if (lies_with_metadata(t))
         SC_TRY(sc_iceberg_is_in_place(t, &is_in_place));
     if (is_in_place)
@@ -132,6 +130,12 @@ struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_table *t, 
     return reason ? SC_ICEBERG_ERR(t, operation, reason) : sc_error_no_memory();
 }
 
+struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_table *t, const char *operation) {
+    if (!sc_iceberg_is_on(&t->metadata, "gc.enabled", true))
+        return SC_ICEBERG_ERR(t, operation, "its property gc.enabled is false, so other tables may use its files");
+    return sc_iceberg_check_location(t, operation);
+}
+
 /* ---- orphans ---- */
 
 /* A directory that a property names, or a link leads to, may be shared with other tables, so it is searched only on
@@ -141,6 +145,8 @@ static struct sc_error *choose_directories(const struct sc_iceberg_invocation *c
     const struct sc_iceberg_table *t = &c->t.table;
     const struct sc_value *location = sc_iceberg_argument(c, "location");
     struct sc_str wanted = t->root;
+    if (!location->null && !location->s.n)
+        return SC_ICEBERG_REFUSE(c, "the location is empty; leave it out to search the whole table");
     if (!location->null)
         SC_TRY(sc_iceberg_resolve(t, t->a, location->s, &wanted));
     SC_TRY(sc_path_normalize(t->a, &wanted));

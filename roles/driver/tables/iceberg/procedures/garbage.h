@@ -29,5 +29,7 @@ struct sc_error *sc_iceberg_spare(const struct sc_iceberg_table *t, struct sc_ic
 /* An error, which names `operation`, if the files that the metadata names may be another table's: because gc.enabled
  * says so, or because the table does not lie at its location. */
 struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_table *t, const char *operation);
+/* Only the latter. A rewrite would move a copy's rows into files that the original takes for orphans. */
+struct sc_error *sc_iceberg_check_location(const struct sc_iceberg_table *t, const char *operation);
 
 #endif

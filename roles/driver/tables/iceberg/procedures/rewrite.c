@@ -1,6 +1,6 @@
 /* The procedures that store the same rows in other files. They choose files as Iceberg's library does, and commit once.
  */
-#include "private.h"
+#include "garbage.h"
 #include "roles/common/value/text.h"
 #include "roles/driver/tables/iceberg/define/define.h"
 #include "roles/driver/tables/iceberg/write/deletes.h"
@@ -81,6 +81,7 @@ static struct sc_error *take_option(struct rewrite *r, struct sc_str key, struct
 }
 
 static struct sc_error *begin(struct sc_iceberg_invocation *c, struct rewrite *r) {
+    SC_TRY(sc_iceberg_check_location(&c->t.table, SC_F("call %s for", c->name)));
     const struct sc_iceberg_metadata *m = &c->t.table.metadata;
     const struct sc_value *options = sc_iceberg_argument(c, "options");
     const int64_t target = sc_json_get_integer(m->properties, "write.target-file-size-bytes", TARGET_BYTES);
@@ -329,6 +330,7 @@ struct sc_error *sc_iceberg_rewrite_position_delete_files(struct sc_iceberg_invo
 struct sc_error *sc_iceberg_rewrite_manifests(struct sc_iceberg_invocation *c) {
     struct sc_iceberg_transaction *t = &c->t;
     struct sc_iceberg_manifests before, after = {0};
+    SC_TRY(sc_iceberg_check_location(&c->t.table, SC_F("call %s for", c->name)));
     SC_TRY(sc_iceberg_manifests_of(&t->table, t->base, &before));
     t->is_void = before.n < 2;
     t->operation = SC_ICEBERG_REPLACE;
