@@ -78,6 +78,7 @@ void sc_build_close(struct sc_build *b) {
 }
 
 void sc_build_cut(struct sc_build *b, uint32_t n) {
+    if (b->failed) n = SC_MIN(n, b->n); /* it has fewer rows than its parent, and no memory for more */
     b->n = n;
     for (uint32_t i = 0; i < b->n_child; i++) sc_build_cut(&b->child[i], b->phys == SC_P_STRUCT ? n : b->from);
 }

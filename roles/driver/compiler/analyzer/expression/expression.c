@@ -29,20 +29,18 @@ struct sc_error *sc_an_fold(struct sc_an *an, const struct sc_expr *e, const str
 
 /* ---- casts --------------------------------------------------------------------------------------------------------------- */
 
-/* A whole number as a literal of another type of numbers, where that is exact; NULL otherwise. */
-static const struct sc_expr *whole_as(struct sc_an *an, const struct sc_expr *e, const struct sc_type *t) {
+/* Can an integer be a literal of another numeric type, exactly? */
+static bool is_exact_as(int64_t v, const struct sc_type *t) {
     static const int64_t max[] = {INT8_MAX, INT16_MAX, INT32_MAX, INT64_MAX};
-    int64_t v = e->value->i;
     if (sc_type_is_integral(t)) {
         int64_t m = max[t->id - SC_T_BYTE];
-        return v <= m && v >= -m - 1 ? sc_expr_literal(an->a, t, (struct sc_value){.i = v}) : NULL;
+        return v <= m && v >= -m - 1;
     }
-    if (t->id == SC_T_DOUBLE && v < INT64_C(1) << 53 && v > -(INT64_C(1) << 53))
-        return sc_expr_literal(an->a, t, (struct sc_value){.f = (double)v});
-    if (t->id != SC_T_DECIMAL || t->scale || sc_phys_of(t) != SC_P_I64) return NULL;
+    if (t->id == SC_T_DOUBLE) return v < INT64_C(1) << 53 && v > -(INT64_C(1) << 53);
+    if (t->id != SC_T_DECIMAL || t->scale || sc_phys_of(t) != SC_P_I64) return false;
     for (int64_t rest = v, digits = 0; rest; rest /= 10)
-        if (++digits > t->precision) return NULL;
-    return sc_expr_literal(an->a, t, (struct sc_value){.i = v});
+        if (++digits > t->precision) return false;
+    return true;
 }
 
 struct sc_error *sc_an_cast(struct sc_frame *f, struct sc_typed *x, const struct sc_type *t) {
@@ -62,7 +60,9 @@ struct sc_error *sc_an_cast(struct sc_frame *f, struct sc_typed *x, const struct
         SC_TRY_ALLOC(x->e);
         return NULL;
     }
-    const struct sc_expr *exact = e->kind == SC_X_LITERAL && sc_type_is_integral(e->type) && !e->value->null ? whole_as(an, e, t) : NULL;
+    const struct sc_expr *exact = NULL;
+    if (e->kind == SC_X_LITERAL && sc_type_is_integral(e->type) && !e->value->null && is_exact_as(e->value->i, t))
+        SC_TRY_ALLOC(exact = sc_expr_literal(an->a, t, t->id == SC_T_DOUBLE ? (struct sc_value){.f = (double)e->value->i} : (struct sc_value){.i = e->value->i}));
     SC_TRY(sc_an_special_time(an, e, t, &exact));
     if (!exact) {
         struct sc_expr *c = sc_expr_cast(an->a, e, t, an->trying ? SC_TRY : an->types.ansi ? SC_ANSI : SC_LEGACY);
