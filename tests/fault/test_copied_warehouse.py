@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """A warehouse that was copied or moved uses its own files, and DROP deletes only what is the table's."""
 
+import ctypes
 import os
 import shutil
+import struct
 import subprocess
 import sys
 from pathlib import Path
@@ -201,6 +203,37 @@ def a_location_of_an_earlier_release_is_followed(w):
     expect(contents(Warehouse(old)), before)
 
 
+def forget_homes(w):
+    """Cuts the warehouse's place off the end of each entry, since releases up to 0.3.0 did not record it."""
+    checksum = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    checksum.restype, checksum.argtypes = ctypes.c_uint64, [ctypes.c_char_p, ctypes.c_size_t]
+    home = bytes(w.root / "warehouse")
+    entries = [path for path in w.root.glob("warehouse/_catalog/*") if path.read_bytes().endswith(home)]
+    assert entries
+    for path in entries:
+        record = path.read_bytes()
+        body = record[16 : -len(home) - (1 if len(home) < 128 else 2)]
+        path.write_bytes(record[:4] + struct.pack("<IQ", len(body), checksum(body, len(body))) + body)
+
+
+def an_entry_of_an_earlier_release_has_the_origin_of_the_others(w):
+    original, names = beside(w, "original"), [f"far.t{i}" for i in range(8)]  # some are read before `plain`
+    tables = "".join(f"CREATE TABLE {name} {ROWS};" for name in [*names, "plain"])
+    original.run(f"CREATE DATABASE far LOCATION '{original.root}/far'; {tables}")
+    forget_homes(original)
+    before = contents(original)
+    with Application(copy(w, "copy", original)) as a:
+        expect([a.sql(f"DROP TABLE {name}") for name in ["plain", *names]], [[]] + [REFUSED] * len(names))
+        a.sql("DROP DATABASE far CASCADE")
+    expect(contents(original), before)
+    expect(original.run("SELECT sum(v) FROM far.t0"), "6")
+    fill(old := beside(w, "old"))
+    forget_homes(old)
+    old.root.rename(w.root / "new")
+    change_all(beside(w, "new"))
+    assert not old.root.exists()
+
+
 def drop_keeps_the_files_of_a_table_without_gc(w):
     w.run(f"CREATE DATABASE d; CREATE TABLE t USING iceberg TBLPROPERTIES ('gc.enabled' = 'false') {ROWS}")
     w.run(f"CREATE TABLE d.t USING iceberg TBLPROPERTIES ('gc.enabled' = 'false') {ROWS}")
@@ -239,6 +272,7 @@ def main():
         a_copy_of_an_interrupted_change_leaves_the_original_alone,
         warehouses_of_earlier_releases_are_followed,
         a_location_of_an_earlier_release_is_followed,
+        an_entry_of_an_earlier_release_has_the_origin_of_the_others,
         drop_keeps_the_files_of_a_table_without_gc,
         a_partition_is_deleted_only_by_a_value_of_its_type,
     ):

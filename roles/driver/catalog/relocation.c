@@ -98,18 +98,57 @@ static struct sc_error *find_original(struct relocation *r, const struct sc_entr
     return NULL;
 }
 
-static struct sc_error *infer_from_entry(struct relocation *r, const struct sc_entry *e) {
+/* Empty if the entry has no files. */
+static struct sc_str location_of(const struct sc_entry *e) {
     if (e->kind == SC_ENTRY_SCHEMA)
-        return find_original(r, e, ((const struct sc_schema_info *)e->value)->location);
+        return ((const struct sc_schema_info *)e->value)->location;
     const struct sc_table *t = e->value;
     if (e->kind != SC_ENTRY_TABLE || t->is_view)
-        return NULL;
+        return SC_STR("");
     const struct sc_option *option = sc_option_find(t->options, t->n_options, "path");
+    return t->path.n || !option ? t->path : option->value;
+}
+
+static struct sc_error *infer_from_entry(struct relocation *r, const struct sc_entry *e) {
+    const struct sc_table *t = e->kind == SC_ENTRY_TABLE ? e->value : NULL;
+    if (!location_of(e).n)
+        return NULL;
     /* An Iceberg table keeps its directory when it is renamed. */
-    if (!t->external &&
+    if (t && !t->external &&
         (sc_str_ieq(sc_path_base(t->path), t->name) || sc_table_format_has(t->format, SC_TABLE_FIXED_LOCATION)))
         SC_TRY(infer_home(r, e, t->path));
-    return r->from.n ? NULL : find_original(r, e, t->path.n || !option ? t->path : option->value);
+    return r->from.n ? NULL : find_original(r, e, location_of(e));
+}
+
+/* Sets r->from to another entry's home if this entry was copied from there, or its files were moved from there. */
+static struct sc_error *try_origin(struct relocation *r, const struct sc_entry *e, struct sc_str path,
+                                   struct sc_str home) {
+    struct sc_str plain = home, rest;
+    bool is_copy, is_here = true, is_left = true;
+    SC_TRY(sc_path_normalize(r->a, &plain));
+    SC_TRY(has_original(r, home, e, &is_copy));
+    if (sc_path_is_within(path, plain, &rest)) {
+        SC_TRY(is_there(r, r->to, rest, &is_here));
+        SC_TRY(is_there(r, home, rest, &is_left));
+    }
+    const bool is_managed = e->kind == SC_ENTRY_TABLE && !((const struct sc_table *)e->value)->external;
+    if (is_copy ? is_here || is_managed : is_here && !is_left)
+        r->from = home;
+    return NULL;
+}
+
+static struct sc_error *infer_from_origins(struct relocation *r, const struct sc_entry *e,
+                                           const struct sc_origins *origins, bool *ret_is_in_doubt) {
+    struct sc_str path = location_of(e);
+    if (!sc_path_is_absolute(path))
+        return NULL;
+    SC_TRY(sc_path_normalize(r->a, &path));
+    if (sc_path_is_within(path, r->to, NULL))
+        return NULL;
+    for (uint32_t i = 0; i < origins->homes.n && !r->from.n; i++)
+        SC_TRY(try_origin(r, e, path, origins->homes.entries[i].key));
+    *ret_is_in_doubt = !r->from.n;
+    return NULL;
 }
 
 /* ---- paths ---- */
@@ -222,16 +261,21 @@ static struct sc_error *relocate_table(const struct relocation *r, const struct 
     return has_far_partitions && has_own_directory ? check_journals(r, e) : NULL;
 }
 
-struct sc_error *sc_relocation_read(struct sc_arena *a, const struct sc_store *s, struct sc_str path,
-                                    struct sc_entry *e) {
+struct sc_error *sc_relocation_read(struct sc_arena *a, const struct sc_store *s, struct sc_origins *origins,
+                                    struct sc_str path, struct sc_entry *e, bool *ret_is_in_doubt) {
     struct relocation r = {a, s};
     bool is_inside;
+    *ret_is_in_doubt = false;
     SC_TRY(sc_store_read(a, s, path, e, &r.from));
     SC_TRY(sc_warehouse_home(a, s, &r.to));
     if (!r.from.n)
         SC_TRY(infer_from_entry(&r, e));
+    if (!r.from.n)
+        SC_TRY(infer_from_origins(&r, e, origins, ret_is_in_doubt));
     if (!r.from.n || sc_str_eq(r.from, r.to))
         return NULL;
+    if (!sc_map_put(&origins->mem, &origins->homes, r.from, origins))
+        return sc_error_no_memory();
     return e->kind == SC_ENTRY_TABLE
                ? relocate_table(&r, e)
                : translate(&r, &((struct sc_schema_info *)(uintptr_t)e->value)->location, &is_inside);

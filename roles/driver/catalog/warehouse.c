@@ -2,7 +2,6 @@
 
 #include <sys/random.h>
 
-#include "relocation.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commit/record.h"
 
@@ -21,6 +20,7 @@ struct sc_error *sc_warehouse_init(struct sc_warehouse *w) {
 void sc_warehouse_destroy(struct sc_warehouse *w) {
     sc_changes_clear(&w->changes);
     sc_arena_free(&w->mem);
+    sc_arena_free(&w->origins.mem);
     free(w->store.folder);
     pthread_mutex_destroy(&w->mutex);
     pthread_rwlock_destroy(&w->access);
@@ -101,6 +101,8 @@ struct loader {
     const struct sc_warner *warner;
     struct sc_arena scratch;
     bool retry; /* an entry may be readable next time */
+    struct sc_arena mem;
+    SC_VEC(struct sc_entry) in_doubt; /* only their names, in `mem`; see sc_relocation_read */
 };
 
 static struct sc_error *leave_out(struct loader *l, struct sc_str path, struct sc_error *why) {
@@ -130,11 +132,19 @@ static struct sc_error *add_with_schema(struct loader *l, const struct sc_entry 
     return sc_catalog_set(l->into, entry);
 }
 
+static struct sc_error *note_doubt(struct loader *l, const struct sc_entry *e) {
+    const struct sc_entry names = {e->kind, sc_arena_str(&l->mem, e->schema), sc_arena_str(&l->mem, e->name)};
+    return names.schema.p && names.name.p && sc_vec_push(&l->mem, &l->in_doubt, names) ? NULL : sc_error_no_memory();
+}
+
 /* Without a file, the entry of these names is removed. */
 static struct sc_error *load(struct loader *l, struct sc_str path, struct sc_entry names) {
     struct sc_entry entry = names;
+    bool is_in_doubt;
     SC_TRY_ALLOC(path.p);
-    struct sc_error *e = sc_relocation_read(&l->scratch, &l->w->store, path, &entry);
+    struct sc_error *e = sc_relocation_read(&l->scratch, &l->w->store, &l->w->origins, path, &entry, &is_in_doubt);
+    if (!e && is_in_doubt && !names.schema.n)
+        SC_TRY(note_doubt(l, &entry));
     if (!e)
         return add_with_schema(l, &entry);
     e = sc_ignore_not_found(e);
@@ -155,6 +165,10 @@ static struct sc_error *load_files(struct loader *l, const struct sc_file_info *
             sc_arena_reset(&l->scratch);
             SC_TRY(load(l, v[i].path, (struct sc_entry){.kind = kind}));
         }
+    }
+    for (size_t i = 0; i < l->in_doubt.n && l->w->origins.homes.n; i++) { /* a later entry may have shown the origin */
+        sc_arena_reset(&l->scratch);
+        SC_TRY(load(l, sc_store_path(&l->scratch, &l->w->store, &l->in_doubt.v[i]), l->in_doubt.v[i]));
     }
     for (size_t i = 0; i < n; i++) /* under the lock nobody is writing, so a temporary file is that of a dead process */
         if (sc_str_starts(sc_path_base(v[i].path), SC_STR(".")) && sc_str_ends(v[i].path, SC_STR(".tmp")))
@@ -216,6 +230,7 @@ struct sc_error *sc_warehouse_refresh(struct sc_catalog *c, const struct sc_warn
     struct sc_error *e = refresh(&l);
     pthread_mutex_unlock(&l.w->mutex);
     sc_arena_free(&l.scratch);
+    sc_arena_free(&l.mem);
     return e;
 }
 
@@ -226,9 +241,9 @@ struct sc_error *sc_warehouse_check_missing(struct sc_warehouse *w, struct sc_st
         return NULL;
     struct sc_str path = sc_store_path(&a, &w->store, &entry);
     pthread_mutex_lock(&w->mutex);
-    bool left_out = path.p && sc_map_get(&w->unreadable, path);
+    bool left_out = path.p && sc_map_get(&w->unreadable, path), is_in_doubt;
+    struct sc_error *e = left_out ? sc_relocation_read(&a, &w->store, &w->origins, path, &entry, &is_in_doubt) : NULL;
     pthread_mutex_unlock(&w->mutex);
-    struct sc_error *e = left_out ? sc_relocation_read(&a, &w->store, path, &entry) : NULL;
     sc_arena_free(&a);
     if (!left_out || e)
         return sc_ignore_not_found(e);

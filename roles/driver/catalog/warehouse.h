@@ -9,7 +9,7 @@
 
 #include "base/map.h"
 #include "changes.h"
-#include "store.h"
+#include "relocation.h"
 
 struct sc_warehouse {
     struct sc_store store;                /* folder NULL: the catalog is only in memory */
@@ -21,6 +21,7 @@ struct sc_warehouse {
     bool loaded; /* the memory is the directory as of `changes` */
     struct sc_arena mem;
     struct sc_map unreadable; /* paths of entries that could not be loaded */
+    struct sc_origins origins;
 };
 
 /* ---- catalog.c ---- */
