@@ -83,10 +83,11 @@ def main():
     if arguments.here:
         return not ask(arguments.here, arguments)
     failed = False
+    classic = dict(os.environ)  # a Connect session leaves a variable that keeps classic Spark from starting
     for format in arguments.format or writes.FORMATS:  # each needs the release of Spark that it is built for
         command = [sys.executable, Path(__file__).resolve(), *sys.argv[1:], "--here", format]
         if not arguments.replay:
-            failed |= subprocess.run(command, env=os.environ | {"PYTHONPATH": str(RELEASES[format]())}).returncode != 0
+            failed |= subprocess.run(command, env=classic | {"PYTHONPATH": str(RELEASES[format]())}).returncode != 0
         failed |= not compare(format)
     return failed
 
