@@ -174,6 +174,7 @@ static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const S
     t->splits = SC_NEW_N(&t->mem, struct sc_split, d->n_splits);
     if (!t->partitions || !t->splits || !find_places(x, t)) return sc_error_no_memory();
     SC_TRY(take_map_range(t, d));
+    t->union_branch = d->union_branch;
     trim_broadcasts(x, p);
     if (d->n_partitions) memcpy(t->partitions, d->partitions, d->n_partitions * sizeof *t->partitions);
     for (size_t i = 0; i < d->n_splits; i++) {

@@ -55,6 +55,7 @@ struct task {
     struct sc_places **places; /* by stage of the query; NULL: not told of */
     struct sc_places *skewed;  /* in mem: what it reads of places[skew_input], which it replaces; or NULL */
     uint32_t skew_input;
+    uint32_t union_branch;     /* as in TaskDescriptor */
     struct sc_cancel cancel;
     struct sc_barrier barrier;
     struct sc_result_writer *result; /* while the driver may peek at it; under x->lock */

@@ -4,6 +4,7 @@
 #include "private.h"
 #include "warnings.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/plan/branch.h"
 #include "roles/common/proto/messages.h"
 #include "roles/common/shuffle/sizes.h"
 #include "roles/executor/dataset/writer.h"
@@ -66,6 +67,15 @@ static struct sc_error *run_with_accumulators(struct task *t, const struct sc_ta
     return e;
 }
 
+static struct sc_error *keep_branch(struct task *t, const struct sc_stage **st) {
+    if (!t->union_branch) return NULL;
+    struct sc_stage *copy = SC_NEW(&t->mem, struct sc_stage);
+    SC_TRY_ALLOC(copy);
+    *copy = **st;
+    *st = copy;
+    return sc_plan_keep_branch(&t->mem, t->union_branch - 1, &copy->root);
+}
+
 static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, struct sc_task_output *out) {
     const struct sc_executor_options *o = &t->x->o;
     struct sc_shuffle_source *source = NULL;
@@ -75,6 +85,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
     uint32_t n_metrics = highest_id(st->root) + 1;
     struct sc_op_metrics *metrics = SC_NEW_N(&t->mem, struct sc_op_metrics, n_metrics);
     SC_TRY_ALLOC(metrics);
+    SC_TRY(keep_branch(t, &st));
     const struct sc_stage *with_splits;
     SC_TRY(sc_stage_with_splits(&t->mem, st, t->splits, t->n_splits, &with_splits));
     struct sc_places **places = SC_NEW_N(&t->mem, struct sc_places *, t->n_places);

@@ -183,6 +183,81 @@ def a_skewed_partition_is_divided(e):
         assert "skewed partitions" not in e.plan(query.format("INNER"), {**NO_BROADCAST, **settings})
 
 
+def skew_is_divided_on_either_side_and_below_a_union(e):
+    wide = "(SELECT i AS part, md5(word) AS name FROM words UNION ALL SELECT n + 200000, md5(n || '') FROM skewed)"
+    few = "(SELECT * FROM skewed WHERE n < 100000)"
+    nulls = "(SELECT nullif(part, 7) AS part, n FROM skewed WHERE n < 100000)"
+    pairs = "SELECT n + size AS x FROM skewed JOIN parts USING (part)"
+    full = "SELECT coalesce(amount, size) FROM items FULL JOIN parts USING (part)"  # shares the shuffle of parts
+    queries = (
+        f"SELECT /*+ SHUFFLE_HASH(s) */ count(*), sum(n), max(name) FROM {few} s JOIN parts USING (part)",
+        f"SELECT count(*), sum(n), count(name), max(name) FROM {nulls} s LEFT JOIN {wide} w USING (part)",
+        f"SELECT /*+ SHUFFLE_HASH(s) */ count(*), sum(n) FROM {nulls} s ANTI JOIN parts USING (part)",
+        f"SELECT count(*), sum(x) FROM ({pairs} UNION ALL SELECT i FROM words UNION ALL {full} UNION ALL {pairs})",
+    )
+    for plan in e.plans(*queries, settings=NO_BROADCAST):
+        assert figure(plan, "Exchange SinglePartition", "of skewed partitions") >= 2, plan
+    unpreserved = f"SELECT count(*), sum(n) FROM parts LEFT JOIN {few} s USING (part)"
+    assert "skewed partitions" not in e.plan(unpreserved, NO_BROADCAST)
+
+
+def a_rebalancing_divides_a_frequent_key(e):
+    query = "SELECT count(*), sum(n) FROM (SELECT /*+ {} */ part, n FROM skewed)"
+    hints = ("REBALANCE(part)", "REBALANCE(3, part)", "REPARTITION(part)")
+    small = {"spark.sql.adaptive.advisoryPartitionSizeInBytes": "100k"}
+    free, bounded, together = e.plans(*map(query.format, hints), settings=small)
+    assert figure(free, "Exchange SinglePartition", "of skewed partitions") >= EXECUTORS, free
+    assert figure(bounded, "Exchange SinglePartition", "tasks") <= 3, bounded
+    assert "skewed partitions" not in together, together
+    off = {**small, "spark.sql.adaptive.optimizeSkewsInRebalancePartitions.enabled": "false"}
+    assert "skewed partitions" not in e.plan(query.format(hints[0]), off)
+
+
+def iceberg_divides_a_large_partition(e):
+    def files(name, rows):
+        return [
+            f"CREATE TABLE lake.db.{name} USING iceberg PARTITIONED BY (p) AS SELECT 1 p, n FROM skewed WHERE n < {rows}",
+            f"SELECT count(*) > 1, sum(record_count) FROM lake.db.{name}.files",
+        ]
+
+    settings = {
+        "spark.sql.catalog.lake": "org.apache.iceberg.spark.SparkCatalog",
+        "spark.sql.catalog.lake.type": "hadoop",
+        "spark.sql.catalog.lake.warehouse": e.directory / "lake",
+        "spark.sql.adaptive.advisoryPartitionSizeInBytes": "200k",
+    }
+    printed = e.run(files("large", 400000) + files("little", 20000), settings)
+    assert printed[1::2] == ["true\t400000\n", "false\t20000\n"], printed
+
+
+def joins_without_keys_divide_the_larger_input(e):
+    """Half of the bands match nothing, each is there twice, and some bounds are null."""
+    bands = "(SELECT nullif(part // 2, 3) * 10000 AS low, part // 2 * 10000 + 99 AS high FROM parts WHERE part < 40) b"
+    on = "id BETWEEN low AND high"
+    totals = "count(*), count(low), sum(high), count(id), sum(id)"
+    queries = [f"SELECT {totals} FROM {bands} {kind} JOIN sparse ON {on}" for kind in ("LEFT", "FULL")]
+    queries += [f"SELECT low, high FROM {bands} {kind} JOIN sparse ON {on}" for kind in ("SEMI", "ANTI")]
+    queries += [
+        f"SELECT low, count(id) FROM sparse RIGHT JOIN (VALUES (5, 9), (5, 9), (-2, -1)) b(low, high) ON {on} GROUP BY low",
+        f"SELECT {totals} FROM (SELECT * FROM {bands} WHERE high % 100 = 1) FULL JOIN sparse ON {on}",
+    ]
+    for plan in e.plans(*queries):
+        assert figure(plan, r"hashpartitioning\(\[matched_id", "tasks") > 1, plan
+    random = (
+        "(SELECT id FROM sparse WHERE rand() < 0.01)"  # a band is either matched or padded, whichever rows these are
+    )
+    each = f"SELECT count(*) n, count(id) m FROM {bands} LEFT JOIN {random} ON {on} GROUP BY high"
+    assert e.run([f"SELECT count(*), every(n = m OR n = 2 AND m = 0) FROM ({each})"], {}) == ["20\ttrue\n"]
+
+
+def a_preserved_input_that_turns_out_large_is_not_broadcast(e):
+    many = "(SELECT i FROM words WHERE word LIKE 'w%' AND word LIKE '%w%' AND length(word) > 1 AND sign(i + 1) = 1)"
+    query = f"SELECT count(*), count(id) FROM {many} LEFT JOIN orders ON i BETWEEN id AND id + kind % 2"
+    assert "matched_id" in e.run([f"EXPLAIN {query}"], {})[0]
+    plan = e.plan(query)
+    assert "matched_id" not in plan and figure(plan, "Exchange SinglePartition", "tasks") > 1, plan
+
+
 def hashed_by(plan):
     """The keys of each shuffle, from the last to the first."""
     return re.findall(r"hashpartitioning\(\[(.*?)\]", plan)
@@ -343,6 +418,11 @@ TESTS = (
     an_input_that_turns_out_large_is_shuffled,
     runtime_filters_cross_stages,
     a_skewed_partition_is_divided,
+    skew_is_divided_on_either_side_and_below_a_union,
+    a_rebalancing_divides_a_frequent_key,
+    iceberg_divides_a_large_partition,
+    joins_without_keys_divide_the_larger_input,
+    a_preserved_input_that_turns_out_large_is_not_broadcast,
     two_aggregates_share_a_shuffle,
     a_skewed_shared_shuffle_is_divided,
     repeated_strings_survive_a_shuffle,

@@ -46,6 +46,9 @@ const char *sc_shard_path(struct sc_arena *a, const char *directory, const struc
 /* A task's share of its stage's input: splits and shuffle partitions [from, to). */
 struct sc_task_share {
     uint32_t split_from, split_to, part_from, part_to;
+    uint32_t union_branch;       /* 1 + the root of the only branch of a union that it runs; 0: it runs all */
+    uint32_t skew_input;         /* 1 + the stage of whose partition it reads only the rows … */
+    uint32_t skew_from, skew_to; /* … that come from these splits; 0: it reads all */
 };
 
 /* ---- manifests ---- */

@@ -165,9 +165,10 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     d->attempt = t->attempt;
     d->width = SC_MAX(t->slots / st->cpus, 1u);
     d->express = !t->slots;
-    d->skew_input = t->map_to ? st->plan->sizing.skew_input : 0;
-    d->map_from = t->map_from;
-    d->map_to = t->map_to;
+    d->skew_input = t->piece.input;
+    d->map_from = t->piece.map_from;
+    d->map_to = t->piece.map_to;
+    d->union_branch = t->piece.branch;
     d->size_entries = sc_sched_size_entries(st);
     d->inline_bytes = SC_MIN(SC_MAX(INLINE_ALL / st->n_tasks, (uint32_t)INLINE_MIN), (uint32_t)INLINE_MAX);
     d->plan_hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};

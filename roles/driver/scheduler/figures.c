@@ -57,7 +57,7 @@ void sc_sched_sum_up(const struct sc_sched *s, sc_ms now, struct job *j, struct 
             continue;
         by_executor[t->executor] += t->input_rows;
         f->stage.tasks++;
-        f->stage.skewed_tasks += t->map_to > 0;
+        f->stage.skewed_tasks += t->piece.input > 0;
         f->stage.input_rows += t->input_rows;
         f->stage.busiest_rows = SC_MAX(f->stage.busiest_rows, by_executor[t->executor]);
         f->stage.written = written;

@@ -238,7 +238,7 @@ struct sc_error *sc_sched_describe_part(const struct sc_sched *s, struct job *j,
         if (!t->result.storage_id || !t->result.host) return sc_error_no_memory();
     }
     *ret = t->result;
-    ret->share = (struct sc_task_share){t->split_from, t->split_to, t->part_from, t->part_to};
+    ret->share = sc_sched_share_of(j, t);
     return NULL;
 }
 

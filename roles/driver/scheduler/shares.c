@@ -1,7 +1,10 @@
 #include "shares.h"
 
+#include "skew.h"
+
 #define PARTITION_BYTES_MIN ((uint64_t)1 << 20)
 #define SKEW_OVER_TARGET 1.5
+#define TARGET_GROWTH 1.25
 
 struct packing {
     struct sc_arena *a;
@@ -91,6 +94,28 @@ static struct sc_error *share_files(struct sc_sched *s, struct job *j, const str
     return NULL;
 }
 
+/* A job that repeats pieces of the stage's output may have other slots than the first one had. So that each piece has
+ * the same rows, no share reaches across the splits at which one begins or ends. */
+static struct sc_error *cut_at_pieces(struct job *j, const struct stage *st, struct sc_shares *shares) {
+    const struct sc_shares uncut = *shares;
+    bool *is_bound = SC_NEW_N(&j->mem, bool, st->n_splits + (size_t)1);
+    SC_TRY_ALLOC(is_bound);
+    for (const struct sc_task_share *piece = j->shares; piece < j->shares + j->n_shares; piece++)
+        if (piece->skew_input == (uint32_t)(st - j->stages) + 1 && piece->skew_from < piece->skew_to &&
+            piece->skew_to <= st->n_splits)
+            is_bound[piece->skew_from] = is_bound[piece->skew_to] = true;
+    *shares = (struct sc_shares){0};
+    for (size_t i = 0; i < uncut.n; i++) {
+        for (uint32_t from = uncut.v[i].from, to = from + 1; to <= uncut.v[i].to; to++) {
+            if (!is_bound[to] && to < uncut.v[i].to)
+                continue;
+            SC_TRY_ALLOC(sc_vec_push(&j->mem, shares, ((struct sc_share){from, to})));
+            from = to;
+        }
+    }
+    return NULL;
+}
+
 struct sc_error *sc_shares_of_splits(struct sc_sched *s, struct job *j, const struct stage *st, struct sc_shares *ret) {
     uint32_t *ends = NULL;
     uint32_t n = 0;
@@ -98,49 +123,7 @@ struct sc_error *sc_shares_of_splits(struct sc_sched *s, struct job *j, const st
     for (uint32_t i = 0; i < n; i++)
         SC_TRY_ALLOC(sc_vec_push(&j->mem, ret, ((struct sc_share){i ? ends[i - 1] : 0, ends[i]})));
     limit_count(st, ret);
-    return NULL;
-}
-
-/* ---- skew ---- */
-
-static int by_size(const void *left, const void *right) {
-    uint64_t a = *(const uint64_t *)left;
-    uint64_t b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
-
-/* A partition of `input` above *ret is skewed. The only partition of a broadcast that turned out too large always is.
- */
-static struct sc_error *skew_limit(struct job *j, const struct stage *st, const struct stage *input, double target,
-                                   double *ret) {
-    const struct sc_task_sizing *sizing = &st->plan->sizing;
-    uint32_t n = input->plan->n_partitions;
-    *ret = target * SKEW_OVER_TARGET;
-    if (input->plan->output == SC_OUT_BROADCAST)
-        return NULL;
-    uint64_t *sorted = SC_NEW_N(&j->mem, uint64_t, n);
-    SC_TRY_ALLOC(sorted);
-    memcpy(sorted, input->part_bytes, n * sizeof *sorted);
-    qsort(sorted, n, sizeof *sorted, by_size);
-    uint64_t median = sorted[n / 2];
-    *ret = SC_MAX(sizing->skew_bytes ? (double)sizing->skew_bytes : *ret, (double)median * sizing->skew_factor);
-    return NULL;
-}
-
-/* Tasks that each read the partition from some map outputs of `input`, and all of it from the other inputs. */
-static struct sc_error *divide(const struct packing *p, const struct stage *input, uint32_t partition) {
-    uint64_t *bytes = SC_NEW_N(p->a, uint64_t, input->n_tasks);
-    SC_TRY_ALLOC(bytes);
-    for (uint32_t map = 0; map < input->n_tasks; map++)
-        bytes[map] = sc_sched_map_bytes(input, map, partition);
-    struct packing by_map = *p;
-    size_t first = p->shares->n;
-    by_map.bytes = bytes;
-    by_map.target = SC_MIN(p->target, (double)SC_MAX(sum(bytes, 0, input->n_tasks), (uint64_t)1) / 2);
-    SC_TRY(pack(&by_map, 0, input->n_tasks));
-    for (struct sc_share *share = p->shares->v + first; share < p->shares->v + p->shares->n; share++)
-        *share = (struct sc_share){partition, partition + 1, share->from, share->to};
-    return NULL;
+    return j->n_shares ? cut_at_pieces(j, st, ret) : NULL;
 }
 
 /* ---- shuffle partitions ---- */
@@ -176,6 +159,141 @@ static struct sc_error *coalesce(const struct packing *p, const struct stage *st
     return pack(p, from, to);
 }
 
+/* ---- skew ---- */
+
+struct division {
+    struct sc_arena scratch;
+    const struct job *j;
+    const struct stage *st;
+    struct packing packing;
+    double *limits; /* by stage of the job: a larger partition of it is skewed */
+    uint32_t n_divided;
+};
+
+static int by_size(const void *left, const void *right) {
+    uint64_t a = *(const uint64_t *)left;
+    uint64_t b = *(const uint64_t *)right;
+    return (a > b) - (a < b);
+}
+
+/* The only partition of a broadcast that turned out too large is always skewed. */
+static struct sc_error *skew_limit(struct division *d, const struct stage *input, double *ret) {
+    const struct sc_task_sizing *sizing = &d->st->plan->sizing;
+    uint32_t n = input->plan->n_partitions;
+    *ret = d->packing.target * SKEW_OVER_TARGET;
+    if (input->plan->output == SC_OUT_BROADCAST)
+        return NULL;
+    uint64_t *sorted = SC_NEW_N(&d->scratch, uint64_t, n);
+    SC_TRY_ALLOC(sorted);
+    memcpy(sorted, input->part_bytes, n * sizeof *sorted);
+    qsort(sorted, n, sizeof *sorted, by_size);
+    uint64_t median = sorted[n / 2];
+    *ret = SC_MAX(sizing->skew_bytes ? (double)sizing->skew_bytes : *ret, (double)median * sizing->skew_factor);
+    return NULL;
+}
+
+static struct sc_error *find_limits(struct division *d, bool *ret_is_exceeded) {
+    SC_TRY_ALLOC(d->limits = SC_NEW_N(&d->scratch, double, d->j->n_stages));
+    for (uint32_t i = 0; i < d->st->n_inputs; i++) {
+        const struct stage *input = &d->j->stages[d->st->inputs[i]];
+        double *limit = &d->limits[d->st->inputs[i]];
+        if (!d->st->is_partitioned[i])
+            continue;
+        SC_TRY(skew_limit(d, input, limit));
+        for (uint32_t p = 0; p < input->plan->n_partitions; p++)
+            *ret_is_exceeded |= (double)input->part_bytes[p] > *limit;
+    }
+    return NULL;
+}
+
+/* The largest of the inputs whose partition is skewed and may be divided; NULL: there is none. */
+static const struct stage *skewed_input(const struct division *d, const struct sc_skew_branch *b, uint32_t partition) {
+    const struct stage *largest = NULL;
+    for (size_t i = 0; i < b->inputs.n; i++) {
+        const struct stage *input = &d->j->stages[b->inputs.v[i].stage];
+        const uint64_t bytes = partition < input->plan->n_partitions ? input->part_bytes[partition] : 0;
+        if (b->inputs.v[i].is_divisible && (double)bytes > d->limits[b->inputs.v[i].stage] &&
+            (!largest || bytes > largest->part_bytes[partition]))
+            largest = input;
+    }
+    return largest;
+}
+
+/* Tasks that each read the partition from some map outputs of `input`, and all of it from the other inputs. */
+static struct sc_error *divide(struct division *d, const struct stage *input, uint32_t partition) {
+    struct packing by_map = d->packing;
+    struct sc_shares *shares = by_map.shares;
+    const size_t first = shares->n;
+    uint64_t *bytes = SC_NEW_N(&d->scratch, uint64_t, input->n_tasks);
+    SC_TRY_ALLOC(by_map.bytes = bytes);
+    for (uint32_t map = 0; map < input->n_tasks; map++)
+        bytes[map] = sc_sched_map_bytes(input, map, partition);
+    by_map.target = SC_MIN(by_map.target, (double)SC_MAX(sum(bytes, 0, input->n_tasks), (uint64_t)1) / 2);
+    SC_TRY(pack(&by_map, 0, input->n_tasks));
+    for (struct sc_share *share = shares->v + first; share < shares->v + shares->n; share++) {
+        const struct skew_piece piece = {0, (uint32_t)(input - d->j->stages) + 1, share->from, share->to};
+        *share = (struct sc_share){partition, partition + 1, piece};
+    }
+    d->n_divided++;
+    return NULL;
+}
+
+static struct sc_error *share_branch(struct division *d, const struct sc_skew_branch *b) {
+    struct packing whole = d->packing;
+    const size_t first = whole.shares->n;
+    uint32_t n = 0, from = 0;
+    for (size_t i = 0; i < b->inputs.n; i++)
+        n = SC_MAX(n, d->j->stages[b->inputs.v[i].stage].plan->n_partitions);
+    uint64_t *bytes = SC_NEW_N(&d->scratch, uint64_t, n);
+    SC_TRY_ALLOC(whole.bytes = bytes);
+    for (size_t i = 0; i < b->inputs.n; i++) {
+        const struct stage *input = &d->j->stages[b->inputs.v[i].stage];
+        for (uint32_t p = 0; p < input->plan->n_partitions; p++)
+            bytes[p] += input->part_bytes[p];
+    }
+    for (uint32_t p = 0; p < n; p++) {
+        const struct stage *skewed = skewed_input(d, b, p);
+        if (!skewed)
+            continue;
+        SC_TRY(coalesce(&whole, d->st, from, p));
+        SC_TRY(divide(d, skewed, p));
+        from = p + 1;
+    }
+    SC_TRY(coalesce(&whole, d->st, from, n));
+    for (size_t i = first; i < whole.shares->n; i++)
+        whole.shares->v[i].piece.branch = b->node;
+    return NULL;
+}
+
+/* Pieces cannot be merged as whole partitions are, so a stage with too many is cut again into larger ones. */
+static void enlarge_tasks(struct division *d) {
+    d->packing.target *= TARGET_GROWTH;
+    d->packing.most = SC_MAX(d->packing.most, (uint64_t)(d->packing.target * SKEW_OVER_TARGET));
+    for (uint32_t i = 0; i < d->st->n_inputs; i++)
+        d->limits[d->st->inputs[i]] = SC_MAX(d->limits[d->st->inputs[i]], d->packing.target * SKEW_OVER_TARGET);
+}
+
+/* Leaves no shares if nothing is divided. */
+static struct sc_error *share_skewed(struct division *d) {
+    struct sc_shares *shares = d->packing.shares;
+    struct sc_skew_branches branches = {0};
+    const uint32_t most = d->st->plan->max_tasks;
+    bool is_skewed = false;
+    SC_TRY(find_limits(d, &is_skewed));
+    if (is_skewed)
+        SC_TRY(sc_skew_find_branches(&d->scratch, d->j, d->st, &branches));
+    for (;; enlarge_tasks(d)) {
+        d->n_divided = 0;
+        for (size_t i = 0; i < branches.n; i++)
+            SC_TRY(share_branch(d, &branches.v[i]));
+        if (d->n_divided && (!most || shares->n <= most))
+            return NULL;
+        shares->n = 0;
+        if (!d->n_divided)
+            return NULL;
+    }
+}
+
 struct sc_error *sc_shares_of_partitions(struct sc_sched *s, struct job *j, const struct stage *st,
                                          struct sc_shares *ret) {
     const struct sc_task_sizing *sizing = &st->plan->sizing;
@@ -188,20 +306,14 @@ struct sc_error *sc_shares_of_partitions(struct sc_sched *s, struct job *j, cons
     least = sizing->size_first ? (double)most : SC_MIN(least, (double)most);
     double target = target_bytes(s, j, st, in.total, (uint64_t)least, most);
     const struct packing packing = {&j->mem, in.bytes, target, most, ret};
-    bool may_divide = sizing->skew_input && j->retention.level == SC_RETAIN_NOTHING; /* sc_task_share has no maps */
-    const struct stage *skewed = may_divide ? &j->stages[sizing->skew_input - 1] : NULL;
-    double limit = 0;
-    uint32_t from = 0;
-    if (skewed)
-        SC_TRY(skew_limit(j, st, skewed, target, &limit));
-    for (uint32_t p = 0; skewed && p < skewed->plan->n_partitions; p++) {
-        if ((double)skewed->part_bytes[p] <= limit)
-            continue;
-        SC_TRY(coalesce(&packing, st, from, p));
-        SC_TRY(divide(&packing, skewed, p));
-        from = p + 1;
+    if (sizing->skew_input) {
+        struct division d = {.j = j, .st = st, .packing = packing};
+        struct sc_error *e = share_skewed(&d);
+        sc_arena_free(&d.scratch);
+        if (e || ret->n)
+            return e;
     }
-    SC_TRY(coalesce(&packing, st, from, in.n));
+    SC_TRY(coalesce(&packing, st, 0, in.n));
     limit_count(st, ret);
     return NULL;
 }

@@ -7,7 +7,7 @@
 
 struct sc_share {
     uint32_t from, to;
-    uint32_t map_from, map_to; /* as in struct task */
+    struct skew_piece piece;
 };
 
 struct sc_shares {

@@ -44,6 +44,12 @@ struct task_affinity { /* affinity.c */
     bool waits;            /* for that executor, as for a local one */
 };
 
+struct skew_piece { /* of a task's partitions, where skew is divided (skew.h); zeroed: it has all of them */
+    uint32_t branch;           /* 1 + the root of the only branch of a union that it runs */
+    uint32_t input;            /* 1 + the stage of which it reads only … */
+    uint32_t map_from, map_to; /* … these map outputs */
+};
+
 struct task {
     struct pin pin;
     struct task_affinity affinity;
@@ -61,7 +67,7 @@ struct task {
     uint32_t slots;    /* that it holds while TASK_ON; 0: it is an express task */
     uint32_t split_from, split_to;
     uint32_t part_from, part_to;
-    uint32_t map_from, map_to; /* of the stage's skew input, if it has only some of them; else both 0 */
+    struct skew_piece piece;
     sc_ms started;
     uint32_t place;    /* TASK_DONE: index of the storage that has its output; SC_NO_PLACE: it came with the status */
     struct sc_job_part result;
@@ -247,6 +253,8 @@ static inline bool sc_sched_has_lost_output(const struct place *p) { return p->s
 
 /* tasks.c: cuts a stage whose inputs are complete into tasks. */
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st);
+/* What another job of the same plan needs to repeat the task with the same rows. */
+struct sc_task_share sc_sched_share_of(const struct job *j, const struct task *t);
 bool sc_sched_runs_python(const struct sc_plan *p);
 /* The slots to cut a stage for: with those of expected executors, and with room to grow, since only waiting tasks
  * make dynamic allocation ask for more. */

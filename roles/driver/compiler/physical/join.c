@@ -122,7 +122,7 @@ static struct sc_error *spread(struct sc_planner *p, const struct join *j, const
     return NULL;
 }
 
-static struct sc_error *operator(struct sc_planner *p, const struct sc_logical *n, const struct join *j, struct sc_frag *f, double rows, struct sc_frag *ret) {
+struct sc_error *sc_join_operator(struct sc_planner *p, const struct sc_logical *n, const struct join *j, struct sc_frag *f, double rows, struct sc_frag *ret) {
     struct sc_plan *children[] = {f[0].root, f[1].root};
     const struct sc_logical *like = n;
     const struct sc_expr *rest = NULL;
@@ -176,7 +176,7 @@ static struct sc_error *lower_for_cluster(struct sc_planner *p, struct join *j) 
         j->weight[i] = j->input[i].f.bytes + j->input[i].f.rows * ROW_WEIGHT;
     }
     orient(p, j);
-    return sc_join_bring_together(p, j);
+    return NULL;
 }
 
 /* A runtime filter has anticipated the join on the probe side, whose correction would count it twice. */
@@ -206,9 +206,16 @@ struct sc_error *sc_physical_join(struct sc_planner *p, const struct sc_logical 
         for (int i = 0; i < 2; i++) SC_TRY(sc_physical_lower(p, j.child[i], &j.input[i].f));
     } else {
         SC_TRY(lower_for_cluster(p, &j));
+        const int smaller = sc_join_preserved_smaller_side(p, &j);
+        if (smaller >= 0) {
+            SC_TRY(sc_join_divide_larger(p, n, &j, smaller, rows, ret));
+            ret->correction = correction(&j);
+            return NULL;
+        }
+        SC_TRY(sc_join_bring_together(p, &j));
     }
     struct sc_frag f[2] = {j.input[0].f, j.input[1].f};
     *ret = (struct sc_frag){.correction = p->gang ? 0 : correction(&j)};
     SC_TRY(spread(p, &j, f, ret));
-    return operator(p, n, &j, f, rows, ret);
+    return sc_join_operator(p, n, &j, f, rows, ret);
 }

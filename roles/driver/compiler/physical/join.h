@@ -1,4 +1,4 @@
-/* A join while it is planned. Private to join.c and join_exchange.c. */
+/* A join while it is planned. Private to join.c, join_exchange.c and join_keyless.c. */
 #ifndef SC_PHYSICAL_JOIN_H
 #define SC_PHYSICAL_JOIN_H
 
@@ -26,9 +26,19 @@ static inline bool sc_join_gives_built_rows(enum sc_join_type t) {
     return t == SC_JOIN_RIGHT || t == SC_JOIN_FULL || t == SC_JOIN_RIGHT_SEMI || t == SC_JOIN_RIGHT_ANTI;
 }
 
+/* The operator of j over f[0] and f[1], which have met. `n` is the logical join that j is, or is a step of. */
+struct sc_error *sc_join_operator(struct sc_planner *p, const struct sc_logical *n, const struct join *j,
+                                  struct sc_frag *f, double rows, struct sc_frag *ret);
+
 /* Repeats the exchanges of that input which earlier iterations have submitted. */
 struct sc_error *sc_join_resume_exchanges(struct sc_planner *p, struct join *j, int side);
 /* Adds the exchanges that are still needed. */
 struct sc_error *sc_join_bring_together(struct sc_planner *p, struct join *j);
+
+/* The side of j, which is oriented, to pass to sc_join_divide_larger; -1: the join is not worth that, or not fit. */
+int sc_join_preserved_smaller_side(struct sc_planner *p, const struct join *j);
+/* All that is left of planning the join n. */
+struct sc_error *sc_join_divide_larger(struct sc_planner *p, const struct sc_logical *n, const struct join *j,
+                                       int smaller, double rows, struct sc_frag *ret);
 
 #endif

@@ -1,6 +1,7 @@
 /* How the rows of a join's inputs meet on a cluster. The first that applies:
  *
  *   - a hint (hints.c)
+ *   - there are no keys, and the rows of the smaller input are preserved: the larger is divided (join_keyless.c)
  *   - both are hashed by the keys already, or can be read in ranges of a key (key_ranges.c)
  *   - the build side is broadcast, if it is small or there are no keys; never if its rows come out, since every task
  *     would return them
@@ -97,7 +98,7 @@ static struct sc_error *hash_build_side(struct sc_planner *p, struct join *j) {
     for (uint32_t i = 0; i < n; i++)
         positions[i] = i;
     return hash_by(p, j, 1, (struct sc_join_hashing){n, positions},
-                   sc_exchange_parts(p, j->input[0].f.bytes + j->input[1].f.bytes));
+                   sc_physical_shuffle_partitions(p, j->input[0].f.bytes + j->input[1].f.bytes));
 }
 
 static struct sc_error *hash_both(struct sc_planner *p, struct join *j) {

@@ -102,11 +102,20 @@ struct sc_error *sc_physical_share_shuffle(struct sc_planner *p, const struct sc
 /* Notes which keys of the complete aggregate n, the root of f, have the values that its input was hashed by. */
 struct sc_error *sc_physical_keep_hashing(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
 
-/* adaptive.c: makes the final plan end with this write. */
+static inline uint64_t sc_physical_slots(const struct sc_planner *p) {
+    return (uint64_t)SC_MAX(p->topology.executors, 1u) * SC_MAX(p->topology.slots_each, 1u);
+}
+
+/* adaptive.c: the partitions of a shuffle of so many bytes; several for each slot that they can keep busy. */
+uint32_t sc_physical_shuffle_partitions(const struct sc_planner *p, double bytes);
+/* Makes the final plan end with this write. */
 void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write *w, const struct sc_buckets *b);
 
 /* union.c */
 struct sc_error *sc_physical_union(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret);
+/* The operator over fragments that share a stage and have the columns of n. */
+struct sc_error *sc_physical_concatenate(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f,
+                                         uint32_t count, double rows, struct sc_frag *ret);
 
 /* key_ranges.c */
 /* Tries to have the tasks of f (and g, unless NULL) read ranges of a sorted column, so that rows with equal `key` (and

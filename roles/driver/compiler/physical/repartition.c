@@ -3,7 +3,7 @@
  * may give a task any adjacent shuffle partitions, and the files written stay the same.
  *
  * An adaptive repartitioning merges small partitions: in the operator when one task has all rows, else by making one
- * partition of whatever the scheduler gives a task. */
+ * partition of whatever the scheduler gives a task, which for a rebalancing may be a piece of a skewed one. */
 #include "physical.h"
 #include "roles/common/conf/flag.h"
 #include "roles/driver/compiler/shuffle.h"
@@ -127,7 +127,7 @@ static struct sc_error *shuffle_by_id(struct sc_planner *p, struct sc_sort_key *
 static struct sc_error *by_id(struct sc_planner *p, const struct sc_logical *n, const struct sc_expr *id,
                               uint32_t count, struct sc_frag *f) {
     struct sc_repartition how = {.cut = SC_CUT_BY_ID, .n = count, .n_keys = 1};
-    uint64_t slots = (uint64_t)p->topology.executors * SC_MAX(p->topology.slots_each, 1u);
+    uint64_t slots = sc_physical_slots(p);
     uint64_t parts = SC_MIN(slots * SHUFFLE_PARTITIONS_PER_SLOT, (uint64_t)SC_MIN(count, SHUFFLE_PARTITIONS_MAX));
     SC_TRY(append_id(p, n, id, f, &how.keys));
     if (!p->gang) {
@@ -166,18 +166,24 @@ static struct sc_error *adaptively(struct sc_planner *p, const struct sc_logical
                                    struct sc_frag *f) {
     struct sc_repartition how = ranges(p, count, true);
     const struct sc_expr *id;
+    const bool splits_skew =
+        n->repartition.rebalance &&
+        sc_conf_flag(p->env->conf, "spark.sql.adaptive.optimizeSkewsInRebalancePartitions.enabled", true);
     if (sc_frag_is_one(f) && n->repartition.how == SC_PARTITIONING_ROUND_ROBIN)
         return add_operator(p, n, how, f);
     SC_TRY(id_of_row(p, n, count, f, &id));
     SC_TRY(append_id(p, n, id, f, &how.keys));
     if (sc_frag_is_one(f)) {
         how.n_keys = 1;
-        how.split_skew = n->repartition.rebalance;
+        how.split_skew = splits_skew;
         return add_operator(p, n, how, f);
     }
     uint32_t parts = SC_MIN(count, SHUFFLE_PARTITIONS_MAX);
     SC_TRY(shuffle_by_id(p, how.keys, count, parts, f));
-    return add_operator(p, n, (struct sc_repartition){.cut = SC_CUT_TASK, .n = parts}, f);
+    how = (struct sc_repartition){.cut = SC_CUT_TASK, .n = parts, .split_skew = splits_skew};
+    if (splits_skew && !n->repartition.n) /* the pieces of a partition may outnumber the partitions */
+        how.n = SC_MAX(parts, (uint32_t)SC_MIN(sc_physical_slots(p), (uint64_t)SHUFFLE_PARTITIONS_MAX));
+    return add_operator(p, n, how, f);
 }
 
 static struct sc_error *coalesce_dataset(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
@@ -186,7 +192,7 @@ static struct sc_error *coalesce_dataset(struct sc_planner *p, const struct sc_l
     uint32_t count = had ? SC_MIN(had, n->repartition.n) : n->repartition.n;
     if (had && count > 1)
         return by_id(p, n, coalesced_id(p->o.a, had, count), count, f);
-    SC_TRY(count > 1 ? sc_exchange_even(p, f, sc_exchange_parts(p, f->bytes)) : sc_exchange_single(p, f));
+    SC_TRY(count > 1 ? sc_exchange_even(p, f, sc_physical_shuffle_partitions(p, f->bytes)) : sc_exchange_single(p, f));
     return add_operator(p, n, (struct sc_repartition){.cut = SC_CUT_TASK, .n = count}, f);
 }
 
@@ -254,8 +260,7 @@ struct sc_error *sc_physical_append_position(struct sc_planner *p, const struct 
 }
 
 struct sc_error *sc_physical_scatter(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
-    uint64_t slots = (uint64_t)SC_MAX(p->topology.executors, 1u) * SC_MAX(p->topology.slots_each, 1u);
-    uint32_t count = (uint32_t)SC_MIN(slots, (uint64_t)SHUFFLE_PARTITIONS_MAX);
+    uint32_t count = (uint32_t)SC_MIN(sc_physical_slots(p), (uint64_t)SHUFFLE_PARTITIONS_MAX);
     SC_TRY(add_operator(p, n, ranges(p, count, false), f));
     return p->gang ? NULL : by_id(p, n, current_partition(p->o.a), count, f);
 }

@@ -1,5 +1,5 @@
 /* Drafts become stages (stages.h): in an order in which each reads only earlier ones, and equal ones only once. */
-#include "join.h"
+#include "physical.h"
 #include "roles/common/plan/optimizations.h"
 
 static struct sc_str key_bytes(const struct sc_exchange_key *key) {
@@ -19,48 +19,25 @@ bool sc_physical_has_sizes(const struct sc_planner *p, const struct sc_plan *n) 
 
 /* ---- skew ---- */
 
-/* The READ whose rows pass to the stage's output each on its own, so that it does not matter which task has them. */
-static const struct sc_plan *streamed_input(const struct sc_plan *n) {
-    for (;; n = n->children[0]) {
-        switch (n->op) {
-        case SC_OP_READ:
-            return n;
-        case SC_OP_JOIN:
-        case SC_OP_LOOP_JOIN:
-            if (sc_join_gives_built_rows((enum sc_join_type)n->join.type))
-                return NULL;
-            break;
-        case SC_OP_AGGREGATE:
-            if (n->agg.phase != SC_AGG_PARTIAL)
-                return NULL;
-            break;
-        case SC_OP_PROJECT:
-        case SC_OP_FILTER:
-        case SC_OP_EXPAND:
-        case SC_OP_GENERATE:
-        case SC_OP_TOPN: /* these two are partial unless they read a single partition */
-        case SC_OP_LIMIT:
-            break;
-        default:
-            return NULL;
-        }
+static const struct sc_plan *find_rebalancing(const struct sc_plan *n) {
+    const bool is = n->op == SC_OP_REPARTITION && n->repartition.cut == SC_CUT_TASK && n->repartition.split_skew;
+    const struct sc_plan *found = is ? n : NULL;
+    for (uint32_t i = 0; i < n->n_children && !found; i++)
+        found = find_rebalancing(n->children[i]);
+    return found;
+}
+
+/* Nothing above a rebalancing relies on where its rows are; as in Spark, it divides what exceeds the advisory size.
+ * Every task of a join's divided partition reads all of the other side, which must come out the same in each. */
+static void allow_skew_division(const struct sc_planner *p, struct sc_stage *st) {
+    const struct sc_plan *rebalancing = find_rebalancing(st->root);
+    if (rebalancing) {
+        st->sizing.skew_input = rebalancing->id + 1;
+        st->sizing.skew_bytes = st->sizing.max_bytes;
+        st->sizing.skew_factor = 0;
+    } else if (p->settings.splits_skew && !sc_physical_is_volatile(st->root)) {
+        st->sizing.skew_input = st->root->id + 1;
     }
-}
-
-static uint32_t count_reads(const struct sc_plan *n, uint32_t stage) {
-    uint32_t count = n->op == SC_OP_READ && n->read.stage == stage;
-    for (uint32_t i = 0; i < n->n_children; i++)
-        count += count_reads(n->children[i], stage);
-    return count;
-}
-
-/* Every task of a divided partition builds all of the other side, which must come out the same in each. */
-static uint32_t skew_input(const struct sc_planner *p, const struct sc_stage *st) {
-    const struct sc_plan *read = p->settings.splits_skew ? streamed_input(st->root) : NULL;
-    if (!read || read->read.whole || count_reads(st->root, read->read.stage) > 1 || sc_physical_is_volatile(st->root))
-        return 0;
-    uint8_t output = p->submissions->stages.v[read->read.stage].output;
-    return output == SC_OUT_HASH || output == SC_OUT_BROADCAST ? read->read.stage + 1 : 0;
 }
 
 /* ---- stages ---- */
@@ -89,8 +66,8 @@ static struct sc_error *append(struct sc_planner *p, struct sc_draft *d) {
     st.id = (uint32_t)s->stages.n;
     st.determinate = sc_physical_is_determinate(&st);
     st.sizing = p->settings.sizing;
-    st.sizing.skew_input = skew_input(p, &st);
     number_nodes(s, st.root);
+    allow_skew_division(p, &st);
     SC_TRY(sc_key_ranges_list_splits(p, &st));
     SC_TRY_ALLOC(sc_vec_push(p->o.a, &s->stages, st));
     s->n_key_stages += !d->key.node && st.output != SC_OUT_RESULT;

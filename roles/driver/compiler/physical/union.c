@@ -22,19 +22,33 @@ static struct sc_error *share_stage(struct sc_planner *p, struct sc_frag *f, uin
     for (uint32_t i = 0; i < n; i++) {
         p->key.exchange = i;
         if (!is_divisible(&f[i]) || (reads_files && sc_plan_reads_dataset(f[i].root)))
-            SC_TRY(sc_exchange_even(p, &f[i], sc_exchange_parts(p, f[i].bytes)));
+            SC_TRY(sc_exchange_even(p, &f[i], sc_physical_shuffle_partitions(p, f[i].bytes)));
         if (f[i].spread == SC_SPREAD_SPLITS)
             ret->spread = SC_SPREAD_SPLITS;
     }
     return NULL;
 }
 
+struct sc_error *sc_physical_concatenate(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f,
+                                         uint32_t count, double rows, struct sc_frag *ret) {
+    struct sc_plan **roots = SC_NEW_N(p->o.a, struct sc_plan *, count);
+    SC_TRY_ALLOC(roots);
+    for (uint32_t i = 0; i < count; i++)
+        roots[i] = f[i].root;
+    SC_TRY(sc_physical_node(p, SC_OP_UNION, n->out, n->n_out, roots, count, rows, ret));
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        bool *nullable = &ret->root->out.fields[i].nullable;
+        *nullable = false;
+        for (uint32_t c = 0; c < count; c++)
+            *nullable |= roots[c]->out.fields[i].nullable;
+    }
+    return NULL;
+}
+
 struct sc_error *sc_physical_union(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret) {
     struct sc_frag *f = SC_NEW_N(p->o.a, struct sc_frag, n->n_children);
-    struct sc_plan **roots = SC_NEW_N(p->o.a, struct sc_plan *, n->n_children);
     bool is_one = true;
-    if (!f || !roots)
-        return sc_error_no_memory();
+    SC_TRY_ALLOC(f);
     for (uint32_t i = 0; i < n->n_children; i++) {
         SC_TRY(sc_physical_lower(p, n->children[i], &f[i]));
         SC_TRY(sc_physical_arrange(p, n->children[i]->out, n->children[i]->n_out, &f[i]));
@@ -44,16 +58,8 @@ struct sc_error *sc_physical_union(struct sc_planner *p, const struct sc_logical
     if (!is_one)
         SC_TRY(share_stage(p, f, n->n_children, ret));
     for (uint32_t i = 0; i < n->n_children; i++) {
-        roots[i] = f[i].root;
         ret->correction += p->gang ? 0 : f[i].rows / rows;
         ret->is_filtered |= f[i].is_filtered;
     }
-    SC_TRY(sc_physical_node(p, SC_OP_UNION, n->out, n->n_out, roots, n->n_children, rows, ret));
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        bool *nullable = &ret->root->out.fields[i].nullable;
-        *nullable = false;
-        for (uint32_t c = 0; c < n->n_children; c++)
-            *nullable |= roots[c]->out.fields[i].nullable;
-    }
-    return NULL;
+    return sc_physical_concatenate(p, n, f, n->n_children, rows, ret);
 }

@@ -114,6 +114,24 @@ static struct sc_str setting_of(const struct sc_iceberg_transaction *t, const ch
     return value.p ? value : sc_iceberg_property(&t->table.metadata, property, otherwise);
 }
 
+/* Lets the topmost repartitioning of the plan divide a large partition. */
+static struct sc_error *rebalance(struct sc_arena *a, const struct sc_logical **plan) {
+    struct sc_logical *copy = SC_NEW(a, struct sc_logical);
+    const struct sc_logical **child = SC_NEW(a, const struct sc_logical *);
+    if (!copy || !child)
+        return sc_error_no_memory();
+    if ((*plan)->n_children != 1)
+        return SC_ERR(INTERNAL_ERROR, {"message", "The rows for an Iceberg table are not repartitioned."});
+    *copy = **plan;
+    *child = copy->children[0];
+    copy->children = child;
+    *plan = copy;
+    if (copy->op != SC_L_REPARTITION)
+        return rebalance(a, child);
+    copy->repartition.rebalance = true;
+    return NULL;
+}
+
 static struct sc_error *distribute(struct job *job, const struct sc_logical **plan) {
     struct sc_iceberg_transaction *t = job->t;
     const bool is_sorted = job->keys.n > job->n_partition;
@@ -129,9 +147,12 @@ static struct sc_error *distribute(struct job *job, const struct sc_logical **pl
                                        (uint32_t)(is_range ? job->keys.n : job->n_partition), job->keys.v};
     if (job->layout.distribution == SC_ICEBERG_ONE_TASK)
         *how = (struct sc_ast_repartition){SC_PARTITIONING_COALESCE, 1};
-    if (is_defined ? how->n_keys && !sc_str_ieqc(mode, "none") : job->layout.distribution < SC_ICEBERG_AS_PLANNED)
+    if (is_defined ? how->n_keys && !sc_str_ieqc(mode, "none") : job->layout.distribution < SC_ICEBERG_AS_PLANNED) {
         SC_TRY(sc_select_from(t->table.x, (struct sc_ast_rel){SC_R_PLAN, .plan = *plan},
                               (struct sc_ast_select){.repartition = how}, plan));
+        if (is_defined && !is_range)
+            SC_TRY(rebalance(t->a, plan));
+    }
     if (!is_sorted)
         return NULL;
     return sc_select_query(

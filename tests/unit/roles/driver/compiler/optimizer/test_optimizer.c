@@ -179,6 +179,43 @@ static void tpch_is_planned_again_whatever_its_stages_return(void **state) {
     }
 }
 
+static void joins_without_keys_are_planned_again_whatever_their_stages_return(void **state) {
+    (void)state;
+    static const char *const kinds[] = {"LEFT", "RIGHT", "FULL", "SEMI", "ANTI"};
+    static const char *const smaller[] = {"range(9)", "range(9000000)", "(SELECT id % 99 id FROM range(9000000) GROUP BY 1)"};
+    for (unsigned n = 0; n < SC_COUNTOF(kinds) * SC_COUNTOF(smaller); n++) {
+        const char *sql = SC_F("SELECT * FROM %s a %s JOIN (SELECT id %% 99000000 k FROM range(990000000) GROUP BY 1) ON id < k",
+                               smaller[n / SC_COUNTOF(kinds)], kinds[n % SC_COUNTOF(kinds)]);
+        const struct sc_logical *plan;
+        assert_null(sql_catalog_run(&c, sql, &plan));
+        assert_null(sc_optimize(&c.a, plan, &c.env, &plan));
+        for (unsigned seed = 0; seed < 40; seed++) {
+            struct sc_query q;
+            struct sc_rand random;
+            sc_rand_seed(&random, seed);
+            assert_null(sc_plan_physical(&c.a, plan, &c.env, &(struct sc_topology){4, 2}, &q));
+            run_adaptively(&q, &random, SC_F("%s, seed %u", sql, seed));
+        }
+    }
+}
+
+static uint32_t first_shuffle_partitions(const char *sql, uint32_t executors) {
+    const struct sc_logical *plan;
+    struct sc_query q;
+    assert_null(sql_catalog_run(&c, sql, &plan));
+    assert_null(sc_optimize(&c.a, plan, &c.env, &plan));
+    assert_null(sc_plan_physical(&c.a, plan, &c.env, &(struct sc_topology){executors, 8}, &q));
+    return q.stages[0].n_partitions;
+}
+
+static void shuffle_partitions_follow_slots(void **state) {
+    (void)state;
+    const char *large = "SELECT id, count(*) FROM (SELECT explode(array(id)) id FROM range(5000000)) GROUP BY id";
+    assert_in_range(first_shuffle_partitions(large, 2), 64, 127);
+    assert_true(first_shuffle_partitions(large, 8) >= 128);
+    assert_int_equal(first_shuffle_partitions("SELECT id % 9 FROM range(5000000) WHERE id < 9 GROUP BY 1", 100), 32);
+}
+
 static void shuffle_partitions_follow_bytes(void **state) {
     (void)state;
     assert_int_equal(sc_plan_shuffle_partitions(&c.conf, 1e3), 32);
@@ -276,6 +313,8 @@ int main(void) {
         cmocka_unit_test(tpch_runs_in_one_stage_on_one_executor),
         cmocka_unit_test(tpch_is_cut_into_stages_for_several),
         cmocka_unit_test(tpch_is_planned_again_whatever_its_stages_return),
+        cmocka_unit_test(joins_without_keys_are_planned_again_whatever_their_stages_return),
+        cmocka_unit_test(shuffle_partitions_follow_slots),
         cmocka_unit_test(shuffle_partitions_follow_bytes),
         cmocka_unit_test(products_of_small_decimals_take_64_bits),
         cmocka_unit_test(only_fields_that_are_asked_for_are_read),
