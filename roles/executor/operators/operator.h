@@ -132,7 +132,7 @@ struct sc_node {
     bool copies;                       /* a transform that keeps rows: it gets no more than SC_PUSH_BYTES of them at once, as sinks do */
     bool in_order;                     /* a sink whose pipelines begin one after another: order never falls within a thread */
     bool one_thread;                   /* a sink that wants rows in their order: one thread at a time fills it from a pipeline */
-    bool one_reader;                   /* a source whose morsels one thread must read, in order; `start` may set it */
+    uint32_t max_readers;              /* of a source: threads that may read it at once, final after `start`; 0: any number */
     bool few_morsels;                  /* a source whose morsels may become files: one for each thread is best */
     bool many_morsels;                 /* a source whose rows go to Python, where even a few may take long: every thread should get some */
     struct sc_node *next;              /* all nodes of the run */

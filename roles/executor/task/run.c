@@ -470,14 +470,15 @@ static bool step(struct run *r, struct thread *me, struct sc_error **e) {
     uint32_t found = r->n_finishing + (job && job->run.jobs - job->run.next_job > 1), seen = 0;
     for (struct sc_pipe **link = &r->pipes.first, *p; (p = first_unended(link)) && found < 2; link = &p->next) {
         if (++seen > LOOKAHEAD && (found || r->busy)) break; /* a busy thread will look again */
-        bool serial = p->sink->one_thread || (p->state == SC_PIPE_RUNNING && p->source->one_reader);
-        bool more = p->state == SC_PIPE_RUNNING && !p->stop && p->next_morsel < p->morsels && !(serial && p->active);
+        const uint32_t limit = p->state == SC_PIPE_RUNNING ? p->source->max_readers : 0;
+        const uint32_t most = p->sink->one_thread ? 1 : limit ? limit : UINT32_MAX;
+        bool more = p->state == SC_PIPE_RUNNING && !p->stop && p->next_morsel < p->morsels && p->active < most;
         if (!more && (p->state != SC_PIPE_WAITING || p->sink == blocked)) continue;
         if (!more && !pipe_ready(r, p)) {
             if (p->sink->in_order) blocked = p->sink;
             continue;
         }
-        found += more && p->morsels - p->next_morsel > 1 && !serial ? 2 : 1;
+        found += more && p->morsels - p->next_morsel > 1 && p->active + 1 < most ? 2 : 1;
         if (!pipe) pipe = p;
     }
     if (!found) return false;

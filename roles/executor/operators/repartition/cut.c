@@ -3,7 +3,6 @@
 
 /* Spark's size settings count compressed shuffle bytes; rows in memory are about this many times larger. */
 #define COMPRESSION_RATIO 4
-#define MORSEL_SHIFT 32 /* in a row's position */
 
 /* The last heap page is left out: for a small input it would be most of the size. */
 static uint64_t used_bytes(const struct sc_rows *r) {
@@ -67,7 +66,7 @@ static struct sc_error *keep_bound(struct sc_cutter *c, unsigned char *const *ro
 static bool stays_with_bound(const struct sc_cutter *c, const unsigned char *row) {
     const struct sc_sort *sort = c->sort;
     if (c->plan->cut == SC_CUT_MORSELS)
-        return sc_cutter_position(row) >> MORSEL_SHIFT == sc_cutter_position(c->bound) >> MORSEL_SHIFT;
+        return sc_cutter_morsel(row) == sc_cutter_morsel(c->bound);
     if (!sort->n_keys || c->seen - c->share_end >= c->skew_rows)
         return false;
     return sc_sort_compare(&sort->form, row, c->bound, sort->n_keys) == 0;

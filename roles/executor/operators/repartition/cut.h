@@ -25,11 +25,9 @@ void sc_cutter_free(struct sc_cutter *c); /* zeroed is fine */
 /* Takes those of the next n rows (at least 1) that share the first one's partition, which c->partition then is. */
 struct sc_error *sc_cutter_take(struct sc_cutter *c, unsigned char *const *rows, uint32_t n, uint32_t *ret_n);
 
-/* A row's place in the input. */
-static inline uint64_t sc_cutter_position(const unsigned char *row) {
-    uint64_t position;
-    memcpy(&position, row + SC_SORT_SEQ, sizeof position);
-    return position;
+/* The morsel of the input that a row came in. */
+static inline uint64_t sc_cutter_morsel(const unsigned char *row) {
+    return sc_sort_position(row) >> 32;
 }
 
 /* SC_CUT_BY_ID: a row's partition. Ids out of range go to the nearest one, so no plan can lose rows. */

@@ -1,18 +1,22 @@
 /* Repartition: a sorter whose output has a morsel for each partition.
  *
- * While the rows are in memory, threads read different partitions at the same time: each finds its partition in the
- * sorted lists by binary search. Once they have spilled, one thread merges the runs and cuts them as it goes, so memory
- * holds one page of each run whatever the number of partitions. A few numbered partitions are searched for in the runs
- * too, if memory allows. */
+ * Threads read different partitions at the same time: each finds its partition in the sorted lists or runs by binary
+ * search. Only where spilled rows must be cut by exact counts, or are few for their partitions, does one thread merge
+ * the runs and cut them as it goes. */
 #include "cut.h"
+#include "roles/executor/operators/sort/fences.h"
 
 #define SURVEY_ROWS 1024u
-#define SEARCHES_PER_THREAD_MAX 16u /* each reads some pages of every run */
+#define PARTITION_FENCES_MIN 4u
 
 struct repartition {
     struct sc_sort sort;
-    /* In memory, unless the cut is by id: the first row of each partition, NULL for the empty ones at the end. */
+    /* Unless the cut is by id: the first row of each partition, NULL for the empty ones. */
     const unsigned char **first_rows;
+    /* By partition, if those are fences: it begins with the first row that has the same keys, or is of the same morsel.
+     */
+    bool *begins_earlier;
+    bool is_streamed; /* by one thread, through a cutter */
 };
 
 struct state {
@@ -62,15 +66,18 @@ static struct sc_error *survey(struct repartition *op, struct sc_cutter *c) {
     return e;
 }
 
-static bool precedes(const struct repartition *op, const unsigned char *row, uint64_t partition) {
+static bool precedes(const void *arg, const unsigned char *row, uint64_t partition) {
+    const struct repartition *op = arg;
     const struct sc_sort *sort = &op->sort;
     if (!op->first_rows)
         return sc_cutter_id(sort, row) < partition;
     const unsigned char *first = op->first_rows[partition];
     if (!first)
-        return true;
+        return partition || !op->begins_earlier; /* no fence begins the first partition */
     int order = sc_sort_compare(&sort->form, row, first, sort->n_keys);
-    return order ? order < 0 : sc_cutter_position(row) < sc_cutter_position(first);
+    if (op->begins_earlier && op->begins_earlier[partition])
+        return sort->n_keys ? order < 0 : sc_cutter_morsel(row) < sc_cutter_morsel(first);
+    return order ? order < 0 : sc_sort_position(row) < sc_sort_position(first);
 }
 
 /* How many rows of a thread's list precede the partition. */
@@ -88,6 +95,33 @@ static uint64_t lower_bound(const struct repartition *op, const struct sc_sort_p
 }
 
 /* ---- spilled ---- */
+
+/* Does the program depend on the number of rows in each partition? */
+static bool has_exact_shares(const struct sc_repartition *r) {
+    return r->cut == SC_CUT_TASK || (r->cut == SC_CUT_RANGES && !r->target_bytes);
+}
+
+static bool are_together(const struct sc_sort *sort, const unsigned char *x, const unsigned char *y) {
+    return sort->n_keys ? !sc_sort_compare(&sort->form, x, y, sort->n_keys) : sc_cutter_morsel(x) == sc_cutter_morsel(y);
+}
+
+/* A key that has two splitters in a row fills a whole partition, and is thus skewed. */
+static struct sc_error *cut_at_fences(struct repartition *op, const struct sc_cutter *c) {
+    const bool cuts_anywhere = c->plan->cut == SC_CUT_RANGES && !op->sort.n_keys;
+    const unsigned char **splitters;
+    uint32_t n = 1;
+    SC_TRY(sc_sort_choose_splitters(&op->sort, c->n, &splitters));
+    SC_TRY_ALLOC(op->first_rows = SC_NEW_N(&op->sort.mem, const unsigned char *, c->n + (size_t)1));
+    SC_TRY_ALLOC(op->begins_earlier = SC_NEW_N(&op->sort.mem, bool, c->n + (size_t)1));
+    for (uint32_t i = 1; i < c->n; i++) {
+        const bool repeats = i > 1 && are_together(&op->sort, splitters[i - 1], splitters[i]);
+        if (repeats && !cuts_anywhere && !c->plan->split_skew)
+            continue;
+        op->begins_earlier[n] = !repeats && !cuts_anywhere;
+        op->first_rows[n++] = splitters[i];
+    }
+    return NULL;
+}
 
 static struct sc_error *take_spilled(struct state *s, unsigned char ***ret, uint32_t *ret_n) {
     *ret_n = 0;
@@ -123,13 +157,14 @@ static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     struct sc_cutter cutter;
     sc_cutter_init(&cutter, &op->sort);
     op->sort.morsels = 1; /* to the sorter, its whole order is one range */
-    const bool can_search = cutter.plan->cut == SC_CUT_BY_ID && op->sort.runs_fit_all &&
-                            cutter.n <= SEARCHES_PER_THREAD_MAX * node->exec->width;
-    node->one_reader = op->sort.from_runs && !can_search;
+    const bool is_by_id = cutter.plan->cut == SC_CUT_BY_ID;
+    const uint64_t fences_needed = (uint64_t)cutter.n * (is_by_id ? 1 : PARTITION_FENCES_MIN);
+    op->is_streamed = op->sort.from_runs && (node->max_readers < 2 || sc_sort_count_fences(&op->sort) < fences_needed);
+    node->max_readers = op->is_streamed ? 1 : node->max_readers;
     *ret_morsels = cutter.rows || node->many_morsels ? cutter.n : 0; /* functions also get empty partitions */
-    if (!cutter.rows || op->sort.from_runs || cutter.plan->cut == SC_CUT_BY_ID)
+    if (!cutter.rows || op->is_streamed || is_by_id)
         return NULL;
-    struct sc_error *e = survey(op, &cutter);
+    struct sc_error *e = op->sort.from_runs ? cut_at_fences(op, &cutter) : survey(op, &cutter);
     sc_cutter_free(&cutter);
     return e;
 }
@@ -144,7 +179,7 @@ static struct sc_error *open_state(struct sc_node *node, struct sc_worker *w, vo
     SC_TRY_ALLOC(s->from = SC_NEW_N(&s->mem, uint64_t, w->exec->width));
     SC_TRY_ALLOC(s->to = SC_NEW_N(&s->mem, uint64_t, w->exec->width));
     SC_TRY(sc_sort_reader_open(&s->reader, &s->op->sort, &s->mem, s->out.cap));
-    if (!node->one_reader)
+    if (!s->op->is_streamed)
         return NULL;
     sc_cutter_init(&s->cutter, &s->op->sort);
     return sc_sort_reader_begin(&s->reader, 0, 0);
@@ -155,7 +190,7 @@ static struct sc_error *morsel(void *state, uint64_t partition) {
     const struct sc_sort *sort = &s->op->sort;
     s->partition = partition;
     if (sort->from_runs)
-        return sort->node.one_reader ? NULL : sc_sort_reader_slice_runs(&s->reader, sc_cutter_id, (uint32_t)partition);
+        return s->op->is_streamed ? NULL : sc_sort_reader_slice_runs(&s->reader, precedes, s->op, partition);
     for (uint32_t t = 0; t < sort->node.exec->width; t++) {
         s->from[t] = lower_bound(s->op, &sort->parts[t], partition);
         s->to[t] = lower_bound(s->op, &sort->parts[t], partition + 1);
@@ -170,7 +205,7 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     unsigned char **rows = s->rows;
     uint32_t n;
     *ret = NULL;
-    SC_TRY(sort->node.one_reader ? take_spilled(s, &rows, &n)
+    SC_TRY(s->op->is_streamed ? take_spilled(s, &rows, &n)
                                  : sc_sort_reader_take(&s->reader, s->out.cap, rows, NULL, &n));
     if (!n)
         return NULL;
@@ -200,5 +235,6 @@ struct sc_error *sc_repartition_new(struct sc_exec *x, const struct sc_plan *p, 
     sorted.sort.n_keys = p->repartition.n_keys;
     SC_TRY(sc_sort_init(x, &op->sort, &sorted, used, child_used[0]));
     op->sort.node.source = &source;
+    op->sort.is_one_range |= p->repartition.n == 1 || has_exact_shares(&p->repartition);
     return NULL;
 }

@@ -231,6 +231,7 @@ struct sc_error *sc_script_new(struct sc_exec *x, const struct sc_plan *p, const
     SC_TRY_ALLOC(kept);
     *kept = (struct sc_plan){.op = SC_OP_SORT, .out = p->children[0]->out};
     SC_TRY(sc_sort_init(x, &op->sort, kept, all, child_used[0]));
+    op->sort.is_one_range = true;
     op->sort.node.source = &source;
     return NULL;
 }

@@ -1,8 +1,10 @@
 /* The second half: sorted lists to rows in order. See sort.h. */
 #include "roles/common/column/sizes.h"
-#include "sort.h"
+#include "fences.h"
 
 #define WINDOW_MORSEL_ROWS_MIN 8192u
+#define RANGE_FENCES_MIN 4u      /* or the ranges would be very uneven */
+#define RANGE_FENCES_PER_RUN 32u /* two ranges read the page at their border; this keeps those a small part */
 #define GATHER_ROWS 256u
 #define GATHER_BYTES_MAX 256u /* of a string: reading a longer one takes longer than finding it */
 
@@ -21,10 +23,21 @@ struct merge_state {
     uint64_t skip, left;
 };
 
+/* Small ranges keep the threads even, and little is held back where their rows are wanted in order. */
+static struct sc_error *divide_runs(struct sc_sort *op, uint64_t *ret_morsels) {
+    const uint64_t fences = sc_sort_count_fences(op), readers = op->node.max_readers;
+    uint64_t wanted = op->node.few_morsels ? readers : SC_MAX(2 * readers, fences / RANGE_FENCES_PER_RUN / SC_MAX(op->n_runs, 1u));
+    wanted = SC_MIN(wanted, fences / RANGE_FENCES_MIN);
+    if (readers < 2 || wanted < 2) return NULL;
+    *ret_morsels = op->morsels = wanted;
+    return sc_sort_choose_splitters(op, wanted, &op->splitters);
+}
+
 struct sc_error *sc_sort_start(struct sc_node *node, uint64_t *ret_morsels) {
     struct sc_sort *op = (struct sc_sort *)node;
     *ret_morsels = op->morsels = op->from_runs || op->rows ? 1 : 0;
-    if (op->from_runs || op->best != UINT64_MAX || node->plan->is_pinned) return NULL;
+    if (op->from_runs) return divide_runs(op, ret_morsels);
+    if (op->best != UINT64_MAX || node->plan->is_pinned) return NULL;
     for (uint32_t t = 1; t < node->exec->width; t++)
         if (op->parts[t].n > op->parts[op->longest].n) op->longest = t;
     if (op->rows > 2 * SC_SIZE(SORT_MORSEL_ROWS, op->rows)) *ret_morsels = op->morsels = SC_MIN(op->rows / SC_SIZE(SORT_MORSEL_ROWS, op->rows), op->parts[op->longest].n);
@@ -88,7 +101,7 @@ static void sift(struct sc_sort_reader *s, uint32_t i) {
 static struct sc_error *refill(struct sc_sort_reader *s, struct sc_sort_cursor *c, bool *ret) {
     const struct sc_sort_form *f = &s->op->form;
     uint32_t n = 0;
-    if (c->run.rows) SC_TRY(sc_row_cursor_next(&c->run, s->batch, s->rows, &n));
+    if (c->run.rows) SC_TRY(sc_row_cursor_next(&c->run, SC_MIN(s->batch, SC_SORT_RUN_BATCH), s->rows, &n));
     if (n) {
         sc_sort_encode(f, s->rows, n, c->buffer);
         c->at = c->buffer;
@@ -116,7 +129,7 @@ static struct sc_error *add_run(struct sc_sort_reader *s, struct sc_row_cursor r
     struct sc_sort_cursor *c = &s->all[s->n_all++];
     bool any;
     c->run = run;
-    if (!c->buffer) SC_TRY_ALLOC(c->buffer = SC_NEW_N(s->mem, uint64_t, (size_t)s->batch * sc_sort_stride(&s->op->form)));
+    if (!c->buffer) SC_TRY_ALLOC(c->buffer = SC_NEW_N(s->mem, uint64_t, (size_t)SC_SORT_RUN_BATCH * sc_sort_stride(&s->op->form)));
     SC_TRY(refill(s, c, &any));
     if (any) s->heap[s->n++] = c;
     return NULL;
@@ -157,12 +170,25 @@ static void add_range(struct sc_sort_reader *s, uint64_t m, uint32_t whole) {
     }
 }
 
+struct splitting {
+    const struct sc_sort *op;
+    uint32_t whole; /* as in add_range */
+};
+
+static bool precedes_splitter(const void *arg, const unsigned char *row, uint64_t m) {
+    const struct splitting *by = arg;
+    const struct sc_sort *op = by->op;
+    if (!m || m >= op->morsels) return m > 0;
+    const int order = sc_sort_compare(&op->form, row, op->splitters[m], by->whole ? by->whole : op->n_keys);
+    return order || by->whole ? order < 0 : sc_sort_position(row) < sc_sort_position(op->splitters[m]);
+}
+
 struct sc_error *sc_sort_reader_begin(struct sc_sort_reader *s, uint64_t m, uint32_t whole) {
+    if (s->op->from_runs) return sc_sort_reader_slice_runs(s, precedes_splitter, &(struct splitting){s->op, whole}, m);
     s->n = s->n_all = 0;
     s->left = 0;
     s->last = NULL;
-    for (uint32_t t = 0; s->op->from_runs && t < s->op->node.exec->width; t++) SC_TRY(add_runs(s, s->op->parts[t].runs));
-    if (!s->op->from_runs) add_range(s, m, whole);
+    add_range(s, m, whole);
     for (uint32_t i = s->n / 2; i-- > 0;) sift(s, i);
     return NULL;
 }
@@ -185,35 +211,25 @@ void sc_sort_reader_slice(struct sc_sort_reader *s, const uint64_t *from, const 
         sift(s, i);
 }
 
-/* Moves *at forward to the first row whose part is not less than `wanted`. */
-static struct sc_error *seek_part(const struct sc_sort *op, struct sc_rows *rows, uint32_t (*part)(const struct sc_sort *, const unsigned char *),
-                                  uint32_t wanted, uint64_t *at) {
-    for (uint64_t end = rows->n; *at < end;) {
-        const uint64_t middle = *at + (end - *at) / 2;
-        const uint32_t page = sc_rows_page(rows, middle);
-        SC_TRY(sc_rows_pin(rows, page));
-        if (part(op, sc_rows_first(rows, page) + (middle - rows->pages[page].at) * op->layout->row_bytes) < wanted) *at = middle + 1;
-        else end = middle;
-        sc_rows_unpin(rows, page, false);
-    }
-    return NULL;
-}
-
-struct sc_error *sc_sort_reader_slice_runs(struct sc_sort_reader *s, uint32_t (*part)(const struct sc_sort *, const unsigned char *), uint32_t wanted) {
+struct sc_error *sc_sort_reader_slice_runs(struct sc_sort_reader *s, sc_sort_precedes *precedes, const void *arg, uint64_t range) {
     sc_sort_reader_close(s);
     s->n = s->n_all = 0;
     s->last = NULL;
     for (uint32_t t = 0; t < s->op->node.exec->width; t++) {
         for (struct sc_sort_run *r = s->op->parts[t].runs; r; r = r->next) {
             struct sc_row_cursor run = {.rows = &r->rows};
-            SC_TRY(seek_part(s->op, &r->rows, part, wanted, &run.at));
-            run.end = run.at;
-            SC_TRY(seek_part(s->op, &r->rows, part, wanted + 1, &run.end));
+            SC_TRY(sc_sort_run_seek(r, precedes, arg, range, &run.at));
+            SC_TRY(sc_sort_run_seek(r, precedes, arg, range + 1, &run.end));
             SC_TRY(add_run(s, run));
         }
     }
     for (uint32_t i = s->n / 2; i-- > 0;) sift(s, i);
     return NULL;
+}
+
+/* May a refill let go of the rows that the cursor has given? */
+static bool leaves_page(const struct sc_row_cursor *run) {
+    return run->rows && (run->at == run->end || run->at == run->rows->pages[run->page].at + run->rows->pages[run->page].n);
 }
 
 struct sc_error *sc_sort_reader_take(struct sc_sort_reader *s, uint32_t max, unsigned char **rows, uint32_t *common, uint32_t *ret_n) {
@@ -223,7 +239,7 @@ struct sc_error *sc_sort_reader_take(struct sc_sort_reader *s, uint32_t max, uns
         struct sc_sort_cursor *c = s->heap[0];
         if (c->at == c->end) {
             bool more = false;
-            if (n && c->run.rows) break;
+            if (n && leaves_page(&c->run)) break;
             SC_TRY(refill(s, c, &more));
             if (!more) s->heap[0] = s->heap[--s->n];
             sift(s, 0);

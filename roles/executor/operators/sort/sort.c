@@ -1,6 +1,7 @@
 /* Building the operator, and its first half: rows in. See sort.h. */
 #include "sort.h"
 #include "roles/common/column/sizes.h"
+#include "fences.h"
 #include "leaders.h"
 #include "roles/executor/memory/each.h"
 
@@ -90,16 +91,16 @@ struct sc_error *sc_sort_part_sort(struct sc_sort *op, struct sc_sort_part *p, c
 
 /* The first n sorted rows, side by side in `to`. */
 static struct sc_error *copy_sorted(struct sc_sort *op, struct sc_sort_part *p, const struct sc_sort_form *f, uint64_t n,
-                                    struct sc_rows *to) {
+                                    struct sc_sort_run *to) {
     enum { BLOCK = 256 };
-    unsigned char *from[BLOCK], *ptrs[BLOCK];
-    SC_TRY(sc_rows_init(to, op->layout, &op->node.mem, false));
+    unsigned char *from[BLOCK];
+    SC_TRY(sc_sort_run_begin(op, to, p->n, sc_rows_bytes(&p->rows)));
     const uint64_t *e = p->entries;
     for (uint32_t k; n; n -= k) {
         k = (uint32_t)SC_MIN(n, BLOCK);
         SC_TRY(sc_cancel_check(f->cancel));
         for (uint32_t i = 0; i < k; i++, e += sc_sort_stride(f)) from[i] = sc_sort_row(f, e);
-        SC_TRY(sc_rows_copy(to, from, k, ptrs));
+        SC_TRY(sc_sort_run_append(op, to, from, k));
     }
     return NULL;
 }
@@ -119,7 +120,7 @@ struct sc_error *sc_sort_part_write(struct sc_sort *op, struct sc_sort_part *p) 
     p->runs = run;
     struct sc_error *e = sc_sort_part_form(op, p, &mem, &f);
     if (!e) e = sc_sort_part_sort(op, p, &f);
-    if (!e) e = copy_sorted(op, p, &f, p->n, &run->rows);
+    if (!e) e = copy_sorted(op, p, &f, p->n, run);
     if (run->rows.layout) sc_rows_seal(&run->rows);
     sc_arena_free(&mem);
     sc_sort_part_free(op, p);
@@ -128,7 +129,7 @@ struct sc_error *sc_sort_part_write(struct sc_sort *op, struct sc_sort_part *p) 
 
 /* TOPN: keeps the best rows only, and remembers what a row must reach from now on. */
 static struct sc_error *trim(struct sc_sort *op, struct sc_sort_part *p) {
-    struct sc_rows best;
+    struct sc_sort_run best = {0}; /* without fences: TOPN is one range */
     SC_TRY(sc_sort_part_sort(op, p, &op->trim));
     if (op->best && p->n >= op->best) {
         const uint64_t *worst = p->entries + (op->best - 1) * sc_sort_stride(&op->trim);
@@ -138,7 +139,7 @@ static struct sc_error *trim(struct sc_sort *op, struct sc_sort_part *p) {
     }
     struct sc_error *e = copy_sorted(op, p, &op->trim, SC_MIN(op->best, p->n), &best);
     sc_sort_part_free(op, p);
-    p->rows = best;
+    p->rows = best.rows;
     return e;
 }
 
@@ -360,6 +361,7 @@ struct sc_error *sc_sort_init(struct sc_exec *x, struct sc_sort *op, const struc
     op->n_keys = p->sort.n_keys;
     op->bound = UINT64_MAX;
     if (p->op != SC_OP_TOPN || __builtin_add_overflow(p->sort.limit, p->sort.offset, &op->best)) op->best = UINT64_MAX;
+    op->is_one_range = x->width == 1 || p->op == SC_OP_TOPN || p->is_pinned;
     const struct sc_expr **exprs = SC_NEW_N(&x->arena, const struct sc_expr *, op->n_keys);
     SC_TRY_ALLOC(exprs);
     SC_TRY_ALLOC(op->keys = SC_NEW_N(&x->arena, struct sc_sort_col, op->n_keys));

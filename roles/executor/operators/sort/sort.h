@@ -11,15 +11,24 @@
  *   first.c  a window that wants the first rows of each partition: the others are dropped, then refused, likewise.
  *   leaders.c  for the same windows, a hash table of partitions refuses rows without any sorting.
  *   merge.c  rows out. In memory: ranges of the whole order are morsels, merged from the threads' sorted lists side by
- *            side. From runs: one morsel reads them page by page.
- *   runs.c   more runs than memory has pages for are merged into fewer first. */
+ *            side. From runs likewise, page by page.
+ *   fences.c the sparse index of each run, by which those ranges are chosen and found.
+ *   runs.c   more runs than memory has pages for, on all threads at once, are merged into fewer first. */
 #ifndef SC_EXECUTOR_SORT_H
 #define SC_EXECUTOR_SORT_H
 
+#include "base/vec.h"
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 
 #define SC_SORT_SEQ 0u /* offset of the place in the input, 8 bytes */
+#define SC_SORT_RUN_BATCH 512u /* rows of a run that are looked at together */
+
+static inline uint64_t sc_sort_position(const unsigned char *row) {
+    uint64_t position;
+    memcpy(&position, row + SC_SORT_SEQ, sizeof position);
+    return position;
+}
 
 struct sc_sort_col {
     uint32_t row;      /* column of the row layout: the first ones are the keys */
@@ -62,9 +71,19 @@ static inline unsigned char *sc_sort_row(const struct sc_sort_form *f, const uin
     return (unsigned char *)(uintptr_t)entry[f->words + 1];
 }
 
+struct sc_sort_fence {
+    uint64_t at;              /* number of the row in its run */
+    const unsigned char *row; /* a copy, of which only the keys and the position may be read */
+};
+
 struct sc_sort_run {
     struct sc_sort_run *next;
     struct sc_rows rows; /* in order */
+    /* fences.c's. */
+    SC_VEC(struct sc_sort_fence) fences;
+    struct sc_arena fence_mem;
+    double row_bytes;               /* on average, with strings */
+    uint64_t fence_gap, next_fence; /* rows; a gap of 0: it has no fences */
 };
 
 struct sc_sort_part { /* of a thread */
@@ -101,12 +120,14 @@ struct sc_sort {
         uint16_t fn;   /* row_number, rank or dense_rank */
     } first;
     struct sc_sort_part *parts; /* by thread number */
+    bool is_one_range;          /* one thread will read all rows; set before the first one comes */
     /* When all rows have come. */
     struct sc_arena mem;
     struct sc_sort_form form;
     bool *has_null;   /* per column of the layout */
     bool from_runs;
-    bool runs_fit_all; /* memory has room for all threads to merge the runs at once */
+    uint32_t n_runs;
+    const unsigned char **splitters; /* from runs: the first row of each morsel but the first */
     struct sc_sort_run **joins; /* lists of runs, each of which is to become one */
     uint32_t n_joins;
     uint64_t rows, morsels;
@@ -127,7 +148,8 @@ struct sc_error *sc_sort_part_sort(struct sc_sort *op, struct sc_sort_part *p, c
 struct sc_error *sc_sort_part_write(struct sc_sort *op, struct sc_sort_part *p);
 void sc_sort_part_free(struct sc_sort *op, struct sc_sort_part *p); /* its rows and entries */
 
-/* runs.c: after round 0 of the sink's end. How many lists have to be merged first, if any; merges one; forgets a list. */
+/* runs.c: after round 0 of the sink's end. How many lists have to be merged first, if any; merges one; forgets a list.
+ * The first also sets node.max_readers to the threads that memory lets merge the runs at once. */
 struct sc_error *sc_sort_runs_plan(struct sc_sort *op, uint64_t *ret_jobs);
 struct sc_error *sc_sort_runs_join(struct sc_sort *op, uint64_t i);
 void sc_sort_runs_free(struct sc_sort_run *r);
@@ -186,8 +208,10 @@ struct sc_error *sc_sort_reader_runs(struct sc_sort_reader *r, struct sc_sort *o
 struct sc_error *sc_sort_reader_begin(struct sc_sort_reader *r, uint64_t m, uint32_t whole);
 /* Entries from[t] up to to[t] of each thread's part; for a sorter that has all its rows in memory. */
 void sc_sort_reader_slice(struct sc_sort_reader *r, const uint64_t *from, const uint64_t *to);
-/* The same for a sorter with runs: of each, the rows whose `part` is `wanted`. That function ascends with the order. */
-struct sc_error *sc_sort_reader_slice_runs(struct sc_sort_reader *r, uint32_t (*part)(const struct sc_sort *, const unsigned char *row), uint32_t wanted);
+/* Does the row, which may be a fence, come before the first one of a range? `arg` is the caller's. */
+typedef bool sc_sort_precedes(const void *arg, const unsigned char *row, uint64_t range);
+/* The same for a sorter with runs: of each, the rows that precede range + 1 but not `range`. */
+struct sc_error *sc_sort_reader_slice_runs(struct sc_sort_reader *r, sc_sort_precedes *precedes, const void *arg, uint64_t range);
 /* The next rows, up to max; 0 at the end. Those from runs are in memory until the next call. `common`, for rows that are all in memory, or NULL:
  * how many of its keys each one shares with the row before it, up to the first that differs; the range's first row shares none. */
 struct sc_error *sc_sort_reader_take(struct sc_sort_reader *r, uint32_t max, unsigned char **rows, uint32_t *common, uint32_t *ret_n);

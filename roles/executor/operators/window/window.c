@@ -159,6 +159,7 @@ struct sc_error *sc_window_new(struct sc_exec *x, const struct sc_plan *p, const
     }
     SC_TRY(sc_sort_init(x, &op->sort, sorted, stored, child_used[0]));
     op->sort.node.source = &source;
+    op->sort.is_one_range |= !n_partition;
     op->n_partition = n_partition;
     op->n_order = n_order;
     op->n_fns = p->window.n_fns;
