@@ -194,5 +194,5 @@ bool sc_plan_is_sorted(const struct sc_plan *p) {
         return sc_plan_is_sorted(p->children[0]);
     if (sc_plan_is_dataset_scan(p))
         return sc_option_is_on(p->scan.options, p->scan.n_options, SC_DATASET_SORTED);
-    return p->op == SC_OP_SORT || p->op == SC_OP_TOPN;
+    return p->op == SC_OP_SORT || p->op == SC_OP_TOPN || (p->op == SC_OP_WINDOW && !p->window.n_partition);
 }

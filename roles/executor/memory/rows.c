@@ -296,6 +296,27 @@ struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uin
 
 void sc_rows_seal(struct sc_rows *r) { let_go(r, r->n_pages, r->n_heap); }
 
+struct sc_error *sc_rows_concatenate(struct sc_rows *r, struct sc_rows *from) {
+    struct sc_rowpage *pages = realloc(r->pages, ((size_t)r->n_pages + from->n_pages + 1) * sizeof *pages);
+    SC_TRY_ALLOC(pages);
+    r->pages = pages;
+    r->cap_pages = r->n_pages + from->n_pages;
+    struct sc_page **heap = realloc(r->heap, ((size_t)r->n_heap + from->n_heap + 1) * sizeof *heap);
+    SC_TRY_ALLOC(heap);
+    r->heap = heap;
+    r->cap_heap = r->n_heap + from->n_heap;
+    for (const struct sc_rowpage *p = from->pages; p < from->pages + from->n_pages; p++)
+        pages[r->n_pages++] = (struct sc_rowpage){p->page, p->n, r->n + p->at, r->n_heap + p->heap_from, r->n_heap + p->heap_to};
+    for (uint32_t i = 0; i < from->n_heap; i++) heap[r->n_heap++] = from->heap[i];
+    for (uint32_t c = 0; c < r->layout->n; c++) r->has_null[c] |= from->has_null[c];
+    r->n += from->n;
+    r->done_pages = r->n_pages;
+    r->done_heap = r->n_heap;
+    r->uneven = true;
+    from->n = from->n_pages = from->n_heap = from->done_pages = from->done_heap = 0;
+    return NULL;
+}
+
 struct sc_error *sc_rows_unseal(struct sc_rows *r) {
     if (r->n_pages && r->done_pages == r->n_pages) {
         SC_TRY(sc_page_pin(r->pages[r->n_pages - 1].page));

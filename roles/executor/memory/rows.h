@@ -78,6 +78,8 @@ struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uin
 struct sc_error *sc_rows_keep(struct sc_rows *r, const char *p, uint32_t n, const char **ret);
 /* No more rows come: the last pages are unpinned too, unless pages are kept. */
 void sc_rows_seal(struct sc_rows *r);
+/* Moves the pages of `from` behind those of r, and leaves it empty. Both are sealed, keep no pages, and were filled by sc_rows_copy. */
+struct sc_error *sc_rows_concatenate(struct sc_rows *r, struct sc_rows *from);
 /* Pins the last pages again, so that rows can be added. Does nothing unless the rows are sealed. */
 struct sc_error *sc_rows_unseal(struct sc_rows *r);
 

@@ -4,6 +4,8 @@
 
 #define HEAP_BYTES ((size_t)1 << 20) /* strings of states: cleared up beyond this */
 
+static size_t state_bytes(const struct sc_agg_fn *f) { return (f->state_size + (size_t)7) & ~(size_t)7; }
+
 /* ---- argument vectors ---- */
 
 static struct sc_error *reader_open(struct sc_winfn_state *s, struct sc_win_reader *r) {
@@ -56,10 +58,10 @@ struct sc_error *sc_win_add(struct sc_winfn_state *s, struct sc_win_reader *r, v
 struct sc_error *sc_win_agg_open(struct sc_winfn_state *s) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = SC_NEW(s->mem, struct sc_win_agg);
-    size_t size = (f->state_size + (size_t)7) & ~(size_t)7;
+    size_t size = state_bytes(f);
     SC_TRY_ALLOC(a);
     s->agg = a;
-    a->heap.base.keep = sc_agg_arena_keep;
+    a->heap.base.keep = a->prefix_heap.base.keep = sc_agg_arena_keep;
     SC_TRY(reader_open(s, &a->add));
     SC_TRY(reader_open(s, &a->del));
     SC_TRY_ALLOC(a->state = sc_arena_alloc(s->mem, size));
@@ -90,6 +92,7 @@ void sc_win_agg_close(struct sc_winfn_state *s) {
     sc_win_hold_free(&s->agg->add.hold);
     sc_win_hold_free(&s->agg->del.hold);
     sc_arena_free(&s->agg->heap.mem);
+    sc_arena_free(&s->agg->prefix_heap.mem);
     sc_arena_free(&s->agg->value_mem);
 }
 
@@ -115,14 +118,60 @@ static struct sc_error *clear_up(struct sc_winfn_state *s) {
     return e;
 }
 
+/* ---- prefixes ---- */
+
+/* The strings of the state move to a heap that is never cleared up. */
+static struct sc_error *keep_prefix(struct sc_winfn_state *s) {
+    const struct sc_agg_fn *f = &s->fn->agg;
+    struct sc_win_agg *a = s->agg;
+    void *copy = memcpy(a->prefixes + a->n_prefixes++ * state_bytes(f), a->state, f->state_size);
+    if (!a->heap.mem.total) return NULL;
+    for (uint32_t c = 0; c < f->n_cols; c++) SC_TRY(sc_frame_full(&a->saved, c));
+    SC_TRY(sc_agg_save_states(f, a->states, 1, &a->heap.mem, a->saved.b.cols));
+    f->init(copy);
+    return f->merge(f, &copy, a->saved.b.cols, NULL, 1, &a->prefix_heap.base);
+}
+
+struct sc_error *sc_win_agg_take_prefixes(struct sc_winfn_state *s, uint64_t rows) {
+    const struct sc_agg_fn *f = &s->fn->agg;
+    struct sc_win_agg *a = s->agg;
+    const uint64_t n = s->range->n, end = s->fn->plan->frame.end == SC_BOUND_PRECEDING ? (n - 1) / rows * rows : n; /* the last row may be in no frame */
+    SC_TRY_ALLOC(a->prefixes = sc_arena_alloc(s->mem, (n / rows + 2) * state_bytes(f)));
+    a->prefix_rows = rows;
+    a->any = true;
+    f->init(a->state);
+    SC_TRY(keep_prefix(s));
+    for (uint64_t at = 0, to; at < end; at = to) {
+        to = SC_MIN(SC_MIN(at + s->cap, (at / rows + 1) * rows), end);
+        SC_TRY(sc_win_add(s, &a->add, a->states, at, to));
+        SC_TRY(clear_up(s));
+        if (to % rows == 0 || to == n) SC_TRY(keep_prefix(s));
+    }
+    return NULL;
+}
+
+/* The number of the longest prefix within the first `to` rows. */
+static uint64_t prefix_within(const struct sc_winfn_state *s, uint64_t to) {
+    const struct sc_win_agg *kept = s->prepared ? s->prepared->agg : NULL;
+    if (!kept || !kept->n_prefixes) return 0;
+    return to == s->range->n ? kept->n_prefixes - 1 : SC_MIN(to / kept->prefix_rows, kept->n_prefixes - 1);
+}
+
 /* ---- frames ---- */
 
 static struct sc_error *fresh(struct sc_winfn_state *s, uint64_t from, uint64_t to, uint64_t part, uint64_t part_end) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
     const struct sc_frame_spec *spec = &s->fn->plan->frame;
-    bool slides = spec->start != SC_BOUND_UNBOUNDED_PRECEDING && !f->subtract;
+    const struct sc_win_agg *kept = s->prepared ? s->prepared->agg : NULL;
+    const uint64_t prefix = prefix_within(s, to);
+    if (kept && kept->tree) a->tree = kept->tree;
+    bool slides = spec->start != SC_BOUND_UNBOUNDED_PRECEDING && (!f->subtract || a->tree);
     f->init(a->state);
+    if (prefix) {
+        memcpy(a->state, kept->prefixes + prefix * state_bytes(f), f->state_size);
+        from = SC_MIN(prefix * kept->prefix_rows, to);
+    }
     if (!slides || to - from <= SC_SIZE(WINDOW_TREE_ROWS, 0)) return sc_win_add(s, &a->add, a->states, from, to);
     if (!a->tree) SC_TRY(sc_win_tree_build(s, part, part_end));
     return sc_win_tree_add(s, from, to);
@@ -132,7 +181,7 @@ static struct sc_error *fresh(struct sc_winfn_state *s, uint64_t from, uint64_t 
 static struct sc_error *move(struct sc_winfn_state *s, uint64_t from, uint64_t to, uint64_t part, uint64_t part_end) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
-    bool goes_on = a->any && from >= a->from && to >= a->to && from < a->to;
+    bool goes_on = a->any && from >= a->from && to >= a->to && from < a->to && (to - a->to < s->cap || prefix_within(s, to) == prefix_within(s, a->to));
     if (goes_on && from > a->from) {
         goes_on = f->subtract && from - a->from <= to - from;
         if (goes_on) {
@@ -208,7 +257,7 @@ static struct sc_error *finish_lists(struct sc_winfn_state *s, uint32_t n, struc
 struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
-    size_t size = (f->state_size + (size_t)7) & ~(size_t)7;
+    size_t size = state_bytes(f);
     struct sc_arena *heap;
     SC_TRY(sc_frame_heap(out, c, &heap));
     SC_TRY(sc_win_frames(s, p));

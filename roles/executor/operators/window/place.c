@@ -31,6 +31,17 @@ void sc_win_places_set(struct sc_win_places *p, const struct sc_win_range *r, ui
     p->n = n;
 }
 
+void sc_win_places_seek(struct sc_win_places *p, const struct sc_win_range *r, uint64_t at) {
+    if (!at) return;
+    p->n = 1; /* as if a block had ended with the row before */
+    p->part[0] = 0;
+    p->part_end[0] = r->n;
+    p->peer[0] = sc_win_bit_before(r->peers, at - 1);
+    p->peer_end[0] = sc_win_bit_next(r->peers, at);
+    p->dense[0] = (uint64_t)__builtin_popcountll(r->peers[at / 64] & (((uint64_t)1 << at % 64) - 1));
+    for (uint64_t w = 0; w < at / 64; w++) p->dense[0] += (uint64_t)__builtin_popcountll(r->peers[w]);
+}
+
 /* ---- functions of places ---- */
 
 static int64_t ntile(uint64_t row, uint64_t rows, uint64_t buckets) {
@@ -103,6 +114,20 @@ static int compare_bound(const struct sc_winfn_state *s, int side, const unsigne
     return key->desc ? -r : r;
 }
 
+/* The bound of a slice's first row. */
+static struct sc_error *search_bound(struct sc_winfn_state *s, int side, const unsigned char *of, uint64_t end, uint64_t *ret) {
+    for (*ret = 0; *ret < end;) {
+        const uint64_t middle = *ret + (end - *ret) / 2;
+        unsigned char *row;
+        sc_win_let_go(&s->rows[1]);
+        SC_TRY(sc_win_row(&s->rows[1], middle, &row));
+        int r = compare_bound(s, side, row, of);
+        if (side ? r > 0 : r >= 0) end = middle;
+        else *ret = middle + 1;
+    }
+    return NULL;
+}
+
 /* Both bounds rise with the rows of a partition: each search goes on where the last one ended. */
 static struct sc_error *by_value(struct sc_winfn_state *s, const struct sc_win_places *p, int side, uint64_t *ret) {
     unsigned char *of, *row;
@@ -114,6 +139,7 @@ static struct sc_error *by_value(struct sc_winfn_state *s, const struct sc_win_p
         }
         if (at < p->part[i]) at = p->part[i];
         SC_TRY(sc_win_row(&s->rows[0], p->at + i, &of));
+        if (at == UINT64_MAX) SC_TRY(search_bound(s, side, of, p->part_end[i], &at));
         for (; at < p->part_end[i]; at++) {
             if (at % SC_BATCH_ROWS == 0) sc_win_let_go(&s->rows[1]);
             SC_TRY(sc_win_row(&s->rows[1], at, &row));

@@ -19,6 +19,7 @@ void sc_win_range_close(struct sc_win_range *r) {
     sc_mem_free(mem, r->starts, r->bits_bytes);
     sc_mem_free(mem, r->peers, r->bits_bytes);
     sc_rows_free(&r->rows);
+    *r = (struct sc_win_range){0};
 }
 
 /* ---- bits ---- */
@@ -151,6 +152,52 @@ struct sc_error *sc_win_range_load(struct sc_win_range *r, struct sc_sort_reader
     r->n = 0;
     SC_TRY(r->op->sort.from_runs ? load_runs(r, from) : load_memory(r, from));
     if (!r->n) return NULL;
+    set(r->starts, r->n);
+    set(r->peers, r->n);
+    return NULL;
+}
+
+/* ---- joining ---- */
+
+static struct sc_error *take_rows(struct sc_win_range *r, struct sc_win_range *piece) {
+    for (uint64_t w = 0; w <= (piece->n - 1) / 64; w++) {
+        const uint64_t rest = piece->n - w * 64, bits = piece->peers[w] & (rest < 64 ? ((uint64_t)1 << rest) - 1 : UINT64_MAX);
+        r->peers[r->n / 64 + w] |= bits << r->n % 64;
+        if (r->n % 64) r->peers[r->n / 64 + w + 1] |= bits >> (64 - r->n % 64);
+    }
+    if (r->ptrs) memcpy(r->ptrs + r->n, piece->ptrs, piece->n * sizeof *r->ptrs);
+    r->n += piece->n;
+    return r->ptrs ? NULL : sc_rows_concatenate(&r->rows, &piece->rows);
+}
+
+/* A piece's first row may be a peer of the one before it. */
+static struct sc_error *mend_border(struct sc_win_range *r, uint64_t at) {
+    const struct sc_sort *sort = &r->op->sort;
+    struct sc_win_hold hold = {.range = r};
+    unsigned char *before, *row;
+    struct sc_error *e = sc_win_row(&hold, at - 1, &before);
+    if (!e) e = sc_win_row(&hold, at, &row);
+    if (!e && !sc_sort_compare(&sort->form, before, row, sort->n_keys)) r->peers[at / 64] &= ~((uint64_t)1 << at % 64);
+    sc_win_hold_free(&hold);
+    return e;
+}
+
+struct sc_error *sc_win_range_join(struct sc_win_range *r, struct sc_window_op *op, struct sc_win_range *pieces, uint64_t n) {
+    uint64_t rows = 0;
+    void *ptrs = NULL;
+    r->op = op;
+    for (uint64_t i = 0; i < n; i++) rows += pieces[i].n;
+    SC_TRY(bits_room(r, rows + 64));
+    SC_TRY(op->sort.from_runs ? sc_rows_init(&r->rows, op->sort.layout, &op->sort.node.mem, false) : sc_mem_alloc(&op->sort.node.mem, rows * sizeof *r->ptrs, &ptrs));
+    r->ptrs = ptrs;
+    r->ptrs_bytes = ptrs ? rows * sizeof *r->ptrs : 0;
+    for (uint64_t i = 0; i < n; i++) {
+        const uint64_t at = r->n;
+        if (pieces[i].n) SC_TRY(take_rows(r, &pieces[i]));
+        if (pieces[i].n && at) SC_TRY(mend_border(r, at));
+        sc_win_range_close(&pieces[i]);
+    }
+    set(r->starts, 0);
     set(r->starts, r->n);
     set(r->peers, r->n);
     return NULL;

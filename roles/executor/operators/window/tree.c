@@ -22,6 +22,7 @@ struct sc_win_tree {
 void sc_win_tree_free(struct sc_winfn_state *s) {
     struct sc_win_tree *t = s->agg->tree;
     struct sc_account *mem = &s->range->op->sort.node.mem;
+    if (s->prepared && t == s->prepared->agg->tree) t = s->agg->tree = NULL;
     if (!t) return;
     for (uint32_t l = 1; l <= t->n_levels; l++)
         for (uint32_t c = 0; c < s->fn->agg.n_cols; c++) {

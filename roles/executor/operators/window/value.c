@@ -13,7 +13,8 @@ struct sc_error *sc_win_value_begin(struct sc_winfn_state *s) {
     const struct sc_rowcol *mark = s->fn->plan->call->kind == SC_X_AGG ? column(s, 1) : NULL, *c = mark ? mark : column(s, 0); /* FILTER: rows with a mark count */
     struct sc_account *mem = &s->range->op->sort.node.mem;
     uint64_t n = s->range->n;
-    if (!s->fn->plan->ignore_nulls || !c) return NULL;
+    if (s->prepared) s->has = s->prepared->has;
+    if (s->prepared || !s->fn->plan->ignore_nulls || !c) return NULL;
     sc_mem_free(mem, s->has, s->has_bytes);
     s->has = NULL;
     s->has_bytes = (n / 64 + 1) * 8;
@@ -34,7 +35,7 @@ struct sc_error *sc_win_value_begin(struct sc_winfn_state *s) {
 }
 
 void sc_win_value_close(struct sc_winfn_state *s) {
-    if (s->range) sc_mem_free(&s->range->op->sort.node.mem, s->has, s->has_bytes);
+    if (s->range && !s->prepared) sc_mem_free(&s->range->op->sort.node.mem, s->has, s->has_bytes);
 }
 
 /* The n-th row (from 0) with a value from `at` on. */

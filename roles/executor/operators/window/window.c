@@ -1,30 +1,46 @@
 /* The operator: its parts, and rows out. See window.h. */
-#include "window.h"
+#include "slices.h"
 
 struct window_state {
     struct sc_window_op *op;
     struct sc_arena mem;
     struct sc_frame out;
     struct sc_sort_reader reader;
-    struct sc_win_range range;
+    struct sc_win_range own, *range; /* the latter: that, or the one of all slices */
     struct sc_win_places places;
     struct sc_win_hold hold; /* the batch given out */
     unsigned char **ptrs;
     struct sc_winfn_state *fns;
-    uint64_t at; /* next row of the range to go out */
+    uint64_t at, end; /* rows of the range that are still to go out */
 };
 
-static struct sc_error *open_fn(struct window_state *s, struct sc_winfn_state *f, const struct sc_winfn *fn) {
+static bool is_sliced(const struct sc_window_op *op) { return op->slices && op->slices->slice_rows; }
+
+struct sc_error *sc_win_fn_open(struct sc_winfn_state *f, const struct sc_winfn *fn, struct sc_win_range *range, struct sc_arena *mem) {
     f->fn = fn;
-    f->range = &s->range;
-    f->mem = &s->mem;
-    f->cap = s->out.cap;
-    f->rows[0].range = f->rows[1].range = &s->range;
-    SC_TRY_ALLOC(f->from = SC_NEW_N(&s->mem, uint64_t, f->cap));
-    SC_TRY_ALLOC(f->to = SC_NEW_N(&s->mem, uint64_t, f->cap));
-    SC_TRY_ALLOC(f->ptrs = SC_NEW_N(&s->mem, unsigned char *, f->cap));
-    SC_TRY_ALLOC(f->sel = SC_NEW_N(&s->mem, uint32_t, f->cap));
+    f->range = range;
+    f->mem = mem;
+    f->cap = range->op->sort.node.exec->batch_rows;
+    f->rows[0].range = f->rows[1].range = range;
+    SC_TRY_ALLOC(f->from = SC_NEW_N(mem, uint64_t, f->cap));
+    SC_TRY_ALLOC(f->to = SC_NEW_N(mem, uint64_t, f->cap));
+    SC_TRY_ALLOC(f->ptrs = SC_NEW_N(mem, unsigned char *, f->cap));
+    SC_TRY_ALLOC(f->sel = SC_NEW_N(mem, uint32_t, f->cap));
     return fn->kind == SC_WIN_AGG ? sc_win_agg_open(f) : NULL;
+}
+
+void sc_win_fn_let_go(struct sc_winfn_state *f) {
+    for (int k = 0; k < 2; k++) sc_win_let_go(&f->rows[k]);
+    if (!f->agg || !f->range->rows.layout) return;
+    sc_win_let_go(&f->agg->add.hold);
+    sc_win_let_go(&f->agg->del.hold);
+    f->agg->add.n = f->agg->del.n = 0;
+}
+
+void sc_win_fn_close(struct sc_winfn_state *f) {
+    sc_win_agg_close(f);
+    sc_win_value_close(f);
+    for (int k = 0; k < 2; k++) sc_win_hold_free(&f->rows[k]);
 }
 
 static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **ret) {
@@ -33,61 +49,62 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     SC_TRY_ALLOC(s);
     *ret = s;
     s->op = (struct sc_window_op *)node;
+    s->range = is_sliced(s->op) ? &s->op->slices->range : &s->own;
     SC_TRY(sc_frame_init_schema(&s->out, &s->mem, &node->plan->out, node->exec->batch_rows));
     SC_TRY(sc_sort_reader_open(&s->reader, &s->op->sort, &s->mem, s->out.cap));
-    SC_TRY(sc_win_range_open(&s->range, s->op, &s->mem));
+    SC_TRY(sc_win_range_open(&s->own, s->op, &s->mem));
     SC_TRY(sc_win_places_open(&s->places, &s->mem, s->out.cap));
     SC_TRY_ALLOC(s->ptrs = SC_NEW_N(&s->mem, unsigned char *, s->out.cap));
     SC_TRY_ALLOC(s->fns = SC_NEW_N(&s->mem, struct sc_winfn_state, s->op->n_fns));
-    s->hold.range = &s->range;
-    for (uint32_t i = 0; i < s->op->n_fns; i++) SC_TRY(open_fn(s, &s->fns[i], &s->op->fns[i]));
+    s->hold.range = s->range;
+    for (uint32_t i = 0; i < s->op->n_fns; i++) {
+        s->fns[i].prepared = is_sliced(s->op) ? &s->op->slices->prepared[i].state : NULL;
+        SC_TRY(sc_win_fn_open(&s->fns[i], &s->op->fns[i], s->range, &s->mem));
+    }
     return NULL;
 }
 
 static void close(void *state) {
     struct window_state *s = state;
-    for (uint32_t i = 0; s->fns && i < s->op->n_fns; i++) {
-        sc_win_agg_close(&s->fns[i]);
-        sc_win_value_close(&s->fns[i]);
-        for (int k = 0; k < 2; k++) sc_win_hold_free(&s->fns[i].rows[k]);
-    }
+    for (uint32_t i = 0; s->fns && i < s->op->n_fns; i++) sc_win_fn_close(&s->fns[i]);
     sc_win_hold_free(&s->hold);
-    sc_win_range_close(&s->range);
+    sc_win_range_close(&s->own);
     sc_sort_reader_close(&s->reader);
     sc_arena_free(&s->mem);
     free(s);
 }
 
+/* Rows [at, end) of the range come next. */
+static struct sc_error *begin_rows(struct window_state *s, uint64_t at, uint64_t end) {
+    s->at = at;
+    s->end = end;
+    sc_win_places_seek(&s->places, s->range, at);
+    for (uint32_t i = 0; i < s->op->n_fns && at < end; i++) {
+        struct sc_winfn_state *f = &s->fns[i];
+        f->bound[0] = f->bound[1] = at ? UINT64_MAX : 0;
+        if (f->fn->kind == SC_WIN_AGG) sc_win_agg_begin(f);
+        if (f->fn->kind == SC_WIN_VALUE) SC_TRY(sc_win_value_begin(f));
+    }
+    return NULL;
+}
+
 static struct sc_error *morsel(void *state, uint64_t m) {
     struct window_state *s = state;
-    s->at = s->range.n = 0;
-    s->range.taken_at = s->range.taken_n = 0;
+    if (is_sliced(s->op)) return begin_rows(s, m * s->op->slices->slice_rows, SC_MIN((m + 1) * s->op->slices->slice_rows, s->range->n));
+    s->at = s->end = 0;
+    s->own.taken_at = s->own.taken_n = 0;
     return sc_sort_reader_begin(&s->reader, m, s->op->n_partition);
 }
 
 /* Pages that the last batch was made from may leave memory. */
 static void let_go(struct window_state *s) {
     sc_win_let_go(&s->hold);
-    for (uint32_t i = 0; i < s->op->n_fns; i++) {
-        struct sc_winfn_state *f = &s->fns[i];
-        for (int k = 0; k < 2; k++) sc_win_let_go(&f->rows[k]);
-        if (!f->agg || !s->range.rows.layout) continue;
-        sc_win_let_go(&f->agg->add.hold);
-        sc_win_let_go(&f->agg->del.hold);
-        f->agg->add.n = f->agg->del.n = 0;
-    }
+    for (uint32_t i = 0; i < s->op->n_fns; i++) sc_win_fn_let_go(&s->fns[i]);
 }
 
 static struct sc_error *next_range(struct window_state *s) {
-    SC_TRY(sc_win_range_load(&s->range, &s->reader));
-    s->at = 0;
-    for (uint32_t i = 0; i < s->op->n_fns && s->range.n; i++) {
-        struct sc_winfn_state *f = &s->fns[i];
-        f->bound[0] = f->bound[1] = 0;
-        if (f->fn->kind == SC_WIN_AGG) sc_win_agg_begin(f);
-        if (f->fn->kind == SC_WIN_VALUE) SC_TRY(sc_win_value_begin(f));
-    }
-    return NULL;
+    SC_TRY(sc_win_range_load(&s->own, &s->reader));
+    return begin_rows(s, 0, s->own.n);
 }
 
 static struct sc_error *next(void *state, struct sc_batch **ret) {
@@ -97,12 +114,12 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     unsigned char *const *rows;
     let_go(s);
     *ret = NULL;
-    if (s->at == s->range.n) SC_TRY(next_range(s));
-    uint32_t n = (uint32_t)SC_MIN(s->range.n - s->at, s->out.cap), own = s->out.b.n_cols - op->n_fns;
+    if (s->at == s->end && !is_sliced(op)) SC_TRY(next_range(s));
+    uint32_t n = (uint32_t)SC_MIN(s->end - s->at, s->out.cap), own = s->out.b.n_cols - op->n_fns;
     if (!n) return NULL;
     SC_TRY(sc_win_rows(&s->hold, s->at, n, s->ptrs, &rows));
     SC_TRY(sc_sort_columns(sort, rows, n, own, &s->out));
-    sc_win_places_set(&s->places, &s->range, s->at, n);
+    sc_win_places_set(&s->places, s->range, s->at, n);
     for (uint32_t i = 0; i < op->n_fns; i++) {
         static struct sc_error *(*const kinds[])(struct sc_winfn_state *, const struct sc_win_places *, struct sc_frame *, uint32_t) = {
             [SC_WIN_PLACE] = sc_win_place, [SC_WIN_VALUE] = sc_win_value, [SC_WIN_AGG] = sc_win_agg};
@@ -114,9 +131,12 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     return NULL;
 }
 
-/* Without PARTITION BY there is nothing to share. */
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     struct sc_window_op *op = (struct sc_window_op *)node;
+    if (is_sliced(op)) {
+        *ret_morsels = (op->slices->range.n - 1) / op->slices->slice_rows + 1;
+        return NULL;
+    }
     SC_TRY(sc_sort_start(node, ret_morsels));
     if (!op->n_partition) *ret_morsels = op->sort.morsels = SC_MIN(*ret_morsels, 1u);
     return NULL;
@@ -159,12 +179,11 @@ struct sc_error *sc_window_new(struct sc_exec *x, const struct sc_plan *p, const
     }
     SC_TRY(sc_sort_init(x, &op->sort, sorted, stored, child_used[0]));
     op->sort.node.source = &source;
-    op->sort.is_one_range |= !n_partition;
     op->n_partition = n_partition;
     op->n_order = n_order;
     op->n_fns = p->window.n_fns;
     if (p->window.most) op->sort.first = (struct sc_sort_first){p->window.most, n_partition, p->window.fns[0].call->fn};
     SC_TRY_ALLOC(op->fns = SC_NEW_N(&x->arena, struct sc_winfn, op->n_fns));
     for (uint32_t i = 0; i < op->n_fns; i++) SC_TRY(fn_new(x, op, &p->window.fns[i], &op->fns[i]));
-    return NULL;
+    return n_partition ? NULL : sc_win_slices_init(x, op);
 }

@@ -7,6 +7,7 @@
  *
  *   window.c     building the operator; batches out: the rows' own columns, then the functions'
  *   range.c      ranges
+ *   slices.c     without PARTITION BY: one range for all threads
  *   place.c      where each row stands: functions that need no more (rank), and frames, first row to last
  *   value.c      functions that give a value of another row: lag, lead, first, last, nth_value
  *   aggregate.c  aggregates over frames: a frame that grows adds rows, one that slides takes rows out again where the function can do
@@ -30,6 +31,7 @@ struct sc_window_op {
     struct sc_sort sort; /* first: this is also a struct sc_node */
     uint32_t n_partition, n_order, n_fns;
     struct sc_winfn *fns;
+    struct sc_win_slices *slices; /* slices.h; may be NULL */
 };
 
 /* ---- range.c ---- */
@@ -52,6 +54,8 @@ struct sc_error *sc_win_range_open(struct sc_win_range *r, struct sc_window_op *
 void sc_win_range_close(struct sc_win_range *r); /* zeroed is fine */
 /* The reader's next rows, whole partitions: all of its range, or a part when they come from runs. n is 0 at the end. */
 struct sc_error *sc_win_range_load(struct sc_win_range *r, struct sc_sort_reader *from);
+/* Makes a zeroed range one partition with the rows of n loaded ones in turn, and closes these. */
+struct sc_error *sc_win_range_join(struct sc_win_range *r, struct sc_window_op *op, struct sc_win_range *pieces, uint64_t n);
 
 /* Pages that someone looks at. */
 struct sc_win_hold {
@@ -80,6 +84,7 @@ struct sc_win_places {
 };
 struct sc_error *sc_win_places_open(struct sc_win_places *p, struct sc_arena *mem, uint32_t cap);
 void sc_win_places_set(struct sc_win_places *p, const struct sc_win_range *r, uint64_t at, uint32_t n); /* blocks in order */
+void sc_win_places_seek(struct sc_win_places *p, const struct sc_win_range *r, uint64_t at);            /* the next one begins there; one partition */
 
 /* A thread's work on one function. */
 struct sc_winfn_state {
@@ -88,14 +93,18 @@ struct sc_winfn_state {
     struct sc_arena *mem;
     uint32_t cap;               /* rows of a block */
     uint64_t *from, *to;        /* the frames of the block's rows: [from, to), never from > to */
-    uint64_t bound[2];          /* RANGE by value: where the last search ended */
+    uint64_t bound[2];          /* RANGE by value: where the last search ended; UINT64_MAX: nowhere near */
     unsigned char **ptrs;
     uint32_t *sel;
     struct sc_win_hold rows[2]; /* until the next block */
     uint64_t *has;              /* IGNORE NULLS: a bit for each row of the range with a value, one behind the last */
     size_t has_bytes;
     struct sc_win_agg *agg;
+    const struct sc_winfn_state *prepared; /* of slices: it lends `has`, its tree or its prefixes; else NULL */
 };
+struct sc_error *sc_win_fn_open(struct sc_winfn_state *s, const struct sc_winfn *fn, struct sc_win_range *range, struct sc_arena *mem);
+void sc_win_fn_let_go(struct sc_winfn_state *s); /* of the pages that it has looked at */
+void sc_win_fn_close(struct sc_winfn_state *s);  /* zeroed is fine */
 struct sc_error *sc_win_frames(struct sc_winfn_state *s, const struct sc_win_places *p);
 /* rank and kin into column c. */
 struct sc_error *sc_win_place(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c);
@@ -108,6 +117,8 @@ void sc_win_value_close(struct sc_winfn_state *s);
 /* ---- aggregate.c ---- */
 struct sc_error *sc_win_agg_open(struct sc_winfn_state *s);
 void sc_win_agg_begin(struct sc_winfn_state *s);
+/* Keeps the state after every so many rows of the range, which is one partition. */
+struct sc_error *sc_win_agg_take_prefixes(struct sc_winfn_state *s, uint64_t rows);
 struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c);
 void sc_win_agg_close(struct sc_winfn_state *s);
 
@@ -134,6 +145,9 @@ struct sc_win_agg {
     struct sc_frame saved;         /* one state as columns */
     struct sc_win_tree *tree;
     size_t kept_bytes;              /* of the heap, when it was last cleared up */
+    unsigned char *prefixes;        /* state i has the first i * prefix_rows rows, or all that there are */
+    uint64_t prefix_rows, n_prefixes;
+    struct sc_agg_arena prefix_heap;
     /* Of large states, whose copies would not last: results. */
     struct sc_value value;          /* of the last frame, in value_mem */
     struct sc_arena value_mem;
