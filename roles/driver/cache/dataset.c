@@ -186,7 +186,7 @@ static bool is_repeatable(const struct sc_dataset_snapshot *s) {
 static struct sc_error *plan_stages(struct sc_run *x, const struct sc_logical *plan, const struct sc_topology *topology,
                                     enum sc_read_mode mode, struct sc_query *ret) {
     SC_TRY(sc_run_plan_scans(x, &plan));
-    SC_TRY(sc_run_sample_ranges(x, topology, mode, &plan));
+    SC_TRY(sc_run_sample_ranges(x, topology, mode, false, &plan));
     return sc_plan_physical(x->a, plan, &x->env, topology, ret);
 }
 

@@ -2,6 +2,7 @@
  * tasks, and is the whole input if that is small. */
 #include "ranges.h"
 
+#include "roles/common/conf/flag.h"
 #include "roles/common/functions/misc/partition.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/shuffle.h"
@@ -20,6 +21,7 @@ struct ranges {
     const struct sc_logical *input;
     const struct sc_sort_key *keys;
     uint32_t n_keys;
+    const struct sc_expr *random; /* a DOUBLE in [0, 1) of each row; NULL: rand() */
     uint32_t count; /* of partitions, at most */
     char *order;    /* by key: its sc_key_order_digit */
 
@@ -40,7 +42,8 @@ static struct sc_error *project_keys(const struct ranges *r, struct sc_opt *o, c
     const struct sc_expr *seed = sc_expr_literal(o->a, sc_type_of(SC_T_LONG), (struct sc_value){.i = SEED});
     if (!exprs || !out || !seed)
         return sc_error_no_memory();
-    SC_TRY_ALLOC(exprs[r->n_keys] = sc_expr_call(o->a, SC_F_RAND, sc_type_of(SC_T_DOUBLE), &seed, 1));
+    exprs[r->n_keys] = r->random ? r->random : sc_expr_call(o->a, SC_F_RAND, sc_type_of(SC_T_DOUBLE), &seed, 1);
+    SC_TRY_ALLOC(exprs[r->n_keys]);
     for (uint32_t k = 0; k < r->n_keys; k++)
         exprs[k] = r->keys[k].expr;
     for (uint32_t i = 0; i < n; i++)
@@ -67,9 +70,11 @@ static struct sc_error *plan_sample(const struct ranges *r, struct sc_opt *o, ui
     *sort = (struct sc_logical){.op = SC_L_SORT, .n_out = rows->n_out, .out = rows->out, .n_children = 1};
     SC_TRY_ALLOC(sort->children = SC_NEW(o->a, const struct sc_logical *));
     SC_TRY_ALLOC(sort->children[0] = sc_opt_filter(o, rows, &chosen, 1));
-    SC_TRY_ALLOC(sort->sort.keys = SC_NEW(o->a, struct sc_sort_key));
+    sort->sort.n_keys = r->random ? r->n_keys + 1 : 1; /* hashes collide, and the sample must still repeat */
+    SC_TRY_ALLOC(sort->sort.keys = SC_NEW_N(o->a, struct sc_sort_key, sort->sort.n_keys));
     sort->sort.keys->expr = random;
-    sort->sort.n_keys = 1;
+    for (uint32_t k = 1; k < sort->sort.n_keys; k++)
+        SC_TRY_ALLOC(sort->sort.keys[k].expr = sc_opt_attr(o->a, &rows->out[k - 1]));
     SC_TRY_ALLOC(*ret = sc_opt_limit(o, sort, size, 0));
     return NULL;
 }
@@ -238,6 +243,9 @@ static struct sc_error *partition_by_id(struct sc_run *x, const struct sc_topolo
     struct ranges r = {.x = x, .topology = topology, .input = n->children[0], .keys = how->keys, .n_keys = how->n_keys};
     if (count <= 1)
         return NULL;
+    if (how->has_sample_key)
+        r.random = how->keys[--r.n_keys].expr;
+    how->has_sample_key = false;
     r.count = (uint32_t)SC_MIN(count, (int64_t)SC_REPARTITION_MAX);
     SC_TRY_ALLOC(how->keys = SC_NEW(x->a, struct sc_sort_key));
     how->how = SC_PARTITIONING_BY_ID;
@@ -257,22 +265,58 @@ static bool is_cheap(const struct sc_logical *n) {
     return !n->n_children || n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_UNION;
 }
 
-/* How many ranges a sort of its own is worth; 0: it is not worth a sample. */
-static struct sc_error *count_sort_ranges(struct sc_run *x, const struct sc_logical *sort, uint32_t *ret) {
-    struct sc_opt o;
-    double bytes;
-    bool is_repeatable = true; /* the exchange and the sort each evaluate the keys */
-    *ret = 0;
-    for (uint32_t i = 0; i < sort->sort.n_keys; i++)
-        is_repeatable &= sc_expr_is_deterministic(sort->sort.keys[i].expr);
-    SC_TRY(sc_opt_init(&o, x->a, &x->env, sort));
-    SC_TRY(sc_stats_bytes(&o, sort, &bytes));
-    double least = is_cheap(sort->children[0])
-                       ? CHEAP_SORT_TASKS * (double)sc_conf_int(x->env.conf, SC_K_MIN_PARTITION_BYTES)
-                       : (double)sc_conf_int(x->env.conf, SC_K_ADVISORY_PARTITION_BYTES);
-    if (is_repeatable && bytes > least)
-        *ret = sc_plan_shuffle_partitions(x->env.conf, bytes);
+/* What a cheap plan has before its filters. */
+static struct sc_error *add_source_bytes(struct sc_opt *o, const struct sc_logical *n, double *to) {
+    double bytes = 0;
+    for (uint32_t i = 0; i < n->n_children; i++)
+        SC_TRY(add_source_bytes(o, n->children[i], to));
+    if (!n->n_children)
+        SC_TRY(sc_stats_bytes(o, n, &bytes));
+    *to += bytes;
     return NULL;
+}
+
+struct walk {
+    struct sc_run *x;
+    const struct sc_topology *topology;
+    enum sc_read_mode mode;
+    bool is_measured; /* the plan will be made again by the sizes of its stages */
+};
+
+/* How many ranges a sort of its own is worth; 0: it is not worth a sample. One that is measured can be divided later,
+ * for a second shuffle, which costs less than a costly input does. One that is not trusts no estimate of a filter. */
+static struct sc_error *count_sort_ranges(const struct walk *w, const struct sc_logical *sort, uint32_t *ret) {
+    const struct sc_conf *conf = w->x->env.conf;
+    const bool cheap = is_cheap(sort->children[0]);
+    struct sc_opt o;
+    double bytes, unfiltered = 0;
+    *ret = 0;
+    if ((!cheap && w->is_measured) || !sc_logical_can_run_again(sort))
+        return NULL;
+    for (uint32_t i = 0; i < sort->sort.n_keys; i++)
+        if (!sc_expr_is_deterministic(sort->sort.keys[i].expr)) /* the exchange and the sort each evaluate the keys */
+            return NULL;
+    SC_TRY(sc_opt_init(&o, w->x->a, &w->x->env, sort));
+    SC_TRY(sc_stats_bytes(&o, sort, &bytes));
+    if (cheap && !w->is_measured)
+        SC_TRY(add_source_bytes(&o, sort, &unfiltered));
+    const double advisory = (double)sc_conf_int(conf, SC_K_ADVISORY_PARTITION_BYTES);
+    const double least = cheap ? CHEAP_SORT_TASKS * (double)sc_conf_int(conf, SC_K_MIN_PARTITION_BYTES) : advisory;
+    if (bytes > least || unfiltered > advisory)
+        *ret = sc_plan_shuffle_partitions(conf, SC_MAX(bytes, unfiltered));
+    return NULL;
+}
+
+static struct sc_error *divide_sort(const struct walk *w, struct sc_logical *n) {
+    struct ranges r = {
+        .x = w->x, .topology = w->topology, .input = n->children[0], .keys = n->sort.keys, .n_keys = n->sort.n_keys};
+    SC_TRY(count_sort_ranges(w, n, &r.count));
+    if (r.count < 2)
+        return NULL;
+    struct sc_error *e = partition_id(&r, w->mode, &n->sort.range_id);
+    n->sort.n_ranges = w->mode == SC_READ_FILL ? (uint32_t)r.bounds.n + 1 : r.count;
+    sc_arena_free(&r.mem);
+    return e;
 }
 
 static struct sc_error *copy_node(struct sc_arena *a, const struct sc_logical *n, struct sc_logical **ret) {
@@ -283,46 +327,39 @@ static struct sc_error *copy_node(struct sc_arena *a, const struct sc_logical *n
     return NULL;
 }
 
-struct sc_error *sc_run_sample_ranges(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
-                                      const struct sc_logical **plan) {
+enum context {
+    PINNED = 1,    /* a total sort is one partition */
+    LIMITED = 2,   /* it is a top-N */
+    RECURSIVE = 4, /* one task runs it */
+};
+
+static struct sc_error *sample_below(const struct walk *w, unsigned context, const struct sc_logical **plan) {
     const struct sc_logical *n = *plan;
     struct sc_logical *copy = NULL;
-    bool is_range = n->op == SC_L_REPARTITION && n->repartition.how == SC_PARTITIONING_RANGE;
-    if (is_range)
-        SC_TRY(copy_node(x->a, n, &copy));
+    const bool is_range = n->op == SC_L_REPARTITION && n->repartition.how == SC_PARTITIONING_RANGE;
+    const bool is_sort = n->op == SC_L_SORT && !n->sort.local && !context && w->topology->executors > 1;
+    const unsigned below = (sc_logical_pins_input(n, context & PINNED) ? PINNED : 0) |
+                           (n->op == SC_L_LIMIT && n->limit.limit != UINT64_MAX ? LIMITED : 0) |
+                           (n->op == SC_L_RECURSE ? RECURSIVE : context & RECURSIVE);
+    if (is_range || is_sort)
+        SC_TRY(copy_node(w->x->a, n, &copy));
     for (uint32_t i = 0; i < (n->op == SC_L_RECURSE ? 1 : n->n_children); i++) {
         const struct sc_logical *child = n->children[i];
-        SC_TRY(sc_run_sample_ranges(x, topology, mode, &child));
+        SC_TRY(sample_below(w, below, &child));
         if (child != n->children[i] && !copy)
-            SC_TRY(copy_node(x->a, n, &copy));
+            SC_TRY(copy_node(w->x->a, n, &copy));
         if (copy)
             copy->children[i] = child;
     }
     if (copy)
         *plan = copy;
-    return is_range ? partition_by_id(x, topology, mode, copy) : NULL;
+    if (is_sort)
+        return divide_sort(w, copy);
+    return is_range ? partition_by_id(w->x, w->topology, w->mode, copy) : NULL;
 }
 
-struct sc_error *sc_run_sample_sort(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
-                                    const struct sc_logical **plan) {
-    const struct sc_logical *n = *plan;
-    struct sc_logical *copy;
-    uint32_t count = 0;
-    if (n->op == SC_L_PROJECT) {
-        SC_TRY(copy_node(x->a, n, &copy));
-        *plan = copy;
-        return sc_run_sample_sort(x, topology, mode, &copy->children[0]);
-    }
-    if (n->op == SC_L_SORT && !n->sort.local && topology->executors > 1)
-        SC_TRY(count_sort_ranges(x, n, &count));
-    if (count < 2)
-        return NULL;
-    struct ranges r = {.x = x, .topology = topology, .input = n->children[0], .keys = n->sort.keys, .count = count};
-    r.n_keys = n->sort.n_keys;
-    SC_TRY(copy_node(x->a, n, &copy));
-    struct sc_error *e = partition_id(&r, mode, &copy->sort.range_id);
-    copy->sort.n_ranges = mode == SC_READ_FILL ? (uint32_t)r.bounds.n + 1 : count;
-    sc_arena_free(&r.mem);
-    *plan = copy;
-    return e;
+struct sc_error *sc_run_sample_ranges(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
+                                      bool is_replanned, const struct sc_logical **plan) {
+    const bool is_measured = is_replanned && sc_conf_flag(x->env.conf, "spark.sql.adaptive.enabled", true);
+    return sample_below(&(struct walk){x, topology, mode, is_measured}, 0, plan);
 }

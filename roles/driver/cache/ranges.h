@@ -8,13 +8,13 @@
 #include "dataset.h"
 
 /* Replaces each range repartitioning of an optimized plan, whose datasets are bound, by one by id. Those in the step of
- * a recursion stay: their input cannot run alone. With SC_READ_AS_IS no job runs and the plan, which then has no
- * bounds, is only for display. Fails as a job does, DATASET_LOST included. */
+ * a recursion stay: their input cannot run alone. For several executors it also gives total sorts their ranges, where
+ * the input is estimated to be large and compiler/physical/division.h would cost more. That needs a job which
+ * `is_replanned`, as one that retains its rows is not.
+ *
+ * With SC_READ_AS_IS no job runs and the plan, which then has no bounds, is only for display. Fails as a job does,
+ * DATASET_LOST included. */
 struct sc_error *sc_run_sample_ranges(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
-                                      const struct sc_logical **plan);
-/* Likewise gives the ORDER BY that ends a plan for several executors its ranges, if its input is estimated to be large.
- */
-struct sc_error *sc_run_sample_sort(struct sc_run *x, const struct sc_topology *topology, enum sc_read_mode mode,
-                                    const struct sc_logical **plan);
+                                      bool is_replanned, const struct sc_logical **plan);
 
 #endif

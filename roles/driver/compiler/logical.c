@@ -45,6 +45,13 @@ bool sc_logical_pins_input(const struct sc_logical *n, bool is_pinned) {
            (is_pinned && (n->op == SC_L_LIMIT || sc_logical_keeps_layout(n)));
 }
 
+bool sc_logical_can_run_again(const struct sc_logical *n) {
+    bool can = !sc_logical_is(n, SC_L_NONDETERMINISTIC) && n->op != SC_L_ROUND;
+    for (uint32_t i = 0; i < n->n_children && can; i++)
+        can = sc_logical_can_run_again(n->children[i]);
+    return can;
+}
+
 static bool any_in_list(const struct sc_expr *const *v, size_t n, bool (*test)(const struct sc_expr *e)) {
     for (size_t i = 0; i < n; i++)
         if (v[i] && test(v[i]))

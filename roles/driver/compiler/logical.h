@@ -128,6 +128,8 @@ struct sc_logical_repartition {
     struct sc_sort_key *keys; /* HASH, RANGE, BY_ID: at least one */
     uint32_t n_keys;
     bool is_implicit; /* as in sc_repartition */
+    /* RANGE: the last key orders nothing. It is a DOUBLE in [0, 1), whose least values select the sample. */
+    bool has_sample_key;
 };
 
 /* In order of precedence, when both sides of a join have one. */
@@ -215,6 +217,8 @@ bool sc_logical_pins_input(const struct sc_logical *n, bool is_pinned);
 bool sc_logical_any_expr(const struct sc_logical *n, bool (*test)(const struct sc_expr *e));
 /* Does the node itself return the same rows whenever it gets the same rows in the same order? */
 bool sc_logical_is_deterministic(const struct sc_logical *n);
+/* May a job of its own compute it once more, for a sample? Streaming state would change, and a program may do anything. */
+bool sc_logical_can_run_again(const struct sc_logical *n);
 /* Is its result the same set of rows for any order of its input? For an AGGREGATE or a WINDOW. */
 bool sc_logical_ignores_order(const struct sc_logical *n);
 /* The position in n->out of the first column that is not simply its child's. Not for joins. */

@@ -22,8 +22,7 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
     const struct sc_logical *sampled = *optimized;
     SC_TRY(sc_run_plan_scans(x, &sampled));
     sc_topology_allow_growth(&x->s->conf, sampled, &topology);
-    SC_TRY(sc_run_sample_ranges(x, &topology, mode, &sampled));
-    SC_TRY(sc_run_sample_sort(x, &topology, mode, &sampled));
+    SC_TRY(sc_run_sample_ranges(x, &topology, mode, true, &sampled));
     return sc_plan_physical(x->a, sampled, &x->env, &topology, ret);
 }
 

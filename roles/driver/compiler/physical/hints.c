@@ -76,6 +76,8 @@ struct sc_error *sc_physical_join_hint(struct sc_planner *p, const struct sc_log
     *ret = (struct sc_join_choice){0};
     for (int side = 0; side < 2; side++) {
         for (const struct sc_logical *n = join->children[side]; passes_hints(n); n = n->children[0]) {
+            if (p->division && n->op == SC_L_PIN) /* what is below it has been lowered */
+                break;
             if (n->op != SC_L_HINT || is_claimed(p, n))
                 continue;
             SC_TRY_ALLOC(sc_vec_push(p->o.a, &p->claimed_hints, n));

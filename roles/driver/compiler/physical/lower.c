@@ -1,5 +1,5 @@
 /* Leaves, operators with one input, and the dispatch over all. */
-#include "physical.h"
+#include "division.h"
 #include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/plan/optimizations.h"
 
@@ -298,29 +298,43 @@ static struct sc_error *sort_keys(struct sc_planner *p, const struct sc_logical 
     return NULL;
 }
 
-/* Brings the rows to sort to one task; or each to the task of its range, when they are to come out in order and ranges are known. */
-static struct sc_error *gather_sorted(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+/* Sends the rows to sort to even ranges of the first key, if statistics give its least and greatest value; else to one task. */
+static struct sc_error *exchange_by_statistics(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
     const struct sc_expr *first = n->sort.keys[0].expr;
     const struct sc_attr_stats *s = first->kind == SC_X_COLUMN ? sc_stats_attr(&p->o, first->col) : NULL;
     uint32_t parts = sc_exchange_parts(p, f->bytes);
     struct sc_sort_key *keys;
     bool range = s && s->has_range && s->min < s->max && isfinite(s->max - s->min) && first->type->id != SC_T_BOOLEAN; /* two values are none */
-    if (n == p->last_sort && n->sort.n_ranges > 1) {
-        SC_TRY_ALLOC(keys = SC_NEW(p->o.a, struct sc_sort_key));
-        SC_TRY(sc_physical_bind(p, n->sort.range_id, f, NULL, &keys->expr));
-        return sc_exchange_range(p, f, keys, 1, -0.5, n->sort.n_ranges - 0.5, n->sort.n_ranges);
-    }
-    if (n != p->last_sort || !range || parts < 2 || f->bytes <= (double)p->settings.sizing.min_bytes)
+    if (!range || parts < 2 || f->bytes <= (double)p->settings.sizing.min_bytes)
         return sc_exchange_single(p, f);
     SC_TRY(sort_keys(p, n, f, &keys));
     double unit = first->type->id == SC_T_DECIMAL ? pow(10, first->type->scale) : 1; /* values are compared without their point */
     return sc_exchange_range(p, f, keys, n->sort.n_keys, s->min * unit, s->max * unit, parts);
 }
 
-static struct sc_error *sort(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+/* Brings each row to the task of its range. The tasks then follow each other in the order, and so do their outputs for any reader. */
+static struct sc_error *gather_sorted(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+    const uint32_t n_usable = sc_division_usable_keys(n->sort.keys, n->sort.n_keys);
+    struct sc_division d;
+    if (n->sort.n_ranges > 1) {
+        struct sc_sort_key *id = SC_NEW(p->o.a, struct sc_sort_key);
+        SC_TRY_ALLOC(id);
+        SC_TRY(sc_physical_bind(p, n->sort.range_id, f, NULL, &id->expr));
+        return sc_exchange_range(p, f, id, 1, -0.5, n->sort.n_ranges - 0.5, n->sort.n_ranges);
+    }
+    SC_TRY(exchange_by_statistics(p, n, f));
+    if (!n_usable || !sc_division_is_due(p, f, sc_division_threshold(p))) return NULL;
+    SC_TRY(sc_division_begin(p, n->children[0], f, &d));
+    SC_TRY(sc_division_by_ranges(&d, n->sort.keys, n_usable));
+    SC_TRY(sc_division_finish(&d, d.leaf, f));
+    return sc_physical_arrange(p, n->out, n->n_out, f);
+}
+
+/* `is_pinned`: its rows must be a single partition. */
+static struct sc_error *sort(struct sc_planner *p, const struct sc_logical *n, bool is_pinned, struct sc_frag *f) {
     struct sc_sort_key *keys;
     bool local = n->sort.local || sc_plan_partition_count(f->root) == 1;
-    if (!local && !sc_frag_is_one(f)) SC_TRY(gather_sorted(p, n, f));
+    if (!local && !sc_frag_is_one(f)) SC_TRY(is_pinned ? sc_exchange_single(p, f) : gather_sorted(p, n, f));
     SC_TRY(sort_keys(p, n, f, &keys));
     SC_TRY(over(p, SC_OP_SORT, f->rows, f));
     f->root->sort.keys = keys;
@@ -367,7 +381,7 @@ static struct sc_error *limit(struct sc_planner *p, const struct sc_logical *n, 
         SC_TRY(sc_physical_lower(p, n->children[0]->children[0], f));
         if (!n->children[0]->sort.local || !sc_plan_partition_count(f->root))
             return top(p, n->children[0], count, offset, rows, f);
-        SC_TRY(sort(p, n->children[0], f));
+        SC_TRY(sort(p, n->children[0], false, f));
     } else {
         SC_TRY(sc_physical_lower(p, n->children[0], f));
     }
@@ -435,7 +449,7 @@ static struct sc_error *append_position(struct sc_planner *p, const struct sc_lo
 
 /* ---- any node ---- */
 
-static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
+static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical *n, bool is_pinned, struct sc_frag *ret) {
     double rows;
     SC_TRY(sc_stats_rows(&p->o, n, &rows));
     *ret = (struct sc_frag){0};
@@ -459,7 +473,7 @@ static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical
     case SC_L_WINDOW: return sc_physical_window(p, n, ret);
     case SC_L_SORT:
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
-        return sort(p, n, ret);
+        return sort(p, n, is_pinned, ret);
     case SC_L_LIMIT: return limit(p, n, rows, ret);
     case SC_L_UNION: return sc_physical_union(p, n, rows, ret);
     case SC_L_GENERATE:
@@ -477,7 +491,7 @@ static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical
     case SC_L_WATERMARK:
     case SC_L_DEDUPLICATE:
     case SC_L_STATEFUL: return sc_physical_stateful(p, n, rows, ret);
-    case SC_L_PIN: return sc_physical_lower(p, n->children[0], ret);
+    case SC_L_PIN: return p->division ? sc_division_read(p, ret) : sc_physical_lower(p, n->children[0], ret);
     case SC_L_POSITION:
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
         return append_position(p, n, ret);
@@ -514,7 +528,7 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
     p->spreads_ranges &= n->n_children != 1 || sc_logical_keeps_layout(n);
     p->spreads_ranges |= n->op == SC_L_PYTHON_MAP || n->op == SC_L_PYTHON_EVAL;
     if (n->n_children) p->is_pinned = sc_logical_pins_input(n, is_pinned);
-    SC_TRY(lower_node(p, n, ret));
+    SC_TRY(lower_node(p, n, is_pinned, ret));
     p->is_pinned = is_pinned;
     p->spreads_ranges = spreads_ranges;
     if (is_pinned) mark_source(ret->root);
@@ -524,9 +538,7 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
 
 struct sc_error *sc_physical_draft(struct sc_planner *p, const struct sc_logical *plan) {
     struct sc_frag f;
-    p->last_sort = plan;
-    while (p->last_sort->op == SC_L_PROJECT) p->last_sort = p->last_sort->children[0];
-    p->spreads_ranges = p->last_sort->op == SC_L_PIN;
+    p->spreads_ranges = sc_logical_below_projections(plan)->op == SC_L_PIN;
     SC_TRY(sc_physical_lower(p, plan, &f));
     SC_TRY(sc_physical_arrange(p, plan->out, plan->n_out, &f));
     struct sc_schema out = {plan->n_out, SC_NEW_N(p->o.a, struct sc_field, SC_MAX(plan->n_out, 1u))};

@@ -11,6 +11,8 @@
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "stages.h"
 
+struct sc_division;
+
 struct sc_planner {
     struct sc_opt o;  /* for statistics and the optimiser's helpers */
     const struct sc_compile_env *env;
@@ -33,7 +35,7 @@ struct sc_planner {
     SC_VEC(struct sc_plan *) grouped; /* aggregates of the one stage: an equal one need not run again */
     struct sc_hash_index grouped_index;
     uint32_t n_shared;
-    const struct sc_logical *last_sort; /* whose order is the result's: its rows may come from several tasks */
+    const struct sc_division *division; /* division.h: whose plan is being lowered; NULL: the query's own is */
     const struct sc_logical *aggregate; /* the nearest one above the node that is being lowered; NULL: none */
     SC_VEC(const struct sc_logical *) claimed_hints; /* join hints that a join above them has taken */
 };

@@ -1,5 +1,5 @@
 /* Window functions: all rows of a partition in one task; what functions take is computed below them. */
-#include "physical.h"
+#include "division.h"
 
 #define EARLY_CUT_SHARE_MAX 0.1 /* of the rows, by estimate: each task keeps as many */
 
@@ -184,7 +184,12 @@ struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logica
     uint32_t n_out = f->root->out.n + n->window.n;
     if (!sc_frag_is_one(f))
         SC_TRY(evaluate_once(p, &partition, w->n_partition, f));
+    const bool is_gathered = !w->n_partition && !sc_frag_is_one(f);
+    bool is_divided = false;
     SC_TRY(bring_together(p, partition, w->n_partition, f));
+    p->n_lowered += !w->n_partition; /* room for the stages of a division */
+    if (is_gathered) SC_TRY(sc_division_window(p, n, f, &is_divided));
+    if (is_divided) return NULL;
     SC_TRY(add_window(p, n, partition, f));
     return f->root->out.n > n_out ? sc_physical_arrange(p, n->out, n->n_out, f) : NULL; /* nobody above knows the columns that were added */
 }

@@ -6,6 +6,7 @@
 
 #define UNKNOWN_COUNT 1024u /* partitions beyond a guess join the last one, in their order */
 #define PYTHON_PARTITION_BYTES 1048576.0
+#define HASH_VALUES 4294967296.0
 
 static struct sc_error *arrange(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret);
 static struct sc_error *settle(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret);
@@ -181,15 +182,53 @@ static struct sc_error *of_relation(struct sc_pinner *p, const struct sc_logical
     return NULL;
 }
 
+/* A number in [0, 1) that is the same for a row in every run. NULL when out of memory. */
+static const struct sc_expr *sample_key(struct sc_pinner *p, const struct sc_logical_repartition *hashing) {
+    struct sc_arena *a = p->o.a;
+    const struct sc_type *real = sc_type_of(SC_T_DOUBLE);
+    const struct sc_expr **args = SC_NEW_N(a, const struct sc_expr *, hashing->n_keys);
+    const struct sc_expr *scale = sc_expr_literal(a, real, (struct sc_value){.f = 1 / HASH_VALUES});
+    const struct sc_expr *half = sc_expr_literal(a, real, (struct sc_value){.f = 0.5});
+    if (!args || !scale || !half)
+        return NULL;
+    for (uint32_t i = 0; i < hashing->n_keys; i++)
+        args[i] = hashing->keys[i].expr;
+    const struct sc_expr *e = sc_expr_call(a, SC_F_HASH, sc_type_of(SC_T_INT), args, hashing->n_keys);
+    e = e ? sc_expr_cast(a, e, real, SC_ANSI) : NULL;
+    e = e ? sc_expr_call2(a, SC_F_MUL, real, e, scale) : NULL;
+    return e ? sc_expr_call2(a, SC_F_ADD, real, e, half) : NULL;
+}
+
+/* A large input is cut into ranges of the sort's own keys, which are the first of `order`. The sample that gives their
+ * bounds is chosen by a hash of each row's position or values, so no thread or task has a say in it. */
+static struct sc_error *sort_totally(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *order,
+                                     struct sc_pinned *ret) {
+    const bool may_divide = n != p->limited && !sc_logical_any_expr(n, sc_opt_has_subquery) && sc_logical_can_run_again(n);
+    struct sc_logical_repartition hashing = {.n = 1};
+    struct sc_keys ranged = {0};
+    SC_TRY(break_ties(p, n->children[0], order, ret));
+    if (may_divide)
+        SC_TRY(sc_pin_hashing(p, ret->plan, order, &hashing));
+    ret->count = 1;
+    if (hashing.n == 1)
+        return sort_by(p, order, false, ret);
+    for (uint32_t i = 0; i < n->sort.n_keys; i++) {
+        if (order->v[i].expr->kind != SC_X_COLUMN)
+            SC_TRY(sc_pin_add_column(p, order->v[i].expr, &ret->plan, &order->v[i].expr));
+        SC_TRY_ALLOC(sc_vec_push(p->o.a, &ranged, order->v[i]));
+    }
+    SC_TRY(sc_pin_add_key(p, &ranged, sample_key(p, &hashing)));
+    const struct sc_logical_repartition how = {SC_PARTITIONING_RANGE, hashing.n, .keys = ranged.v,
+                                               .n_keys = (uint32_t)ranged.n, .has_sample_key = true};
+    return shuffle(p, how, order, ret);
+}
+
 static struct sc_error *of_sort(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
     struct sc_keys keys = {0};
     for (uint32_t i = 0; i < n->sort.n_keys; i++)
         SC_TRY_ALLOC(sc_vec_push(p->o.a, &keys, n->sort.keys[i]));
-    if (!n->sort.local || sc_logical_any_expr(n, sc_opt_has_subquery)) {
-        SC_TRY(break_ties(p, n->children[0], &keys, ret));
-        ret->count = 1;
-        return sort_by(p, &keys, false, ret);
-    }
+    if (!n->sort.local || sc_logical_any_expr(n, sc_opt_has_subquery))
+        return sort_totally(p, n, &keys, ret);
     if (!sc_pin_has_order(n->children[0]))
         return by_content(p, n->children[0], keys, ret);
     SC_TRY(arrange(p, n->children[0], ret));
@@ -200,6 +239,7 @@ static struct sc_error *of_sort(struct sc_pinner *p, const struct sc_logical *n,
 static struct sc_error *of_limit(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
     struct sc_keys keys = {0};
     if (sc_pin_has_order(n->children[0])) {
+        p->limited = sc_logical_below_projections(n->children[0]);
         SC_TRY(arrange(p, n->children[0], ret));
     } else {
         SC_TRY(break_ties(p, n->children[0], &keys, ret));

@@ -244,7 +244,7 @@ struct sc_error *sc_pin_inputs(struct sc_arena *a, const struct sc_compile_env *
     return sc_opt_name_output(&p.o, original, plan);
 }
 
-/* Has each row a position that follows from those in the sources? A total sort would end up on one executor. */
+/* Has each row a position that follows from those in the sources? A reader can repeat a total sort. */
 static bool is_ordered_throughout(const struct sc_conf *conf, const struct sc_logical *n) {
     if (n->op == SC_L_PIN || !n->n_children)
         return !sc_pin_is_loose(n);
