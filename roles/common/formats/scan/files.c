@@ -7,11 +7,13 @@
 
 #define BYTES_BEFORE_SPLIT 64u            /* a line end tells whether a record begins with the split */
 #define BYTES_AFTER_SPLIT ((uint64_t)1 << 20) /* the last record ends there, and readers read ahead */
+#define CACHE_BYTES ((size_t)128 << 20)        /* of footers, unless one alone has more */
 
 struct sc_file_cache {
     bool closes_local_files;
     pthread_mutex_t lock; /* over all below; never held while a file is read */
     uint64_t clock;
+    size_t bytes; /* the sum of meta_bytes */
     uint32_t n, cap;
     struct slot {
         uint64_t hash; /* of the path */
@@ -73,6 +75,28 @@ static struct sc_table_file *look_up(struct sc_file_cache *c, uint64_t hash, str
     return f;
 }
 
+static struct slot *least_used(struct sc_file_cache *c) {
+    struct slot *s = c->slots;
+    for (uint32_t i = 1; i < c->n; i++)
+        if (c->slots[i].file->used < s->file->used) s = &c->slots[i];
+    return s;
+}
+
+/* Takes out a file, with the cache's reference, while there are too many bytes; else NULL. */
+static struct sc_table_file *take_excess(struct sc_file_cache *c) {
+    struct sc_table_file *f = NULL;
+    pthread_mutex_lock(&c->lock);
+    if (c->n > 1 && c->bytes > CACHE_BYTES) {
+        struct slot *s = least_used(c);
+        f = s->file;
+        c->bytes -= f->meta_bytes;
+        *s = c->slots[--c->n];
+        c->slots[c->n].file = NULL;
+    }
+    pthread_mutex_unlock(&c->lock);
+    return f;
+}
+
 /* Puts f in the place of an older state of the file, in a free one, or in that of the file that was not used for longest. */
 static void keep(struct sc_file_cache *c, uint64_t hash, sc_file_load_fn *load, struct sc_table_file *f) {
     struct sc_table_file *old = NULL;
@@ -81,16 +105,16 @@ static void keep(struct sc_file_cache *c, uint64_t hash, sc_file_load_fn *load, 
     if (!s && c->n < c->cap) {
         s = &c->slots[c->n++];
     } else if (!s) {
-        s = c->slots;
-        for (uint32_t i = 1; i < c->n; i++)
-            if (c->slots[i].file->used < s->file->used) s = &c->slots[i];
+        s = least_used(c);
     }
     old = s->file;
+    c->bytes = c->bytes + f->meta_bytes - (old ? old->meta_bytes : 0);
     f->used = ++c->clock;
     atomic_fetch_add_explicit(&f->refs, 1, memory_order_relaxed);
     *s = (struct slot){hash, load, f};
     pthread_mutex_unlock(&c->lock);
     sc_table_file_put(old);
+    while ((old = take_excess(c))) sc_table_file_put(old);
 }
 
 static struct sc_error *check_unchanged(const struct sc_reader_env *env, const struct sc_table_file *f) {

@@ -15,12 +15,13 @@ struct sc_table_file {
     uint64_t version;
     void *meta; /* the format's own, immutable; may be NULL */
     void (*free_meta)(void *meta);
+    size_t meta_bytes; /* its memory, where that can be large */
     struct sc_table_file *footer; /* a footer cache's entry, which owns `path` and `meta`; held. NULL: they are this file's own */
     atomic_uint refs;
     uint64_t used; /* the cache's clock at the last use */
 };
 
-/* Reads what the format needs of a file that was just opened: sets meta and free_meta. */
+/* Reads what the format needs of a file that was just opened: sets meta, free_meta and meta_bytes. */
 typedef struct sc_error *sc_file_load_fn(struct sc_table_file *f, const struct sc_cancel *cancel);
 
 /* Opens the file, or takes it from env->files when it is there with this size, time and `load`'s kind of meta. A file that is

@@ -157,6 +157,7 @@ struct sc_error *sc_orc_load_tail(struct sc_table_file *f, const struct sc_cance
     struct sc_error *e = read_postscript(&l);
     if (!e)
         e = read_footer(&l);
+    f->meta_bytes = l.tail->mem.total;
     sc_orc_stream_free(&l.stream);
     sc_orc_decompressor_free(&l.source.decompressor);
     return e;

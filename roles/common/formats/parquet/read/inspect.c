@@ -17,6 +17,7 @@ struct sc_error *sc_pq_load_file(struct sc_table_file *f, const struct sc_cancel
     SC_TRY(sc_pq_meta_read(f->storage, f->file, f->size, f->path, cancel, &m));
     f->meta = m;
     f->free_meta = sc_pq_meta_free;
+    f->meta_bytes = m->mem.total;
     return NULL;
 }
 
