@@ -35,7 +35,7 @@ struct sc_plan_texts {
     struct sc_plan_options options;
 };
 
-/* The struct type that JSON or XML records have in common. All are read on the driver, one batch at a time. */
+/* The struct type that JSON or XML records have in common. Runs a job; the driver reads them only to sample. */
 struct sc_error *sc_plan_infer_schema(struct sc_df_planner *p, const struct sc_plan_texts *texts,
                                       const struct sc_type **ret);
 /* The columns that a CSV record names, or has if the options specify no header: all are strings. */
