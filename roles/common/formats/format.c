@@ -4,6 +4,7 @@
 #include "binary/binary.h"
 #include "csv/reader.h"
 #include "hivetext/hivetext.h"
+#include "inference/files.h"
 #include "json/json.h"
 #include "libsvm/libsvm.h"
 #include "names.h"

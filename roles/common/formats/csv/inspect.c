@@ -32,11 +32,10 @@ static void guess_type(const struct sc_csv_options *o, enum sc_csv_style style, 
     sc_csv_infer(&(struct sc_csv_options){.forms.zone = o->forms.zone, .prefer_date = o->prefer_date}, s, zones, g);
 }
 
-/* From the records that fall into the sample, evenly spread; `found`: there is a first one. */
+/* From the records that fall into the sample, evenly spread; `found`: the scan has the first one. */
 static struct sc_error *guess_types(struct sc_csv_records *r, const struct sc_csv_options *o, bool found, struct sc_zone_cache *zones, struct sc_csv_guess *g,
                                     const enum sc_csv_style *styles, struct sc_file_facts *ret) {
     double due = 0;
-    if (o->header && found) SC_TRY(sc_csv_records_step(r, &found));
     for (; found; ret->rows++) {
         uint32_t n = SC_MIN(r->scan.n_fields, ret->schema.n);
         due += o->sampling;
@@ -71,12 +70,55 @@ static struct sc_error *infer_types(struct sc_arena *a, struct sc_csv_records *r
     return e;
 }
 
+/* From the file's first record, which is the header or else belongs to the first split, to the split's first record of data. */
+static struct sc_error *enter_split(struct sc_csv_records *r, const struct sc_csv_options *o, const struct sc_reader_env *env, struct sc_split split, bool *found) {
+    const uint64_t end = split.off + split.len;
+    if (!split.off) {
+        if (!r->window.whole) r->window.end = end;
+        return o->header ? sc_csv_records_step(r, found) : NULL;
+    }
+    split.off = SC_MAX(split.off, r->window.base + r->scan.at);
+    *found = split.off < end;
+    if (!*found) return NULL;
+    split.len = end - split.off;
+    const struct sc_buf header = r->header;
+    r->header = (struct sc_buf){0};
+    sc_csv_records_close(r);
+    struct sc_error *e = sc_csv_records_open(r, o, env, &split);
+    r->header = header;
+    return e ? e : sc_csv_records_step(r, found);
+}
+
+static struct sc_error *infer_split(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_csv_options *o, const struct sc_split *split,
+                                    const struct sc_option *options, uint32_t n_options, struct sc_file_facts *ret) {
+    struct sc_csv_records r = {0};
+    struct sc_split whole = *split;
+    bool found = false;
+    whole.off = 0;
+    whole.len = split->file_size;
+    struct sc_error *e = sc_csv_records_open(&r, o, env, &whole);
+    if (!e) e = sc_csv_skip_titles(&r);
+    if (!e) e = sc_csv_records_step(&r, &found);
+    if (!e && found) e = sc_csv_keep_header(&r);
+    if (!e && found) e = sc_csv_name_columns(a, o, &r.scan, &ret->schema);
+    if (!e && found && o->infer) e = enter_split(&r, o, env, *split, &found);
+    if (!e && o->infer) e = infer_types(a, &r, o, found, options, n_options, ret);
+    sc_csv_records_close(&r);
+    return e;
+}
+
+struct sc_error *sc_csv_infer_split(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_split *split, const struct sc_option *options,
+                                    uint32_t n_options, struct sc_file_facts *ret) {
+    struct sc_csv_options o;
+    *ret = (struct sc_file_facts){0};
+    SC_TRY(sc_csv_options_read(&(struct sc_forms_env){.a = a, .zone_name = sc_str_c(env->time_zone)}, options, n_options, &o));
+    return infer_split(a, env, &o, split, options, n_options, ret);
+}
+
 struct sc_error *sc_csv_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                 uint32_t n_options, struct sc_file_facts *ret) {
     const struct sc_forms_env forms = {.a = a, .zone_name = sc_str_c(env->time_zone)};
     struct sc_csv_options o;
-    struct sc_csv_records r = {0};
-    bool found = false;
     *ret = (struct sc_file_facts){0};
     const struct sc_option *variant = sc_option_find(options, n_options, "singleVariantColumn"); /* Spark has it for JSON and XML files */
     if (variant) return SC_ERR(UNSUPPORTED_DATA_TYPE, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(variant->value))}, {"columnType", "\"VARIANT\""}, {"format", "CSV"});
@@ -84,12 +126,5 @@ struct sc_error *sc_csv_inspect(struct sc_arena *a, const struct sc_reader_env *
     SC_TRY(sc_window_splits(a, file, !o.multi_line && sc_window_splittable(file->path, o.encoding), ret));
     if (env->schema_known) return NULL;
     const struct sc_split whole = {.path = file->path, .len = file->size, .file_size = file->size, .mtime_us = file->mtime_us};
-    struct sc_error *e = sc_csv_records_open(&r, &o, env, &whole);
-    if (!e) e = sc_csv_skip_titles(&r);
-    if (!e) e = sc_csv_records_step(&r, &found);
-    if (!e && found) e = sc_csv_keep_header(&r);
-    if (!e && found) e = sc_csv_name_columns(a, &o, &r.scan, &ret->schema);
-    if (!e && o.infer) e = infer_types(a, &r, &o, found, options, n_options, ret);
-    sc_csv_records_close(&r);
-    return e;
+    return infer_split(a, env, &o, &whole, options, n_options, ret);
 }

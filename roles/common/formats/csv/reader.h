@@ -6,6 +6,10 @@
 
 extern const struct sc_format sc_format_csv;
 
+/* The schema and the rows, as inspect has them, of the records that begin in one split. */
+struct sc_error *sc_csv_infer_split(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_split *split, const struct sc_option *options,
+                                    uint32_t n_options, struct sc_file_facts *ret);
+
 /* Private to the folder. */
 
 struct sc_error *sc_csv_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,

@@ -1,6 +1,8 @@
 /* What planning learns of a JSON file: the type that its records share, byte ranges as splits. */
+#include "base/remote.h"
 #include "roles/common/formats/io/recode.h"
 #include "roles/common/formats/io/window.h"
+#include "roles/common/formats/scan/files.h"
 #include "json.h"
 #include "roles/common/serde/json/infer.h"
 #include "texts.h"
@@ -65,6 +67,19 @@ static struct sc_error *one_variant(struct sc_arena *a, struct sc_str name, stru
     return f->name.p ? NULL : sc_error_no_memory();
 }
 
+static struct sc_error *infer_range(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_json_options *o, struct sc_file_info file,
+                                    struct sc_str encoding, struct sc_byte_range range, struct sc_schema *ret) {
+    struct sc_window w = {0};
+    struct sc_json_infer infer;
+    sc_json_infer_init(&infer, o);
+    struct sc_error *e = sc_window_open(&w, env, file, encoding, o->line_sep, range.off, range.len);
+    if (!e) e = add_texts(a, &w, o, &infer);
+    if (!e) e = to_schema(a, o, &infer, true, ret);
+    sc_json_infer_free(&infer);
+    sc_window_close(&w);
+    return e;
+}
+
 struct sc_error *sc_json_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                  uint32_t n_options, struct sc_file_facts *ret) {
     struct sc_json_options o;
@@ -74,15 +89,15 @@ struct sc_error *sc_json_inspect(struct sc_arena *a, const struct sc_reader_env 
     SC_TRY(sc_window_splits(a, file, !o.multi_line && !o.sequence && sc_window_splittable(file->path, encoding), ret));
     if (env->schema_known) return NULL;
     if (o.variant.n) return one_variant(a, o.variant, &ret->schema);
-    struct sc_window w = {0};
-    struct sc_json_infer infer;
-    sc_json_infer_init(&infer, &o);
-    struct sc_error *e = sc_window_open(&w, env, *file, encoding, o.line_sep, 0, file->size);
-    if (!e) e = add_texts(a, &w, &o, &infer);
-    if (!e) e = to_schema(a, &o, &infer, true, &ret->schema);
-    sc_json_infer_free(&infer);
-    sc_window_close(&w);
-    return e;
+    return infer_range(a, env, &o, *file, encoding, (struct sc_byte_range){0, file->size}, &ret->schema);
+}
+
+struct sc_error *sc_json_infer_split(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_split *split, const struct sc_option *options,
+                                     uint32_t n_options, struct sc_file_facts *ret) {
+    struct sc_json_options o;
+    *ret = (struct sc_file_facts){0};
+    SC_TRY(read_options(a, env->time_zone, options, n_options, &o));
+    return infer_range(a, env, &o, sc_split_file(split), sc_json_encoding(options, n_options), (struct sc_byte_range){split->off, split->len}, &ret->schema);
 }
 
 struct sc_error *sc_json_merge(struct sc_arena *a, const struct sc_file_facts *files, uint32_t n, const struct sc_option *options, uint32_t n_options,

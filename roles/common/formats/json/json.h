@@ -8,6 +8,9 @@ extern const struct sc_format sc_format_json;
 /* inspect.c */
 struct sc_error *sc_json_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                  uint32_t n_options, struct sc_file_facts *ret);
+/* The schema, as inspect has it, of the records that begin in one split. */
+struct sc_error *sc_json_infer_split(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_split *split, const struct sc_option *options,
+                                     uint32_t n_options, struct sc_file_facts *ret);
 struct sc_error *sc_json_merge(struct sc_arena *a, const struct sc_file_facts *files, uint32_t n, const struct sc_option *options, uint32_t n_options,
                                struct sc_schema *ret);
 

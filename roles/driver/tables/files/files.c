@@ -69,6 +69,24 @@ static struct sc_error *keep_safe_filters(struct sc_arena *a, struct sc_scan_req
     return NULL;
 }
 
+struct sc_error *sc_files_prune_partitions(struct sc_arena *a, const struct sc_scan_request *request,
+                                           const struct sc_relation *r, bool **ret) {
+    struct sc_scan_request safe = *request;
+    struct sc_col_stats *stats = SC_NEW_N(a, struct sc_col_stats, request->relation->n_out);
+    bool *passes = SC_NEW_N(a, bool, r->n_files);
+    if (!stats || !passes)
+        return sc_error_no_memory();
+    SC_TRY(keep_safe_filters(a, &safe));
+    for (uint32_t i = 0; i < r->n_files; i++) {
+        const struct sc_file_facts *f = &r->files[i];
+        const bool is_like_previous = i && f->stats == f[-1].stats && !f->rows_known && f[-1].n_splits;
+        passes[i] = f->n_splits &&
+                    (!r->in_folders || (is_like_previous ? passes[i - 1] : may_pass(f, &safe, r->in_folders, stats)));
+    }
+    *ret = passes;
+    return NULL;
+}
+
 /* Will each file return exactly the rows that it was counted to have? Text formats may drop malformed ones. */
 static bool has_exact_counts(const struct sc_relation *r) {
     return sc_format_has(r->format, SC_FORMAT_STATISTICS) &&
@@ -106,8 +124,10 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
     r = listed ? listed : r;
     const uint32_t n_files = files_needed(r, request->limit);
     uint64_t n_splits = 0;
+    bool *in_partitions;
+    SC_TRY(sc_files_prune_partitions(x->a, request, r, &in_partitions));
     for (uint32_t i = 0; i < n_files; i++)
-        n_splits += r->files[i].n_splits;
+        n_splits += in_partitions[i] ? r->files[i].n_splits : 0;
     if (n_splits > UINT32_MAX)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a table with more than 4 billion splits"});
     struct sc_col_stats *stats = SC_NEW_N(x->a, struct sc_col_stats, request->relation->n_out);
@@ -122,7 +142,7 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
     const bool skips = !sc_opt_is_excluded(&x->env, "DataSkipping");
     for (uint32_t i = 0; i < n_files; i++) { /* as in Spark, only pruned directories get no numbers */
         const struct sc_file_facts *f = &r->files[i];
-        if (!f->n_splits || (r->in_folders && !may_pass(f, &safe, r->in_folders, stats)))
+        if (!in_partitions[i])
             continue;
         const bool is_read = !skips || may_pass(f, &safe, NULL, stats);
         for (uint32_t k = 0; is_read && k < f->n_splits; k++) {
@@ -144,7 +164,7 @@ static struct sc_error *estimate(struct sc_run *x, const struct sc_scan_request 
     SC_TRY(sc_files_list_deferred(x, request, &listed));
     if (listed) {
         *ret = listed;
-        return NULL;
+        return listed->provider == &sc_provider_sampled_files ? sc_files_estimate_sampled(x, request, ret) : NULL;
     }
     struct sc_relation *empty = SC_NEW(x->a, struct sc_relation);
     SC_TRY_ALLOC(*ret = empty);
@@ -157,6 +177,14 @@ static struct sc_error *estimate(struct sc_run *x, const struct sc_scan_request 
 
 const struct sc_provider sc_provider_pending_files = {
     .scan = scan, .estimate = estimate, .list = list, .list_deferred = list_deferred};
+
+static struct sc_error *estimate_sampled(struct sc_run *x, const struct sc_scan_request *request,
+                                         const struct sc_relation **ret) {
+    *ret = request->relation->relation.rel;
+    return sc_files_estimate_sampled(x, request, ret);
+}
+
+const struct sc_provider sc_provider_sampled_files = {.scan = scan, .estimate = estimate_sampled, .list = list};
 
 const struct sc_provider sc_provider_files = {
     .has_format = has_format,

@@ -11,6 +11,9 @@ sc_sink_open sc_sink_files, sc_sink_table;
 /* That of the relation of a table whose partitions are pending. It only reads. */
 extern const struct sc_provider sc_provider_pending_files;
 
+/* That of a relation whose footers have not been read (inspect/inspection.h). It only reads. */
+extern const struct sc_provider sc_provider_sampled_files;
+
 /* Its methods for writing, which are in write.c. */
 struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o,
                                       struct sc_table_write **ret);
@@ -23,6 +26,18 @@ struct sc_error *sc_files_find_buckets(struct sc_run *x, struct sc_logical *node
 /* The relation of a deferred table's files in the directories that the filters leave; NULL if none (directories.c). */
 struct sc_error *sc_files_list_deferred(struct sc_run *x, const struct sc_scan_request *request,
                                         const struct sc_relation **ret);
+
+/* By file of r, in `a`: may its partition have rows that pass the filters? False for a file without splits. */
+struct sc_error *sc_files_prune_partitions(struct sc_arena *a, const struct sc_scan_request *request,
+                                           const struct sc_relation *r, bool **ret);
+
+/* ---- inspect/sampled.c; the results are in the statement's arena ---- */
+/* Replaces a sampled relation by that of the partitions that the scan reads, with exact statistics if they are small.
+ */
+struct sc_error *sc_files_estimate_sampled(struct sc_run *x, const struct sc_scan_request *request,
+                                           const struct sc_relation **relation);
+/* If the relation is sampled, replaces it by one that has the row counts and statistics of all its files. */
+struct sc_error *sc_files_read_all_footers(struct sc_run *x, const struct sc_relation **relation);
 
 struct sc_zone;
 /* The statistics of one row with this value (.p NULL: null), borrowing from it; unknown if it is invalid. */

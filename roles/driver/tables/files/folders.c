@@ -114,6 +114,7 @@ struct sc_error *sc_folders_choose_types(struct sc_arena *a, const struct sc_sco
         for (uint32_t i = 0; guess && !declared && i < n_files; i++) {
             struct sc_str text = x->texts[(size_t)i * x->n + c];
             if (!text.p || (type && type->id == SC_T_STRING)) continue;
+            if (i && text.n && sc_str_eq(text, x->texts[(size_t)(i - 1) * x->n + c])) continue;
             const struct sc_type *one = sc_folder_type(a, text, zone);
             SC_TRY_ALLOC(one);
             SC_TRY_ALLOC(type = sc_folder_wider(a, type, one));

@@ -7,6 +7,7 @@
 #include "deferred.h"
 #include "folders.h"
 #include "ids.h"
+#include "inspect/inspection.h"
 #include "merge.h"
 #include "partitions.h"
 #include "relations.h"
@@ -18,7 +19,6 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/forms.h"
-#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "files.h"
 #include "roles/driver/catalog/caches.h"
@@ -26,6 +26,7 @@
 #include "roles/driver/catalog/store.h"
 
 #define ENTRIES 256u
+#define CACHE_BYTES ((size_t)256 << 20)
 #define RESPECT_SUMMARIES "spark.sql.parquet.respectSummaryFiles"
 
 struct entry {
@@ -34,8 +35,10 @@ struct entry {
     struct sc_table *table;     /* rel.table, with a reference */
     struct sc_str key;          /* table, format, options, path, columns */
     uint64_t used;              /* the cache's clock when last asked for */
+    size_t bytes;               /* of its memory */
     uint32_t n_files;
     struct sc_file_info *files; /* as listed */
+    struct sc_inspection inspection;
 };
 
 struct sc_relation_cache {
@@ -197,7 +200,7 @@ static struct sc_error *schema(struct sc_arena *a, const struct sc_scope *s, con
     const struct sc_format *f = sc_format_find(t->format);
     bool has_schema = r->n_files && !(f && has_magic(f));
     for (uint32_t i = 0; i < r->n_files && !has_schema; i++)
-        has_schema = r->files[i].schema.n || !r->files[i].rows_known; /* else it is empty: see look */
+        has_schema = r->files[i].schema.n || !r->files[i].rows_known; /* else it is empty: see sc_inspect_file */
     if (!has_schema)
         return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(sc_format_title(t->format)))}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
     if (f && f->merge) {
@@ -207,7 +210,8 @@ static struct sc_error *schema(struct sc_arena *a, const struct sc_scope *s, con
     uint32_t first = 0;
     while (first + 1 < r->n_files && !r->files[first].schema.n) first++; /* of those that were skipped nothing is known */
     SC_TRY(schema_of_file(a, &r->files[first].schema, &r->schema));
-    for (uint32_t i = first + 1; wants_merge(s, t) && i < r->n_files; i++) SC_TRY(merge(a, s, &r->schema, &r->files[i].schema));
+    for (uint32_t i = first + 1; wants_merge(s, t) && i < r->n_files; i++)
+        if (r->files[i].schema.fields != r->files[i - 1].schema.fields) SC_TRY(merge(a, s, &r->schema, &r->files[i].schema));
     return NULL;
 }
 
@@ -270,60 +274,6 @@ static struct sc_error *complete_options(struct entry *x, const struct sc_scope 
     return sc_detect(a, s->env, &table, &r->options, &r->n_options);
 }
 
-/* Looks into a file; one that is damaged counts as empty where the table says so. */
-static struct sc_error *look(struct sc_arena *a, const struct sc_format *f, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_relation *r,
-                             struct sc_file_facts *ret) {
-    if (!file->size && has_magic(f)) {
-        *ret = (struct sc_file_facts){.rows_known = true};
-        return NULL;
-    }
-    struct sc_error *e = f->inspect(a, env, file, r->options, r->n_options, ret);
-    if (!e || e->cls != SC_E_FILE_CORRUPT || !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles")) return e;
-    sc_error_free(e);
-    *ret = (struct sc_file_facts){0};
-    return NULL;
-}
-
-struct inspection {
-    struct entry *entry;
-    const struct sc_scope *scope;
-    const struct sc_format *format;
-    struct sc_reader_env env;
-};
-
-static struct sc_error *inspect_one(struct sc_arena *a, void *arg, size_t i) {
-    const struct inspection *x = arg;
-    const struct sc_file_info *file = &x->entry->files[i];
-    struct sc_file_facts *facts = &x->entry->rel.files[i];
-    struct sc_reader_env env = x->env;
-    bool is_remote = sc_storage_is_remote(env.storage, file->path);
-    env.footer_only = is_remote && i;
-    SC_TRY(sc_cancel_check(env.cancel));
-    SC_TRY(look(a, x->format, &env, file, &x->entry->rel, facts));
-    return is_remote ? sc_splits_describe_remote(a, x->scope, file, facts) : NULL;
-}
-
-/* Remote files after the first are taken to have as many distinct values as it has. */
-static void share_estimates(struct sc_relation *r) {
-    const struct sc_file_facts *first = r->files;
-    for (struct sc_file_facts *f = r->files + 1; first->stats && f < r->files + r->n_files; f++)
-        for (uint32_t c = 0; f->stats && c < SC_MIN(f->schema.n, first->schema.n); c++)
-            if (sc_str_eq(f->schema.fields[c].name, first->schema.fields[c].name))
-                f->stats[c].distinct = SC_MIN(first->stats[c].distinct, f->rows);
-}
-
-static struct sc_error *inspect_files(struct entry *x, const struct sc_scope *s, const struct sc_table *t, const struct sc_format *f) {
-    struct inspection work = {x, s, f, *s->env};
-    work.env.schema_known = t->n_columns != 0;
-    if (!x->n_files)
-        return NULL;
-    SC_TRY(sc_storage_for_each(&x->shared.mem, s->env->storage, x->files->path, x->n_files, inspect_one, &work));
-    x->rel.n_files = x->n_files;
-    if (sc_storage_is_remote(s->env->storage, x->files->path))
-        share_estimates(&x->rel);
-    return NULL;
-}
-
 /* Merges the schemas of Parquet's summary files in one directory into the relation's. */
 static struct sc_error *merge_summaries(struct entry *x, const struct sc_scope *s, struct sc_str directory) {
     struct sc_arena *a = &x->shared.mem;
@@ -335,7 +285,7 @@ static struct sc_error *merge_summaries(struct entry *x, const struct sc_scope *
         if (!sc_str_ends(path, SC_STR("/_metadata")) && !sc_str_ends(path, SC_STR("/_common_metadata")))
             continue;
         struct sc_file_facts facts;
-        SC_TRY(look(a, sc_format_find(x->rel.format), s->env, &files[i], &x->rel, &facts));
+        SC_TRY(sc_inspect_file(a, s->env, &x->rel, &files[i], &facts));
         SC_TRY(merge(a, s, &x->rel.schema, &facts.schema));
     }
     return NULL;
@@ -358,15 +308,37 @@ static struct sc_error *summarized_schema(struct entry *x, const struct sc_scope
                   {"path", SC_F(SC_STR_FMT, SC_STR_ARG(t->path))});
 }
 
-static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const struct sc_table *t, const struct sc_folders *folders) {
+/* From the schemas of splits where those were inferred, else from those of the files. */
+static struct sc_error *choose_schema(struct entry *x, const struct sc_scope *s, const struct sc_table *t) {
+    struct sc_relation parts = x->rel;
+    struct sc_arena scratch = {0};
+    struct sc_error *e = x->inspection.inferred.v ? sc_inferred_as_facts(&scratch, &x->inspection.inferred, &x->rel, &parts.files, &parts.n_files) : NULL;
+    if (!e)
+        e = schema(&x->shared.mem, s, t, &parts);
+    x->rel.schema = parts.schema;
+    sc_arena_free(&scratch);
+    return e;
+}
+
+/* Until a scan knows which of its files it reads, the table's first one stands for all. */
+static struct sc_error *mark_sampled(struct entry *x) {
+    double bytes = 0;
+    for (uint32_t i = 0; i < x->n_files; i++) bytes += (double)x->files[i].size;
+    x->rel.provider = &sc_provider_sampled_files;
+    x->rel.provider_state = (struct sc_str){(const char *)&x->inspection, sizeof x->inspection};
+    return sc_extrapolate(&x->shared.mem, x->rel.files, x->n_files, bytes, &x->rel);
+}
+
+/* `earlier` is another state of the table, or NULL. */
+static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const struct sc_table *t, const struct sc_folders *folders,
+                                const struct entry *earlier) {
     struct sc_arena *a = &x->shared.mem;
     struct sc_relation *r = &x->rel;
     const struct sc_format *f = sc_format_find(t->format);
     r->name = t->name.n ? sc_str_c(sc_table_name(a, t)) : sc_str_c(sc_arena_printf(a, SC_STR_FMT ".`" SC_STR_FMT "`", SC_STR_ARG(t->format), SC_STR_ARG(sc_uri_without_query(t->path))));
     r->format = sc_str_c(f->name);
     r->options = SC_NEW_N(a, struct sc_option, (size_t)t->n_options + t->n_columns + SC_COUNTOF(fallbacks) + 1);
-    r->files = SC_NEW_N(a, struct sc_file_facts, x->n_files);
-    if (!r->name.p || !r->options || !r->files) return sc_error_no_memory();
+    if (!r->name.p || !r->options) return sc_error_no_memory();
     for (; r->n_options < t->n_options; r->n_options++) {
         const struct sc_option *o = &t->options[r->n_options];
         r->options[r->n_options] = (struct sc_option){sc_arena_str(a, o->key), sc_arena_str(a, o->value)};
@@ -376,15 +348,19 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     for (size_t i = 0; i < SC_COUNTOF(fallbacks); i++)
         if (fallback(s, t, i)) SC_TRY_ALLOC((r->options[r->n_options++] = (struct sc_option){sc_str_c(fallbacks[i].option), sc_arena_str(a, sc_str_c(fallback(s, t, i)))}).value.p);
     SC_TRY(complete_options(x, s, t, f));
-    SC_TRY(inspect_files(x, s, t, f));
     bool summarized = !t->n_columns && wants_merge(s, t) && sc_option_is_on(r->options, r->n_options, RESPECT_SUMMARIES);
-    SC_TRY(summarized ? summarized_schema(x, s, t) : schema(a, s, t, r));
+    x->inspection.files = (struct sc_listing){x->files, x->n_files};
+    x->inspection.is_declared = t->n_columns != 0;
+    x->inspection.merges = wants_merge(s, t) && !summarized;
+    SC_TRY(sc_inspect_files(a, s, earlier ? &earlier->inspection : NULL, &x->inspection, r));
+    SC_TRY(summarized ? summarized_schema(x, s, t) : choose_schema(x, s, t));
     if (f->flags & SC_FORMAT_POSITIONAL) SC_TRY(add_width(a, t, r));
     if (f->complete_options)
         SC_TRY(f->complete_options(a, &r->schema, t->n_columns != 0, &r->options, &r->n_options));
     if (t->n_columns || !wants_merge(s, t)) SC_TRY(sc_match_ids(a, x->files, t->n_columns > 0, r));
-    for (uint32_t i = 0; i < r->n_files; i++) SC_TRY(sc_folders_describe(a, s, folders, i, &r->files[i]));
+    SC_TRY(sc_inspect_folders(a, s, folders, &x->inspection, r));
     SC_TRY(sc_folders_add(a, t, folders, r));
+    if (x->inspection.is_sampled) SC_TRY(mark_sampled(x));
     SC_TRY(add_comments(x, t));
     return add_analyzed(x, t);
 }
@@ -455,33 +431,53 @@ static bool unchanged(const struct entry *x, const struct sc_file_info *files, u
     return true;
 }
 
-/* A new reference to what is cached, or NULL. */
-static struct entry *cached(struct sc_relation_cache *c, struct sc_str key, const struct sc_file_info *files, uint32_t n) {
+/* A new reference to the last state of the table that is cached, or NULL. */
+static struct entry *cached(struct sc_relation_cache *c, struct sc_str key) {
     struct entry *hit = NULL;
     pthread_mutex_lock(&c->lock);
     for (uint32_t i = 0; i < ENTRIES && !hit; i++)
-        if (c->v[i] && sc_str_eq(c->v[i]->key, key) && unchanged(c->v[i], files, n)) hit = sc_shared_ref(c->v[i]);
+        if (c->v[i] && sc_str_eq(c->v[i]->key, key)) hit = sc_shared_ref(c->v[i]);
     if (hit) hit->used = ++c->clock;
     pthread_mutex_unlock(&c->lock);
     return hit;
 }
 
-/* In place of an older state of the same table, else of what was not asked for longest. */
-static void keep(struct sc_relation_cache *c, struct entry *x) {
-    uint32_t at = 0;
-    pthread_mutex_lock(&c->lock);
-    for (uint32_t i = 0; i < ENTRIES; i++) {
-        if (c->v[i] && sc_str_eq(c->v[i]->key, x->key)) {
-            at = i;
-            break;
-        }
-        if (c->v[at] && (!c->v[i] || c->v[i]->used < c->v[at]->used)) at = i;
+static size_t bytes_of(const struct sc_arena *a) {
+    size_t bytes = a->total;
+    for (const struct sc_arena_child *child = a->children; child; child = child->next) bytes += bytes_of(&child->arena);
+    return bytes;
+}
+
+/* A free place, if x fits; else that of the entry that was not asked for longest. */
+static struct entry **place_for(struct sc_relation_cache *c, const struct entry *x) {
+    struct entry **vacant = NULL, **oldest = NULL;
+    size_t bytes = x->bytes;
+    for (struct entry **at = c->v; at < c->v + ENTRIES; at++) {
+        bytes += *at ? (*at)->bytes : 0;
+        if (!*at) vacant = at;
+        else if (!oldest || (*at)->used < (*oldest)->used) oldest = at;
     }
-    struct entry *old = c->v[at];
-    x->used = ++c->clock;
-    c->v[at] = sc_shared_ref(x);
+    return !oldest || (vacant && bytes <= CACHE_BYTES) ? vacant : oldest;
+}
+
+/* In place of an older state of the same table, and of as many others as it takes. */
+static void keep(struct sc_relation_cache *c, struct entry *x) {
+    struct entry *dropped[ENTRIES], **at;
+    uint32_t n = 0;
+    x->bytes = bytes_of(&x->shared.mem);
+    pthread_mutex_lock(&c->lock);
+    for (at = c->v; at < c->v + ENTRIES; at++) {
+        if (!*at || !sc_str_eq((*at)->key, x->key)) continue;
+        dropped[n++] = *at;
+        *at = NULL;
+    }
+    if (x->bytes <= CACHE_BYTES) {
+        for (; *(at = place_for(c, x)); *at = NULL) dropped[n++] = *at;
+        x->used = ++c->clock;
+        *at = sc_shared_ref(x);
+    }
     pthread_mutex_unlock(&c->lock);
-    sc_shared_unref(old);
+    while (n) sc_shared_unref(dropped[--n]);
 }
 
 static void release_entry(struct sc_shared *shared) {
@@ -489,7 +485,7 @@ static void release_entry(struct sc_shared *shared) {
 }
 
 static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const struct sc_table *t, struct sc_str key, const struct sc_file_info *files, uint32_t n,
-                             const struct sc_folders *folders) {
+                             const struct sc_folders *folders, const struct entry *earlier) {
     struct sc_arena *a = &x->shared.mem;
     x->shared.release = release_entry;
     x->rel.provider = &sc_provider_files;
@@ -502,7 +498,7 @@ static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const st
         x->files[x->n_files].path = sc_arena_str(a, files[x->n_files].path);
         if (!x->files[x->n_files].path.p) return sc_error_no_memory();
     }
-    return inspect(x, s, t, folders);
+    return inspect(x, s, t, folders, earlier);
 }
 
 /* All of a commit or none of it. Inspecting the files may take long, so the locks end here. */
@@ -516,13 +512,15 @@ static struct sc_error *list(struct sc_arena *a, const struct sc_scope *s, const
 }
 
 static struct sc_error *new_entry(struct sc_relation_cache *c, const struct sc_scope *s, const struct sc_table *t, struct sc_str key,
-                                  const struct sc_listing *files, const struct sc_folders *folders, struct entry **ret) {
+                                  const struct sc_listing *files, const struct sc_folders *folders, enum sc_files_choice choice,
+                                  const struct entry *earlier, struct entry **ret) {
     struct sc_arena a = {0};
     struct entry *x = SC_NEW(&a, struct entry);
     SC_TRY_ALLOC(x);
     x->shared.mem = a;
     atomic_init(&x->shared.refs, 1);
-    struct sc_error *e = fill(x, s, t, key, files->v, (uint32_t)files->n, folders);
+    x->inspection.reads_all_footers = choice == SC_FILES_BATCH;
+    struct sc_error *e = fill(x, s, t, key, files->v, (uint32_t)files->n, folders, earlier);
     if (e) {
         sc_shared_unref(x);
         return e;
@@ -540,8 +538,12 @@ struct sc_error *sc_relation_of_files(struct sc_relation_cache *c, const struct 
     struct sc_str key = {0};
     struct entry *x = NULL;
     struct sc_error *e = make_key(&scratch, s, t, folders, choice, &key);
-    if (!e && !(x = cached(c, key, files->v, (uint32_t)files->n)))
-        e = new_entry(c, s, t, key, files, folders, &x);
+    struct entry *earlier = e ? NULL : cached(c, key);
+    if (earlier && unchanged(earlier, files->v, (uint32_t)files->n))
+        x = sc_shared_ref(earlier);
+    else if (!e)
+        e = new_entry(c, s, t, key, files, folders, choice, earlier, &x);
+    sc_shared_unref(earlier);
     sc_arena_free(&scratch);
     SC_TRY(e);
     *ret = &x->rel;

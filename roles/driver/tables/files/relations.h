@@ -11,14 +11,14 @@ struct sc_error *sc_catalog_check_format(const struct sc_conf *conf, struct sc_s
 struct sc_error *sc_catalog_relation(struct sc_catalog *c, const struct sc_scope *s, struct sc_hold *hold,
                                      const struct sc_table *t, const struct sc_relation **ret);
 
-/* Thread-safe. Each catalog has one, and each file source of a stream. */
+/* Thread-safe, and bounded in bytes. Each catalog has one, and each file source of a stream. */
 struct sc_relation_cache;
 struct sc_error *sc_relation_cache_new(struct sc_relation_cache **ret);
 void sc_relation_cache_free(struct sc_relation_cache *c);
 struct sc_error *sc_catalog_relation_cache(struct sc_catalog *catalog, struct sc_relation_cache **ret); /* borrowed */
 
-/* Each is cached apart from the others. */
-enum sc_files_choice { SC_FILES_ALL, SC_FILES_SAMPLED, SC_FILES_PRUNED };
+/* Each is cached apart from the others. Of a micro-batch, every footer is read. */
+enum sc_files_choice { SC_FILES_ALL, SC_FILES_SAMPLED, SC_FILES_PRUNED, SC_FILES_BATCH };
 
 /* The relation of a table that has exactly these files. Held by `hold`. */
 struct sc_error *sc_relation_of_files(struct sc_relation_cache *c, const struct sc_scope *s, struct sc_hold *hold,

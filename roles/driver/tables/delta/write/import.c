@@ -7,6 +7,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/tables/columns.h"
+#include "roles/driver/tables/files/files.h"
 #include "statistics.h"
 
 /* ---- from Delta ---- */
@@ -115,7 +116,7 @@ static struct sc_error *open_parquet(struct sc_delta_transaction *t, const struc
     if ((*ret)->deferred)
         SC_TRY((*ret)->provider->list_deferred(t->x, &t->x->r->hold, *ret, &listed));
     *ret = listed ? listed : *ret;
-    return NULL;
+    return sc_files_read_all_footers(t->x, ret);
 }
 
 /* A directory that is converted must declare its partition columns, whose types would be guessed. */

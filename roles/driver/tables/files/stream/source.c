@@ -313,7 +313,7 @@ static struct sc_error *read_batch(struct sc_stream_source *source, struct sc_ru
         SC_TRY(find_logged(s, x, scope, first, last, &files));
     SC_TRY(sc_folders_of_chosen(x->a, scope, &t, &files, &folders));
     t.n_partition = count_partition_columns(&t, &folders);
-    SC_TRY(sc_relation_of_files(s->relations, scope, &x->r->hold, &t, &files, &folders, SC_FILES_PRUNED, ret));
+    SC_TRY(sc_relation_of_files(s->relations, scope, &x->r->hold, &t, &files, &folders, SC_FILES_BATCH, ret));
     return detach(s, x->a, first, last, ret);
 }
 
