@@ -303,7 +303,8 @@ static struct sc_error *count_sort_ranges(const struct walk *w, const struct sc_
     const double advisory = (double)sc_conf_int(conf, SC_K_ADVISORY_PARTITION_BYTES);
     const double least = cheap ? CHEAP_SORT_TASKS * (double)sc_conf_int(conf, SC_K_MIN_PARTITION_BYTES) : advisory;
     if (bytes > least || unfiltered > advisory)
-        *ret = sc_plan_shuffle_partitions(conf, SC_MAX(bytes, unfiltered));
+        *ret = sc_plan_partitions_for_slots(conf, (uint64_t)w->topology->executors * w->topology->slots_each,
+                                            SC_MAX(bytes, unfiltered));
     return NULL;
 }
 

@@ -7,6 +7,8 @@
 
 /* Of a shuffle of about so many bytes in memory; at least 1. */
 uint32_t sc_plan_shuffle_partitions(const struct sc_conf *conf, double bytes);
+/* The same, but several for each slot that the bytes can keep busy. */
+uint32_t sc_plan_partitions_for_slots(const struct sc_conf *conf, uint64_t slots, double bytes);
 
 /* How many partitions a repartitioning makes at most, and whether it merges small ones. */
 uint32_t sc_repartition_count(const struct sc_conf *conf, const struct sc_logical_repartition *r);

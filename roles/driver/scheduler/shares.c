@@ -1,8 +1,11 @@
 #include "shares.h"
 
+#include "base/uri.h"
 #include "skew.h"
 
 #define PARTITION_BYTES_MIN ((uint64_t)1 << 20)
+#define LOCAL_OPEN_BYTES ((uint64_t)32 << 10)
+#define REMOTE_OPEN_BYTES ((uint64_t)1 << 20)
 #define SKEW_OVER_TARGET 1.5
 #define TARGET_GROWTH 1.25
 
@@ -67,13 +70,19 @@ static void limit_count(const struct stage *st, struct sc_shares *shares) {
 
 /* ---- splits ---- */
 
+/* Opening a file takes about as long as reading so many bytes of it. */
+static uint64_t open_cost(struct sc_str path) {
+    const bool is_remote = sc_uri_root(path).n && !sc_str_starts(path, SC_STR("file:"));
+    return is_remote ? REMOTE_OPEN_BYTES : LOCAL_OPEN_BYTES;
+}
+
 /* A file's size is shared by its splits, whose own lengths may count rows. */
 static void weigh_splits(const struct sc_split *v, uint32_t n, uint64_t *ret) {
     for (uint32_t from = 0, to = 0; from < n; from = to) {
         while (to < n && v[to].scan == v[from].scan && sc_str_eq(v[to].path, v[from].path))
             to++;
         for (uint32_t i = from; i < to; i++)
-            ret[i] = v[i].key_range ? 0 : v[i].file_size / (to - from);
+            ret[i] = v[i].key_range ? 0 : SC_MAX(v[i].file_size, open_cost(v[i].path)) / (to - from);
     }
 }
 
@@ -180,7 +189,7 @@ static int by_size(const void *left, const void *right) {
 static struct sc_error *skew_limit(struct division *d, const struct stage *input, double *ret) {
     const struct sc_task_sizing *sizing = &d->st->plan->sizing;
     uint32_t n = input->plan->n_partitions;
-    *ret = d->packing.target * SKEW_OVER_TARGET;
+    *ret = sizing->skew_bytes == UINT64_MAX ? (double)UINT64_MAX : d->packing.target * SKEW_OVER_TARGET;
     if (input->plan->output == SC_OUT_BROADCAST)
         return NULL;
     uint64_t *sorted = SC_NEW_N(&d->scratch, uint64_t, n);
@@ -273,20 +282,31 @@ static void enlarge_tasks(struct division *d) {
         d->limits[d->st->inputs[i]] = SC_MAX(d->limits[d->st->inputs[i]], d->packing.target * SKEW_OVER_TARGET);
 }
 
-/* Leaves no shares if nothing is divided. */
+/* May it read sorted rows? These stay in order through a union only if each branch has tasks of its own. */
+static bool reads_in_order(const struct division *d) {
+    bool does = false;
+    for (uint32_t i = 0; i < d->st->n_inputs; i++) {
+        const uint8_t output = d->j->stages[d->st->inputs[i]].plan->output;
+        does |= d->st->is_partitioned[i] && (output == SC_OUT_RANGE || output == SC_OUT_SINGLE);
+    }
+    return does;
+}
+
+/* Leaves no shares if nothing is divided, and no branches must stay apart. */
 static struct sc_error *share_skewed(struct division *d) {
     struct sc_shares *shares = d->packing.shares;
     struct sc_skew_branches branches = {0};
     const uint32_t most = d->st->plan->max_tasks;
     bool is_skewed = false;
     SC_TRY(find_limits(d, &is_skewed));
-    if (is_skewed)
+    const bool is_ordered = reads_in_order(d);
+    if (is_skewed || is_ordered)
         SC_TRY(sc_skew_find_branches(&d->scratch, d->j, d->st, &branches));
     for (;; enlarge_tasks(d)) {
         d->n_divided = 0;
         for (size_t i = 0; i < branches.n; i++)
             SC_TRY(share_branch(d, &branches.v[i]));
-        if (d->n_divided && (!most || shares->n <= most))
+        if ((d->n_divided || (is_ordered && branches.n > 1)) && (!most || shares->n <= most))
             return NULL;
         shares->n = 0;
         if (!d->n_divided)

@@ -54,7 +54,8 @@ static bool is_cut_by_splits(const struct stage *st) {
     return st->n_splits && !st->plan->max_tasks;
 }
 
-/* A task has the same map outputs wherever it reads a stage. Ranges are an order, except those of a rebalancing.
+/* A task has the same map outputs wherever it reads a stage. Ranges are an order, except below a rebalancing, or
+ * where the planner names the READ itself.
  * Retained rows may be computed again by a job with other map tasks, so their pieces are named by splits. */
 static bool may_divide(const struct search *s, const struct sc_plan *root, uint32_t stage) {
     const struct stage *input = &s->j->stages[stage];
@@ -62,7 +63,7 @@ static bool may_divide(const struct search *s, const struct sc_plan *root, uint3
         return false;
     const uint8_t output = input->plan->output;
     const bool is_unordered = output == SC_OUT_HASH || output == SC_OUT_BROADCAST;
-    return (is_unordered || s->top->op == SC_OP_REPARTITION) && count_reads(root, stage) == 1;
+    return (is_unordered || s->top->op == SC_OP_REPARTITION || s->top->op == SC_OP_READ) && count_reads(root, stage) == 1;
 }
 
 static struct sc_error *add_inputs(const struct search *s, const struct sc_plan *root, const struct sc_plan *n,

@@ -5,7 +5,6 @@
 #include "roles/common/plan/optimizations.h"
 #include "roles/driver/compiler/barrier.h"
 #include "roles/driver/compiler/python.h"
-#include "roles/driver/compiler/shuffle.h"
 
 #define STAGES_PER_NODE 4u     /* at most: two exchanges for each input of a join */
 #define NODE_WEIGHT 8u         /* a node costs the planner as much as so many columns */
@@ -70,14 +69,6 @@ static struct sc_cluster_settings read_settings(const struct sc_conf *conf) {
     s.filter_scan_bytes =
         sc_conf_size(conf, "spark.sql.optimizer.runtime.bloomFilter.applicationSideScanSizeThreshold", -1);
     return s;
-}
-
-/* Counts as if each task that the bytes are worth had half of the advisory size, which makes four partitions. */
-uint32_t sc_physical_shuffle_partitions(const struct sc_planner *p, double bytes) {
-    const struct sc_task_sizing *sizing = &p->settings.sizing;
-    const double worthwhile = sizing->size_first ? 0 : bytes / (double)SC_MAX(sizing->min_bytes, (uint64_t)1);
-    const double tasks = SC_MIN(worthwhile, (double)sc_physical_slots(p));
-    return sc_plan_shuffle_partitions(p->env->conf, SC_MAX(bytes, tasks * (double)sizing->max_bytes / 2));
 }
 
 /* ---- iterations ---- */

@@ -175,7 +175,7 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
         SC_TRY(sc_physical_share_shuffle(p, p->aggregate, n, groups, f, &sharing));
         together = sharing == SC_SHARING_TOGETHER;
         if (sharing == SC_SHARING_NONE && keys_are_counted(f->root, groups, n_groups)) {
-            SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_physical_shuffle_partitions(p, f->bytes)));
+            SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_exchange_parts(p, f->bytes)));
             together = true;
         }
     }
@@ -196,7 +196,7 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
             SC_TRY_ALLOC(keys[i] = sc_expr_column(p->o.a, i, n->out[i].type, groups[i]->nullable, n->out[i].name));
             SC_TRY_ALLOC(logical[i] = sc_opt_attr(p->o.a, &n->out[i]));
         }
-        SC_TRY(sc_exchange_hash(p, f, keys, logical, n_groups, sc_physical_shuffle_partitions(p, f->bytes)));
+        SC_TRY(sc_exchange_hash(p, f, keys, logical, n_groups, sc_exchange_parts(p, f->bytes)));
         groups = keys;
     } else {
         SC_TRY(sc_exchange_single(p, f));

@@ -14,14 +14,10 @@
 #define OWN_NODES ((uint32_t)1 << 31)
 #define OWN_NODE_BITS 8
 
-static double count_slots(const struct sc_planner *p) {
-    return (double)SC_MAX(p->topology.executors, 1u) * SC_MAX(p->topology.slots_each, 1u);
-}
-
 /* The more slots would idle, the sooner it pays. */
 double sc_division_threshold(const struct sc_planner *p) {
     const double most = (double)p->settings.sizing.max_bytes, least = (double)p->settings.sizing.min_bytes;
-    return SC_MIN(most, EXTRA_PASSES * SC_MAX(most / count_slots(p), least));
+    return SC_MIN(most, EXTRA_PASSES * SC_MAX(most / (double)sc_physical_slots(p), least));
 }
 
 bool sc_division_is_due(const struct sc_planner *p, const struct sc_frag *f, double threshold) {
@@ -29,7 +25,7 @@ bool sc_division_is_due(const struct sc_planner *p, const struct sc_frag *f, dou
     const double share = draft->stage.n_partitions > 1 ? draft->largest_share : 1;
     if (p->division || !draft->has_size || draft->rows < 2 || sc_exchange_parts(p, f->bytes) < 2)
         return false;
-    const double even = SC_MAX(1 / count_slots(p), 1.0 / draft->stage.n_partitions);
+    const double even = SC_MAX(1 / (double)sc_physical_slots(p), 1.0 / draft->stage.n_partitions);
     return f->bytes * share > threshold && (share > 0.5 || share > SKEWED_SHARES * even);
 }
 
@@ -190,7 +186,7 @@ static struct sc_error *range_by_keys(struct sc_division *d, const struct sc_sor
 static struct sc_error *range_by_task(struct sc_division *d, const struct sc_expr **ret) {
     struct sc_arena *a = d->p->o.a;
     const struct sc_type *t = sc_type_of(SC_T_INT);
-    const double tasks = count_slots(d->p) + d->rows.bytes / (double)SC_MAX(d->p->settings.sizing.max_bytes, 1u);
+    const double tasks = (double)sc_physical_slots(d->p) + d->rows.bytes / (double)SC_MAX(d->p->settings.sizing.max_bytes, 1u);
     d->n_ranges = (uint32_t)SC_MIN(2 * tasks, (double)RANGES_MAX);
     const struct sc_expr *task = sc_expr_call(a, SC_F_SPARK_PARTITION_ID, t, NULL, 0);
     const struct sc_expr *last = sc_expr_literal(a, t, (struct sc_value){.i = d->n_ranges - 1});

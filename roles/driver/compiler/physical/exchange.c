@@ -23,8 +23,16 @@ uint32_t sc_plan_shuffle_partitions(const struct sc_conf *conf, double bytes) {
     return n;
 }
 
+/* Counts as if each task that the bytes are worth had half of the advisory size, which makes four partitions. */
+uint32_t sc_plan_partitions_for_slots(const struct sc_conf *conf, uint64_t slots, double bytes) {
+    const bool fills_slots = sc_conf_flag(conf, "spark.sql.adaptive.coalescePartitions.parallelismFirst", true);
+    const double worthwhile = fills_slots ? bytes / (double)SC_MAX(sc_conf_int(conf, SC_K_MIN_PARTITION_BYTES), 1) : 0;
+    const double advisory = (double)sc_conf_int(conf, SC_K_ADVISORY_PARTITION_BYTES);
+    return sc_plan_shuffle_partitions(conf, SC_MAX(bytes, SC_MIN(worthwhile, (double)slots) * advisory / 2));
+}
+
 uint32_t sc_exchange_parts(const struct sc_planner *p, double bytes) {
-    return sc_plan_shuffle_partitions(p->env->conf, bytes);
+    return sc_plan_partitions_for_slots(p->env->conf, sc_physical_slots(p), bytes);
 }
 
 /* ---- cutting ---- */

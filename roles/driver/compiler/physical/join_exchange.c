@@ -98,7 +98,7 @@ static struct sc_error *hash_build_side(struct sc_planner *p, struct join *j) {
     for (uint32_t i = 0; i < n; i++)
         positions[i] = i;
     return hash_by(p, j, 1, (struct sc_join_hashing){n, positions},
-                   sc_physical_shuffle_partitions(p, j->input[0].f.bytes + j->input[1].f.bytes));
+                   sc_exchange_parts(p, j->input[0].f.bytes + j->input[1].f.bytes));
 }
 
 static struct sc_error *hash_both(struct sc_planner *p, struct join *j) {

@@ -145,7 +145,7 @@ static struct sc_error *number_smaller(struct keyless *k) {
     k->is_measured = sc_physical_has_sizes(p, x->f.root);
     SC_TRY(sc_opt_extend(&p->o, k->j->child[k->smaller], &next, &id, 1, &x->node));
     SC_TRY(sc_physical_project(p, x->node->exprs.exprs, x->node->out, x->node->n_out, &x->f));
-    return shuffle_by_id(k, KEY_NUMBERED, sc_physical_shuffle_partitions(p, x->f.bytes), x);
+    return shuffle_by_id(k, KEY_NUMBERED, sc_exchange_parts(p, x->f.bytes), x);
 }
 
 /* The larger input is built, so that the search for a row ends with its first match. */
@@ -185,7 +185,7 @@ static struct sc_error *outer_join(struct keyless *k, double rows, struct sc_fra
     struct operand again, all;
     struct sc_frag f[2];
     set_key(p, KEY_LARGER, &k->j->input[k->smaller]);
-    SC_TRY(sc_exchange_even(p, &k->larger.f, sc_physical_shuffle_partitions(p, k->larger.f.bytes)));
+    SC_TRY(sc_exchange_even(p, &k->larger.f, sc_exchange_parts(p, k->larger.f.bytes)));
     sc_exchange_draft(p, &k->larger.f)->is_blocked = !k->is_measured;
     SC_TRY(read_again(p, &k->larger, false, &again));
     SC_TRY(find_matched(k, &again));

@@ -108,9 +108,7 @@ static inline uint64_t sc_physical_slots(const struct sc_planner *p) {
     return (uint64_t)SC_MAX(p->topology.executors, 1u) * SC_MAX(p->topology.slots_each, 1u);
 }
 
-/* adaptive.c: the partitions of a shuffle of so many bytes; several for each slot that they can keep busy. */
-uint32_t sc_physical_shuffle_partitions(const struct sc_planner *p, double bytes);
-/* Makes the final plan end with this write. */
+/* adaptive.c: makes the final plan end with this write. */
 void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write *w, const struct sc_buckets *b);
 
 /* union.c */

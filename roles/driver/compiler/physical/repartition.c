@@ -192,7 +192,7 @@ static struct sc_error *coalesce_dataset(struct sc_planner *p, const struct sc_l
     uint32_t count = had ? SC_MIN(had, n->repartition.n) : n->repartition.n;
     if (had && count > 1)
         return by_id(p, n, coalesced_id(p->o.a, had, count), count, f);
-    SC_TRY(count > 1 ? sc_exchange_even(p, f, sc_physical_shuffle_partitions(p, f->bytes)) : sc_exchange_single(p, f));
+    SC_TRY(count > 1 ? sc_exchange_even(p, f, sc_exchange_parts(p, f->bytes)) : sc_exchange_single(p, f));
     return add_operator(p, n, (struct sc_repartition){.cut = SC_CUT_TASK, .n = count}, f);
 }
 

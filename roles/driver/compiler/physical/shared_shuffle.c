@@ -78,7 +78,7 @@ struct sc_error *sc_physical_share_shuffle(struct sc_planner *p, const struct sc
     SC_TRY(sc_stats_rows(&p->o, outer, &n_groups));
     if (n_groups < GROUPS_PER_SLOT_MIN * slots(p) || null_share * slots(p) > SLOT_SHARES_MAX)
         return NULL;
-    SC_TRY(sc_exchange_hash(p, f, bound, logical, n_keys, sc_physical_shuffle_partitions(p, f->bytes)));
+    SC_TRY(sc_exchange_hash(p, f, bound, logical, n_keys, sc_exchange_parts(p, f->bytes)));
     *ret = is_skewed(p, f) ? SC_SHARING_SKEWED : SC_SHARING_TOGETHER;
     if (*ret == SC_SHARING_SKEWED)
         f->n_keys = 0;

@@ -27,16 +27,26 @@ static const struct sc_plan *find_rebalancing(const struct sc_plan *n) {
     return found;
 }
 
+static bool has_union(const struct sc_plan *n) {
+    bool has = n->op == SC_OP_UNION;
+    for (uint32_t i = 0; i < n->n_children && !has; i++)
+        has = has_union(n->children[i]);
+    return has;
+}
+
 /* Nothing above a rebalancing relies on where its rows are; as in Spark, it divides what exceeds the advisory size.
+ * Nor does anything above the input of a division, but its pieces would each read all of a union's other branches.
  * Every task of a join's divided partition reads all of the other side, which must come out the same in each. */
-static void allow_skew_division(const struct sc_planner *p, struct sc_stage *st) {
+static void allow_skew_division(const struct sc_planner *p, const struct sc_draft *d, struct sc_stage *st) {
     const struct sc_plan *rebalancing = find_rebalancing(st->root);
-    if (rebalancing) {
-        st->sizing.skew_input = rebalancing->id + 1;
-        st->sizing.skew_bytes = st->sizing.max_bytes;
+    const bool unites = has_union(st->root);
+    if (rebalancing || (d->divided_read && !unites)) {
+        st->sizing.skew_input = (rebalancing ? rebalancing : d->divided_read)->id + 1;
+        st->sizing.skew_bytes = rebalancing ? st->sizing.max_bytes : 0;
         st->sizing.skew_factor = 0;
-    } else if (p->settings.splits_skew && !sc_physical_is_volatile(st->root)) {
-        st->sizing.skew_input = st->root->id + 1;
+    } else if ((p->settings.splits_skew || unites) && !sc_physical_is_volatile(st->root)) {
+        st->sizing.skew_input = st->root->id + 1; /* by which the scheduler also finds the branches of a union */
+        st->sizing.skew_bytes = p->settings.splits_skew ? st->sizing.skew_bytes : UINT64_MAX;
     }
 }
 
@@ -47,6 +57,7 @@ static void link_inputs(struct sc_planner *p, struct sc_draft *d, struct sc_plan
         const struct sc_draft *input = &p->drafts.v[n->read.stage];
         n->read.stage = input->number - 1;
         d->is_filtered |= input->is_filtered && !n->read.whole;
+        d->divided_read = input->is_divided && !n->read.whole ? n : d->divided_read;
     }
     for (uint32_t i = 0; i < n->n_children; i++)
         link_inputs(p, d, n->children[i]);
@@ -67,7 +78,7 @@ static struct sc_error *append(struct sc_planner *p, struct sc_draft *d) {
     st.determinate = sc_physical_is_determinate(&st);
     st.sizing = p->settings.sizing;
     number_nodes(s, st.root);
-    allow_skew_division(p, &st);
+    allow_skew_division(p, d, &st);
     SC_TRY(sc_key_ranges_list_splits(p, &st));
     SC_TRY_ALLOC(sc_vec_push(p->o.a, &s->stages, st));
     s->n_key_stages += !d->key.node && st.output != SC_OUT_RESULT;

@@ -15,14 +15,18 @@ static bool is_divisible(const struct sc_frag *f) {
 
 /* The scheduler cuts datasets by where they lie and files by their size, so a stage has splits of one kind. */
 static struct sc_error *share_stage(struct sc_planner *p, struct sc_frag *f, uint32_t n, struct sc_frag *ret) {
-    bool reads_files = false;
-    for (uint32_t i = 0; i < n; i++)
+    bool reads_files = false, is_ordered = false;
+    for (uint32_t i = 0; i < n; i++) {
         reads_files |= f[i].spread == SC_SPREAD_SPLITS && is_divisible(&f[i]) && !sc_plan_reads_dataset(f[i].root);
+        is_ordered |= sc_plan_is_sorted(f[i].root);
+    }
     ret->spread = SC_SPREAD_PARTS;
     for (uint32_t i = 0; i < n; i++) {
         p->key.exchange = i;
-        if (!is_divisible(&f[i]) || (reads_files && sc_plan_reads_dataset(f[i].root)))
-            SC_TRY(sc_exchange_even(p, &f[i], sc_physical_shuffle_partitions(p, f[i].bytes)));
+        if (is_ordered && sc_frag_is_one(&f[i]) && f[i].bytes <= (double)p->settings.sizing.max_bytes)
+            SC_TRY(sc_exchange_single(p, &f[i])); /* which keeps its order */
+        else if (!is_divisible(&f[i]) || (reads_files && sc_plan_reads_dataset(f[i].root)))
+            SC_TRY(sc_exchange_even(p, &f[i], sc_exchange_parts(p, f[i].bytes)));
         if (f[i].spread == SC_SPREAD_SPLITS)
             ret->spread = SC_SPREAD_SPLITS;
     }

@@ -431,7 +431,7 @@ static struct sc_error *plan_window(struct rewrite *r, const struct sc_logical *
 }
 
 static double threshold_of(const struct sc_planner *p) {
-    const bool is_wide = (uint64_t)p->topology.executors * SC_MAX(p->topology.slots_each, 1u) >= SLOTS_MIN;
+    const bool is_wide = sc_physical_slots(p) >= SLOTS_MIN;
     return is_wide ? sc_division_threshold(p) : LARGE_INPUT_TASKS * (double)p->settings.sizing.max_bytes;
 }
 
