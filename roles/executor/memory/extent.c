@@ -18,11 +18,11 @@ void sc_extent_seal(const struct sc_pool *p, struct sc_buf *part, uint64_t posit
 struct sc_error *sc_extent_write(struct sc_account *a, const void *bytes, size_t n, struct sc_extent *ret) {
     struct sc_spill *s = sc_pool_spill(a->pool);
     struct sc_error *e = NULL;
-    for (uint32_t i = 0; i < s->n; i++) {
+    const uint32_t first = sc_spill_turn(s, n);
+    for (uint32_t k = 0; k < s->n; k++) {
+        const uint32_t i = (first + k) % s->n;
         *ret = (struct sc_extent){.file = i, .bytes = (uint32_t)n};
-        sc_pool_lock(a->pool);
         struct sc_error *failure = sc_spill_take(s, i, space_for(n), &ret->offset);
-        sc_pool_unlock(a->pool);
         if (!failure && (failure = sc_spill_write(s, i, ret->offset, bytes, n)) != NULL)
             sc_extent_free(a->pool, ret);
         if (!failure) {
@@ -30,6 +30,7 @@ struct sc_error *sc_extent_write(struct sc_account *a, const void *bytes, size_t
             atomic_fetch_add_explicit(&a->spilled, n, memory_order_relaxed);
             return NULL;
         }
+        sc_spill_pass_over(s, i);
         e = sc_error_because(failure, e);
     }
     return e ? e : SC_ERR(INTERNAL_ERROR, {"message", "A pool without spill files was asked for an extent."});
@@ -54,7 +55,5 @@ struct sc_error *sc_extent_read(struct sc_pool *p, const struct sc_extent *x, si
 }
 
 void sc_extent_free(struct sc_pool *p, const struct sc_extent *x) {
-    sc_pool_lock(p);
     sc_spill_give(sc_pool_spill(p), x->file, x->offset, space_for(x->bytes));
-    sc_pool_unlock(p);
 }

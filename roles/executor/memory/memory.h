@@ -37,7 +37,7 @@ void sc_memory_free(struct sc_memory *m); /* all pools are gone */
 size_t sc_memory_used(const struct sc_memory *m);   /* bytes in memory now, free recycled pages left out */
 size_t sc_memory_limit(const struct sc_memory *m);
 
-/* dirs: folders for spill files, NULL-terminated, used in turn when one is full; NULL or none: nothing can spill. Once `cancel`
+/* dirs: folders for spill files, NULL-terminated, used in turn, a full one passed over; NULL or none: nothing can spill. Once `cancel`
  * (may be NULL) is set, waiting for memory ends and no page is made or read back: so every loop that moves bulk data stops within a page,
  * whether it looks at the token or not. Both are borrowed. */
 struct sc_error *sc_pool_new(struct sc_memory *m, const char *const *dirs, const struct sc_cancel *cancel, struct sc_pool **ret);

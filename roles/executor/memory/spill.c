@@ -8,8 +8,9 @@
 #include "memory.h"
 #include "metrics/account/wait.h"
 
-void sc_spill_init(struct sc_spill *s, const char *const *dirs) {
-    *s = (struct sc_spill){.dirs = dirs};
+void sc_spill_init(struct sc_spill *s, const char *const *dirs, atomic_uint *next_dir) {
+    *s = (struct sc_spill){.dirs = dirs, .next_dir = next_dir};
+    pthread_mutex_init(&s->lock, NULL);
     while (dirs && dirs[s->n] && s->n < SC_SPILL_FILES) s->files[s->n++].fd = -1;
 }
 
@@ -19,6 +20,29 @@ void sc_spill_free(struct sc_spill *s) {
         free(s->files[i].free_slots);
     }
     s->n = 0;
+    pthread_mutex_destroy(&s->lock);
+}
+
+static void begin_turn(struct sc_spill *s, uint32_t file) {
+    s->turn = file % s->n;
+    s->turn_left = SC_SPILL_TURN_BYTES;
+    s->has_begun = true;
+}
+
+uint32_t sc_spill_turn(struct sc_spill *s, size_t bytes) {
+    if (s->n < 2) return 0;
+    pthread_mutex_lock(&s->lock);
+    if (!s->turn_left) begin_turn(s, s->has_begun ? s->turn + 1 : atomic_fetch_add(s->next_dir, 1));
+    s->turn_left -= SC_MIN(bytes, s->turn_left);
+    const uint32_t file = s->turn;
+    pthread_mutex_unlock(&s->lock);
+    return file;
+}
+
+void sc_spill_pass_over(struct sc_spill *s, uint32_t i) {
+    pthread_mutex_lock(&s->lock);
+    if (s->turn == i) begin_turn(s, i + 1);
+    pthread_mutex_unlock(&s->lock);
 }
 
 static struct sc_error *io_error(const char *action, const char *dir, int err) {
@@ -38,24 +62,28 @@ static struct sc_error *file_open(struct sc_spill *s, uint32_t i) {
         if (fd >= 0) unlink(path);
     }
     if (fd < 0) return io_error("write spilled data in", dir, errno);
-    s->files[i].fd = fd;
+    int none = -1;
+    if (!atomic_compare_exchange_strong(&s->files[i].fd, &none, fd)) close(fd); /* another thread was faster */
     return NULL;
 }
 
 struct sc_error *sc_spill_take(struct sc_spill *s, uint32_t i, size_t bytes, uint64_t *ret_off) {
     struct sc_spill_file *f = &s->files[i];
     if (f->fd < 0) SC_TRY(file_open(s, i));
+    pthread_mutex_lock(&s->lock);
     if (bytes == SC_PAGE_BYTES && f->n_free) {
         *ret_off = f->free_slots[--f->n_free];
-        return NULL;
+    } else {
+        *ret_off = f->end;
+        f->end += bytes;
     }
-    *ret_off = f->end;
-    f->end += bytes;
+    pthread_mutex_unlock(&s->lock);
     return NULL;
 }
 
 void sc_spill_give(struct sc_spill *s, uint32_t i, uint64_t off, size_t bytes) {
     struct sc_spill_file *f = &s->files[i];
+    pthread_mutex_lock(&s->lock);
     if (bytes == SC_PAGE_BYTES && f->n_free == f->cap_free) {
         size_t cap = f->cap_free ? f->cap_free * 2 : 64;
         uint64_t *p = realloc(f->free_slots, cap * sizeof *p);
@@ -64,9 +92,10 @@ void sc_spill_give(struct sc_spill *s, uint32_t i, uint64_t off, size_t bytes) {
             f->cap_free = cap;
         }
     }
-    if (bytes == SC_PAGE_BYTES && f->n_free < f->cap_free)
-        f->free_slots[f->n_free++] = off;
-    else /* never reused: give the blocks back; where that is not to be had they go with the file */
+    const bool is_reused = bytes == SC_PAGE_BYTES && f->n_free < f->cap_free;
+    if (is_reused) f->free_slots[f->n_free++] = off;
+    pthread_mutex_unlock(&s->lock);
+    if (!is_reused) /* give the blocks back; where that is not to be had they go with the file */
         (void)!fallocate(f->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)off, (off_t)bytes);
 }
 

@@ -13,6 +13,7 @@
 
 #include "base/rand.h"
 #include "roles/executor/memory/rows.h"
+#include "roles/executor/memory/spill.h"
 
 static char dir[64];
 static const char *dirs[] = {dir, NULL};
@@ -129,6 +130,40 @@ static void what_cannot_be_had_is_a_clear_error(void **s) {
     sc_memory_free(m);
 }
 
+static void spill_pages(struct sc_memory *m, const char *const *folders, uint32_t n, uint32_t *ret_by_folder) {
+    struct sc_account a = {0};
+    ok(sc_pool_new(m, folders, NULL, &a.pool));
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_page *page;
+        ok(sc_page_new(&a, 1, &page));
+        page->mem[0] = (unsigned char)i;
+        sc_page_unpin(page, true);
+        ok(sc_page_evict(page));
+        ret_by_folder[page->file]++;
+        ok(sc_page_pin(page));
+        assert_int_equal(page->mem[0], i);
+    }
+    sc_pool_free(a.pool);
+}
+
+static void spills_use_all_folders_in_turn(void **s) {
+    (void)s;
+    enum { TURN = SC_SPILL_TURN_BYTES / SC_PAGE_BYTES };
+    const char *const folders[] = {dir, dir, dir, NULL}, *const one_fails[] = {dir, "/nonexistent/folder", dir, NULL};
+    uint32_t large[3] = {0}, small[3] = {0}, around[3] = {0};
+    struct sc_memory *m;
+    ok(sc_memory_new(100 * SC_PAGE_BYTES, &m));
+    spill_pages(m, folders, 3 * TURN, large);
+    for (uint32_t i = 0; i < 3; i++) spill_pages(m, folders, 1, small);
+    spill_pages(m, one_fails, 2 * TURN, around);
+    for (uint32_t i = 0; i < 3; i++) {
+        assert_int_equal(large[i], TURN);
+        assert_int_equal(small[i], 1);
+        assert_int_equal(around[i] > 0, i != 1);
+    }
+    sc_memory_free(m);
+}
+
 struct churn {
     struct sc_pool *pool;
     uint64_t seed;
@@ -145,7 +180,7 @@ static void *churn(void *arg) {
     for (uint32_t step = 0; step < 2000 && !c->e; step++) {
         uint32_t i = (uint32_t)sc_rand_below(&r, PAGES);
         if (!pages[i]) {
-            c->e = sc_page_new(&a, 0, &pages[i]);
+            c->e = sc_page_new(&a, i % 16 ? 0 : 2 * SC_PAGE_BYTES, &pages[i]);
             if (c->e) break;
             *(uint64_t *)(void *)pages[i]->mem = i;
             sc_page_unpin(pages[i], true);
@@ -322,6 +357,7 @@ int main(void) {
         cmocka_unit_test(pages_keep_their_content_when_there_are_more_than_fit),
         cmocka_unit_test(an_encrypted_page_keeps_its_content_when_the_disk_is_full),
         cmocka_unit_test(what_cannot_be_had_is_a_clear_error),
+        cmocka_unit_test(spills_use_all_folders_in_turn),
         cmocka_unit_test(threads_share_a_limit),
         cmocka_unit_test(rows_come_back_as_they_were),
         cmocka_unit_test(a_task_waits_for_the_memory_of_others),
