@@ -135,8 +135,8 @@ static struct sc_error *spread(struct sc_agg_mover *m, unsigned char *const *row
         SC_TRY(sc_rows_extend(r, k, m->to));
         for (uint32_t i = 0; i < k; i++) *(uint64_t *)(void *)m->to[i] = sc_group_hash(rows[m->order[from + i]]);
         for (uint32_t c = 0; c < op->saved->n; c++) SC_TRY(sc_rows_put(r, c, &m->saved.b.cols[c], m->order + from, k, m->to));
-        if (sc_mem_is_overdrawn(to->mem->pool)) /* the last pages of all partitions are 8 MiB for each thread */
-            sc_rows_seal(r);
+        if (sc_mem_is_overdrawn(to->mem->pool)) /* the last pages of all partitions are 8 MiB for each thread, with long states far more */
+            sc_agg_spill_seal(to);
     }
     return NULL;
 }
