@@ -148,7 +148,7 @@ bool sc_agg_percentile(const struct sc_expr *agg, struct sc_agg_fn *ret);
 bool sc_agg_whole(const struct sc_expr *agg, struct sc_agg_fn *ret);   /* what else needs all values at once */
 bool sc_agg_distinct(const struct sc_expr *agg, struct sc_agg_fn *ret); /* approx_count_distinct */
 bool sc_agg_sketch(const struct sc_expr *agg, struct sc_agg_fn *ret);  /* sketches that grow value by value */
-bool sc_agg_ordered(const struct sc_expr *agg, struct sc_agg_fn *ret); /* what has WITHIN GROUP; listagg */
+bool sc_agg_ordered(const struct sc_expr *agg, struct sc_agg_fn *ret); /* listagg */
 bool sc_agg_picking(const struct sc_expr *agg, struct sc_agg_fn *ret); /* first and last by position */
 bool sc_agg_sequence(const struct sc_expr *agg, struct sc_agg_fn *ret); /* collect_list and its like by position */
 bool sc_agg_exact_sum(const struct sc_expr *agg, struct sc_agg_fn *ret);

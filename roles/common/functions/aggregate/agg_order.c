@@ -1,13 +1,10 @@
-/* Aggregates that need all values in the order of WITHIN GROUP: percentile_cont, percentile_disc, listagg.
+/* listagg, which needs all values in the order of WITHIN GROUP.
  *
  * A state gathers rows as bytes, one behind the other, so that it is one BINARY column outside operators and merging is joining. A row:
  * for each gathered column a byte that tells whether it is null, then the value as it lies in memory; a string: u32 length, bytes. The
  * gathered columns are what listagg joins, then the ORDER BY keys of WITHIN GROUP. */
-#include <math.h>
-
 #include "agg.h"
 #include "roles/common/column/collation.h"
-#include "roles/common/value/saturate.h"
 
 struct gathered {
     char *p;
@@ -22,8 +19,8 @@ static void init(void *s) { memset(s, 0, sizeof(struct gathered)); }
 /* Own arguments, then keys. */
 static uint32_t own_args(const struct sc_expr *agg) { return agg->window ? agg->window->n_args : agg->n_args; }
 
-/* The other arguments say what to make of the rows: a share, a delimiter. */
-static bool is_gathered(const struct sc_expr *agg, uint32_t arg) { return arg >= own_args(agg) || (agg->fn == SC_F_LISTAGG && !arg); }
+/* The other argument is the delimiter. */
+static bool is_gathered(const struct sc_expr *agg, uint32_t arg) { return arg >= own_args(agg) || !arg; }
 
 static struct sc_error *room(struct gathered *g, size_t more, struct sc_agg_heap *heap) {
     size_t want = SC_MAX((size_t)g->cap * 2, (size_t)64);
@@ -39,16 +36,15 @@ static struct sc_error *room(struct gathered *g, size_t more, struct sc_agg_heap
     return NULL;
 }
 
-/* Does a row with null in argument 0 (without arguments: in the first key) count? Never, in all of these. */
+/* A row with null in argument 0 does not count. */
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
     const struct sc_expr *e = f->agg;
-    uint32_t value = is_gathered(e, 0) ? 0 : own_args(e);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
         struct gathered *g = states[i];
         size_t bytes = 0;
-        if (value >= n_args || sc_vec_is_null(&args[value], row)) continue;
+        if (sc_vec_is_null(&args[0], row)) continue;
         for (uint32_t c = 0; c < n_args; c++) {
             if (!is_gathered(e, c)) continue;
             bytes += 1;
@@ -217,53 +213,6 @@ static void sorted_free(struct sorted *s) {
 
 /* ---- results ----------------------------------------------------------------------------------------------------------------- */
 
-static double number(const struct cell *c, enum sc_phys phys) {
-    return phys == SC_P_F64 || phys == SC_P_F32 ? real(c->p, phys == SC_P_F64) : (double)whole(c->p, c->n);
-}
-
-/* Intervals are whole numbers: what was computed as a double becomes one again. */
-static void put_percentile(const struct sc_expr *e, const struct sorted *s, double share, struct sc_vec *out, uint32_t i) {
-    enum sc_phys phys = (enum sc_phys)e->args[own_args(e)]->phys;
-    double place = e->fn == SC_F_PERCENTILE_DISC ? fmax(ceil(share * (double)s->n) - 1, 0) : (double)(s->n - 1) * share, low = floor(place), high = ceil(place);
-    if (e->legacy) low = high = floor((double)(s->n - 1) * share);
-    double x = number(&s->v[(int64_t)low].keys[0], phys), y = number(&s->v[(int64_t)high].keys[0], phys);
-    double r = low == high || x == y ? x : (high - place) * x + (place - low) * y;
-    if (out->phys == SC_P_F64) ((double *)out->data)[i] = r;
-    else if (out->phys == SC_P_I32) ((int32_t *)out->data)[i] = (int32_t)r;
-    else ((int64_t *)out->data)[i] = sc_saturate_i64(r);
-}
-
-static struct sc_error *finish_percentile(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
-    const struct sc_expr *e = f->agg, *shares = e->args[0];
-    bool list = out->phys == SC_P_LIST;
-    uint32_t each = list ? shares->value->n_items : 1, used = 0;
-    struct sc_vec *child = NULL;
-    if (list) {
-        size_t size = sc_phys_size(sc_phys_of(out->type->fields[0].type));
-        SC_TRY_ALLOC(child = SC_NEW(f->heap, struct sc_vec));
-        *child = (struct sc_vec){.type = out->type->fields[0].type, .phys = (uint8_t)sc_phys_of(out->type->fields[0].type), .form = SC_FLAT};
-        SC_TRY_ALLOC(child->data = sc_arena_alloc(f->heap, SC_MAX((size_t)each * n, (size_t)1) * size));
-        out->child = child;
-        out->n_child = 1;
-    }
-    for (uint32_t i = 0; i < n; i++) {
-        struct sorted s;
-        SC_TRY(sort(f, states[i], &s));
-        if (!s.n) {
-            sc_bit_clear(out->valid, i);
-            if (list) ((struct sc_listv *)out->data)[i] = (struct sc_listv){0};
-        } else if (list) {
-            ((struct sc_listv *)out->data)[i] = (struct sc_listv){used, each};
-            for (uint32_t k = 0; k < each; k++) put_percentile(e, &s, shares->value->items[k].f, child, used++);
-        } else {
-            put_percentile(e, &s, shares->value->f, out, i);
-        }
-        sorted_free(&s);
-    }
-    if (list) out->child_rows = used;
-    return NULL;
-}
-
 static struct sc_error *join(const struct sorted *s, struct sc_str between, struct sc_arena *a, struct sc_strv *ret) {
     size_t bytes = 0;
     for (int64_t k = 0; k < s->n; k++) bytes += s->v[k].value.n + (k ? between.n : 0);
@@ -301,19 +250,16 @@ static struct sc_error *finish_listagg(const struct sc_agg_fn *f, void *const *s
 }
 
 bool sc_agg_ordered(const struct sc_expr *agg, struct sc_agg_fn *ret) {
-    bool percentile = agg->fn == SC_F_PERCENTILE_CONT || agg->fn == SC_F_PERCENTILE_DISC;
-    if (!percentile && agg->fn != SC_F_LISTAGG) return false;
+    if (agg->fn != SC_F_LISTAGG) return false;
     uint32_t own = own_args(agg);
-    if (percentile && agg->n_args <= own) return false; /* what is ordered is their value */
     for (uint32_t i = 0; i < agg->n_args; i++) {
         const struct sc_expr *x = agg->args[i];
         bool null = x->kind == SC_X_LITERAL && x->value->null;
         if (!null && is_gathered(agg, i) && (x->phys >= SC_P_LIST || x->phys == SC_P_NONE || (i >= own && !sc_collation_is_binary(x->type->collation)))) return false;
     }
-    if (percentile && (!own || agg->args[0]->kind != SC_X_LITERAL || agg->args[0]->value->null || !sc_agg_shares_ok(agg->args[0]))) return false;
-    if (agg->fn == SC_F_LISTAGG && (!own || agg->args[0]->phys != SC_P_STR || (own > 1 && agg->args[1]->kind != SC_X_LITERAL))) return false;
+    if (!own || agg->args[0]->phys != SC_P_STR || (own > 1 && agg->args[1]->kind != SC_X_LITERAL)) return false;
     *ret = (struct sc_agg_fn){.state_size = sizeof(struct gathered), .n_cols = 2, .cols = {sc_type_of(SC_T_BINARY), sc_type_of(SC_T_LONG)},
                               .col_phys = {SC_P_STR, SC_P_I64}, .init = init, .update = update, .merge = merge, .save = save,
-                              .finish = percentile ? finish_percentile : finish_listagg, .agg = agg, .large = true};
+                              .finish = finish_listagg, .agg = agg, .large = true};
     return true;
 }

@@ -1,45 +1,32 @@
-/* percentile, median, percentile_cont: a group's values are kept as they come, and in the end those that are asked for are selected, not sorted.
+/* percentile, median, percentile_cont, percentile_disc: a group's values are a multiset of doubles (multiset.h), and in the end those that are
+ * asked for are selected, not sorted.
  *
- * Outside an operator a state is the bytes of its values. */
+ * Checkpoints of streams may have states of earlier releases, so each function keeps the columns that it had, and reads what they were:
+ * the values as they lie in memory, or for those with two columns a zero byte before each value, and their number. */
 #include <math.h>
 
 #include "agg.h"
+#include "multiset.h"
 #include "roles/common/expr/eval/nested.h"
-#include "roles/common/sketch/order.h"
 
-#define PART_MIN 4u /* values */
-#define PART_MAX 4096u
-#define AHEAD 16u   /* rows whose place is fetched before it is written */
-
-struct part { /* full, but for the last one */
-    struct part *next;
-    uint64_t cap;
-    double v[];
-};
-
-struct values {
-    double *at, *end; /* free places in the last part */
-    struct part *first, *last;
-    uint64_t n;
-};
+#define AHEAD 16u     /* rows whose place is fetched before it is written */
+#define IS_MULTISET -1 /* in the second column */
 
 /* percentile_cont(share) WITHIN GROUP (ORDER BY value) has its arguments the other way round. */
-static bool is_within(const struct sc_expr *agg) { return agg->fn == SC_F_PERCENTILE_CONT; }
+static bool is_within(const struct sc_expr *agg) { return agg->fn == SC_F_PERCENTILE_CONT || agg->fn == SC_F_PERCENTILE_DISC; }
+static bool is_descending(const struct sc_expr *agg) { return is_within(agg) && agg->window->order[0] & 1; }
+static const struct sc_expr *value_of(const struct sc_expr *agg) { return agg->args[is_within(agg)]; }
+static bool is_of_doubles(const struct sc_expr *agg) { return value_of(agg)->type->id == SC_T_DOUBLE; }
 
-static void init(void *s) { memset(s, 0, sizeof(struct values)); }
+static void init(void *s) { memset(s, 0, sizeof(struct sc_multiset)); }
 
-static struct sc_error *grow(struct values *s, struct sc_agg_heap *heap) {
-    uint64_t cap = s->last ? SC_MIN(s->last->cap * 2, (uint64_t)PART_MAX) : PART_MIN;
-    const char *p = heap->keep(heap, NULL, (uint32_t)(sizeof(struct part) + cap * sizeof(double) + 7));
-    SC_TRY_ALLOC(p);
-    struct part *new = (void *)(((uintptr_t)p + 7) & ~(uintptr_t)7);
-    new->next = NULL;
-    new->cap = cap;
-    *(s->last ? &s->last->next : &s->first) = new;
-    s->last = new;
-    s->at = new->v;
-    s->end = new->v + cap;
-    return NULL;
+/* Intervals are interpolated as doubles, which have the same order. */
+static const double *doubles_of(const struct sc_vec *v, const uint32_t *sel, uint32_t k, uint32_t m, double *room) {
+    int64_t whole[SC_AGG_CHUNK];
+    if (v->phys == SC_P_F64) return sc_agg_values(v, sel, k, m, room);
+    const void *p = sc_agg_values(v, sel, k, m, whole);
+    for (uint32_t i = 0; i < m; i++) room[i] = (double)(int64_t)sc_int_at(p, v->phys, i);
+    return room;
 }
 
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
@@ -51,114 +38,137 @@ static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, c
     if (args[0].phys == SC_P_NONE) return NULL;
     for (uint32_t k = 0, m; k < n; k += m) {
         m = SC_MIN(n - k, SC_AGG_CHUNK);
-        const double *v = sc_agg_values(&args[0], sel, k, m, room);
+        const double *v = doubles_of(&args[0], sel, k, m, room);
         for (uint32_t i = 0; i < m; i++) {
-            struct values *s = states[k + i];
-            if (i + AHEAD < m) __builtin_prefetch(((struct values *)states[k + i + AHEAD])->at, 1);
+            if (i + AHEAD < m) __builtin_prefetch(((struct sc_multiset *)states[k + i + AHEAD])->at, 1);
             if (nulls && sc_agg_is_null(&args[0], sel, k + i)) continue;
-            if (s->at == s->end) SC_TRY(grow(s, heap));
-            *s->at++ = v[i];
-            s->n++;
+            SC_TRY(sc_multiset_add(states[k + i], v[i], heap, f->store));
         }
     }
     return NULL;
+}
+
+/* ---- states as columns ------------------------------------------------------------------------------------------------------- */
+
+static struct sc_error *merge_earlier(const struct sc_agg_fn *f, struct sc_multiset *s, struct sc_str saved, struct sc_agg_heap *heap) {
+    const enum sc_phys phys = sc_phys_of(value_of(f->agg)->type);
+    const size_t size = sc_phys_size(phys), flag = f->n_cols - 1u;
+    if (saved.n % (flag + size)) return sc_agg_damaged(f);
+    for (size_t at = flag; at < saved.n; at += flag + size) {
+        union {
+            double real;
+            int64_t wide;
+            int32_t narrow;
+        } v = {0};
+        memcpy(&v, saved.p + at, size);
+        SC_TRY(sc_multiset_add(s, phys == SC_P_F64 ? v.real : phys == SC_P_I64 ? (double)v.wide : v.narrow, heap, f->store));
+    }
+    return NULL;
+}
+
+static bool is_multiset(const struct sc_agg_fn *f, const struct sc_vec *cols, uint32_t row, struct sc_str saved) {
+    if (f->n_cols == 1) return is_of_doubles(f->agg) || saved.n % 2;
+    return !sc_vec_is_null(&cols[1], row) && sc_int_at(sc_vec_values(&cols[1]), cols[1].phys, sc_vec_index(&cols[1], row)) == IS_MULTISET;
 }
 
 static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *cols, const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap) {
-    (void)f;
     for (uint32_t i = 0; i < n; i++) {
-        struct values *s = states[i];
         uint32_t row = sel ? sel[i] : i;
         if (sc_vec_is_null(&cols[0], row)) continue;
-        const struct sc_strv *bytes = (const struct sc_strv *)sc_vec_values(&cols[0]) + sc_vec_index(&cols[0], row);
-        const char *from = sc_strv_ptr(bytes);
-        for (size_t left = bytes->n / sizeof(double), k; left; left -= k, from += k * sizeof(double)) {
-            if (s->at == s->end) SC_TRY(grow(s, heap));
-            k = SC_MIN((size_t)(s->end - s->at), left);
-            memcpy(s->at, from, k * sizeof(double));
-            s->at += k;
-            s->n += k;
-        }
+        const struct sc_str saved = sc_agg_str(&cols[0], row);
+        SC_TRY((is_multiset(f, cols, row, saved) ? sc_multiset_merge : merge_earlier)(f, states[i], saved, heap));
     }
     return NULL;
 }
 
-static void copy_values(const struct values *s, void *to) {
-    char *at = to;
-    uint64_t left = s->n, k;
-    for (const struct part *p = s->first; left; p = p->next, left -= k) {
-        k = SC_MIN(left, p->cap);
-        memcpy(at, p->v, k * sizeof(double));
-        at += k * sizeof(double);
-    }
+static void put_saved(const struct sc_agg_fn *f, struct sc_str saved, struct sc_vec *cols, uint32_t row) {
+    ((struct sc_strv *)cols[0].data)[row] = saved.p ? sc_strv_make(saved.p, (uint32_t)saved.n) : (struct sc_strv){0};
+    if (f->n_cols > 1) ((int64_t *)cols[1].data)[row] = IS_MULTISET;
 }
 
 static void save(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *cols) {
+    const bool may_be_plain = f->n_cols > 1 || is_of_doubles(f->agg);
     for (uint32_t i = 0; i < n; i++) {
-        const struct values *s = states[i];
-        size_t bytes = s->n * sizeof(double);
-        char *p = bytes <= INT32_MAX ? sc_arena_alloc(f->heap, SC_MAX(bytes, (size_t)1)) : NULL;
-        *f->failed |= !p;
-        if (p) copy_values(s, p);
-        ((struct sc_strv *)cols[0].data)[i] = p ? sc_strv_make(p, (uint32_t)bytes) : (struct sc_strv){0};
+        const struct sc_str saved = sc_multiset_save(f, states[i], may_be_plain);
+        *f->failed |= !saved.p;
+        put_saved(f, saved, cols, i);
     }
 }
 
-/* ---- selection: numbers as integers of the same order, NaN last -------------------------------------------------------------- */
-
-static void to_keys(int64_t *x, uint64_t n) {
-    for (uint64_t i = 0; i < n; i++) x[i] = sc_agg_real_key(((const double *)(const void *)x)[i]);
+static uint32_t n_blocks(const void *state) {
+    const struct sc_multiset *s = state;
+    return s->rest ? s->rest->n_blocks : 0;
 }
 
-/* Between the two values that p stands between. */
-static double between(int64_t *x, uint64_t n, double p) {
-    double at = p * (double)(n - 1), low = floor(at), high = ceil(at);
-    uint64_t k = (uint64_t)low;
-    int64_t a = sc_keys_select(x, n, k), b = a;
-    if (high > low) {
-        b = x[k + 1]; /* none behind the k-th is smaller */
-        for (uint64_t i = k + 2; i < n; i++) b = SC_MIN(b, x[i]);
+static uint32_t block_id(const void *state, uint32_t i) { return ((const struct sc_multiset *)state)->rest->blocks[i].id; }
+
+static struct sc_error *save_block(const struct sc_agg_fn *f, const void *state, uint32_t i, struct sc_vec *cols) {
+    struct sc_str saved;
+    SC_TRY(sc_multiset_save_block(f, &((const struct sc_multiset *)state)->rest->blocks[i], &saved));
+    put_saved(f, saved, cols, 0);
+    return NULL;
+}
+
+static const struct sc_agg_paging paging = {n_blocks, block_id, save_block};
+
+/* ---- results ----------------------------------------------------------------------------------------------------------------- */
+
+/* Where among n values in their order the share stands. */
+static double place_of(const struct sc_expr *agg, uint64_t n, double share) {
+    if (agg->fn != SC_F_PERCENTILE_DISC) return share * (double)(n - 1);
+    return agg->legacy ? floor(share * (double)(n - 1)) : fmax(ceil(share * (double)n) - 1, 0);
+}
+
+static struct sc_error *put_percentile(struct sc_ranks *ranks, double share, struct sc_build *to) {
+    const uint64_t n = sc_multiset_size(ranks->set);
+    const double at = place_of(ranks->f->agg, n, share), low = floor(at), high = ceil(at);
+    const bool descends = is_descending(ranks->f->agg);
+    const uint64_t first = descends ? n - 1 - SC_MIN((uint64_t)high, n - 1) : SC_MIN((uint64_t)low, n - 1);
+    double less, more;
+    SC_TRY(sc_ranks_value(ranks, first, &less));
+    more = less;
+    if (high > low) SC_TRY(sc_ranks_value(ranks, first + 1, &more));
+    const double y = descends ? more : less, z = descends ? less : more;
+    sc_agg_put_real(to, high == low || y == z ? y : (high - at) * y + (at - low) * z);
+    return NULL;
+}
+
+static struct sc_error *put_group(struct sc_ranks *ranks, const struct sc_multiset *s, const struct sc_value *shares, struct sc_build *to) {
+    if (!sc_multiset_size(s) || shares->null) {
+        sc_build_null(to);
+        return NULL;
     }
-    double y = sc_agg_key_real(a), z = sc_agg_key_real(b);
-    return a == b || y == z ? y : (high - at) * y + (at - low) * z;
+    sc_ranks_begin(ranks, s);
+    if (to->phys != SC_P_LIST) return put_percentile(ranks, shares->f, to);
+    for (uint32_t k = 0; k < shares->n_items; k++) SC_TRY(put_percentile(ranks, shares->items[k].f, &to->child[0]));
+    sc_build_close(to);
+    return NULL;
 }
 
 static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
-    const struct sc_value half = {.f = 0.5}, *p = f->agg->n_args > 1 ? f->agg->args[!is_within(f->agg)]->value : &half;
+    const struct sc_value half = {.f = 0.5}, *shares = f->agg->n_args > 1 ? f->agg->args[!is_within(f->agg)]->value : &half;
+    struct sc_ranks ranks = {.f = f};
     struct sc_build b;
     struct sc_vec r = {0};
-    uint64_t most = 0;
-    for (uint32_t i = 0; i < n; i++) most = SC_MAX(most, ((const struct values *)states[i])->n);
-    SC_TRY(sc_agg_fits(f, most * sizeof(int64_t)));
-    int64_t *x = sc_arena_alloc(f->heap, SC_MAX(most, (uint64_t)1) * sizeof *x);
-    SC_TRY_ALLOC(x);
-    SC_TRY(sc_build_init(&b, f->heap, f->agg->type));
-    for (uint32_t i = 0; i < n; i++) {
-        const struct values *s = states[i];
-        if (!s->n || p->null) {
-            sc_build_null(&b);
-            continue;
-        }
-        copy_values(s, x);
-        to_keys(x, s->n);
-        if (b.phys != SC_P_LIST) {
-            SC_BUILD_PUT(&b, double, between(x, s->n, p->f));
-            continue;
-        }
-        for (uint32_t k = 0; k < p->n_items; k++) SC_BUILD_PUT(&b.child[0], double, between(x, s->n, p->items[k].f));
-        sc_build_close(&b);
-    }
+    struct sc_error *e = sc_build_init(&b, f->heap, f->agg->type);
+    for (uint32_t i = 0; i < n && !e; i++) e = put_group(&ranks, states[i], shares, &b);
+    sc_ranks_free(&ranks);
+    SC_TRY(e);
     SC_TRY(sc_build_end(&b, &r));
     return sc_agg_put(&r, n, out);
 }
 
 bool sc_agg_percentile(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     bool within = is_within(agg), shares = within || agg->fn == SC_F_PERCENTILE;
-    if (within && (agg->n_args != 2 || !agg->window || agg->window->n_order != 1 || agg->window->order[0] & 1)) return false;
-    if ((!shares && agg->fn != SC_F_MEDIAN) || agg->n_args < 1u + shares || agg->args[within]->type->id != SC_T_DOUBLE) return false;
+    if (within && (agg->n_args != 2 || !agg->window || agg->window->n_order != 1)) return false;
+    if ((!shares && agg->fn != SC_F_MEDIAN) || agg->n_args < 1u + shares) return false;
+    const enum sc_type_id type = (enum sc_type_id)value_of(agg)->type->id;
+    if (type != SC_T_DOUBLE && type != SC_T_INTERVAL_YM && type != SC_T_INTERVAL_DT) return false;
     if (agg->n_args > 2 && (agg->args[2]->kind != SC_X_LITERAL || agg->args[2]->value->i != 1)) return false; /* how often each value comes */
     if (shares && (agg->args[!within]->kind != SC_X_LITERAL || !sc_agg_shares_ok(agg->args[!within]))) return false;
-    *ret = (struct sc_agg_fn){.state_size = sizeof(struct values), .n_cols = 1, .cols = {sc_type_of(SC_T_BINARY)}, .col_phys = {SC_P_STR},
-                              .init = init, .update = update, .merge = merge, .save = save, .finish = finish, .agg = agg, .large = true};
+    const bool has_two_cols = within && (agg->fn == SC_F_PERCENTILE_DISC || is_descending(agg) || !is_of_doubles(agg));
+    *ret = (struct sc_agg_fn){.state_size = sizeof(struct sc_multiset), .n_cols = has_two_cols ? 2 : 1,
+                              .cols = {sc_type_of(SC_T_BINARY), sc_type_of(SC_T_LONG)}, .col_phys = {SC_P_STR, SC_P_I64}, .init = init, .update = update,
+                              .merge = merge, .save = save, .finish = finish, .agg = agg, .large = true, .paging = &paging};
     return true;
 }

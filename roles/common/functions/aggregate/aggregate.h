@@ -11,6 +11,26 @@
 
 #define SC_AGG_STATE_COLS 4u
 
+#define SC_AGG_BLOCK_BYTES ((size_t)256 << 10)
+
+/* Where a large state keeps most of itself: blocks that are written once, and may move to disk while they are not pinned. The operator
+ * owns them. Thread-safe. */
+struct sc_agg_store {
+    struct sc_error *(*add)(struct sc_agg_store *s, uint32_t *ret_id, void **ret); /* a pinned block */
+    struct sc_error *(*pin)(struct sc_agg_store *s, uint32_t id, const void **ret);
+    void (*unpin)(struct sc_agg_store *s, uint32_t id, bool written);
+};
+
+struct sc_agg_fn;
+
+/* With a store, `save` names a state's blocks, which means nothing outside the operator; without one it leaves them out. So a state leaves
+ * as what `save` writes without the store, and one more state for each block. */
+struct sc_agg_paging {
+    uint32_t (*n_blocks)(const void *state);
+    uint32_t (*block_id)(const void *state, uint32_t i);
+    struct sc_error *(*save_block)(const struct sc_agg_fn *f, const void *state, uint32_t i, struct sc_vec *cols); /* as row 0, in f->heap */
+};
+
 struct sc_agg_fn {
     uint16_t state_size; /* bytes */
     uint8_t n_cols;      /* columns of the state */
@@ -33,6 +53,8 @@ struct sc_agg_fn {
     /* Not 0: the offset in a state of its row's position. Then update and merge must get only the rows that sc_agg_pick (position.h) returns. */
     uint16_t position;
     bool large; /* most of a state is in the heap and may change there: a copy of its bytes is no copy of it, and finishing takes time */
+    const struct sc_agg_paging *paging; /* NULL: the function has no use for a store */
+    struct sc_agg_store *store;         /* set by the operator before the first row, or left NULL: states lie in the heap alone */
     /* For save and finish: whoever calls them sets both in a copy of this struct. `heap` has what the vectors refer to (arrays, states of
      * any length) until the caller resets it; *failed: memory was exhausted while saving. */
     struct sc_arena *heap;

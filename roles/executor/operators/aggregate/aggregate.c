@@ -421,6 +421,7 @@ static void release(struct sc_node *node) {
         sc_groups_free(&op->tables[i]);
         sc_agg_spill_free(&op->spills[i]);
     }
+    sc_page_store_free(&op->store);
 }
 
 /* One aggregate's function, state and arguments; exprs gets what the program computes for it. */
@@ -428,6 +429,7 @@ static struct sc_error *call_new(struct sc_exec *x, struct sc_aggregate *op, con
                                  uint32_t *tail, const struct sc_expr **exprs) {
     SC_TRY(sc_agg_fn_get(e, &c->fn));
     if (e->distinct) return SC_ERR(INTERNAL_ERROR, {"message", "A DISTINCT aggregate was not rewritten by the planner."});
+    if (c->fn.paging) c->fn.store = &op->store.base;
     c->state = *tail;
     *tail = (uint32_t)sc_round_up((size_t)*tail + c->fn.state_size, 8);
     c->n_args = e->n_args;
@@ -483,6 +485,7 @@ struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, co
     op->node.sink = &sink;
     op->node.source = &sc_aggregate_source;
     op->node.release = release;
+    sc_page_store_init(&op->store, &op->node.mem);
     for (uint32_t a = 0; a < p->agg.n_aggs; a++) op->node.one_thread |= !sc_node_ignores_order(p->agg.aggs[a], NULL) && sc_plan_is_sorted(p->children[0]);
     *ret = &op->node;
     op->from_states = p->agg.phase == SC_AGG_FINAL || p->agg.phase == SC_AGG_MERGE;

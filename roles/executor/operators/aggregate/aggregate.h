@@ -24,6 +24,7 @@
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
 #include "roles/executor/operators/scan/owned.h"
+#include "store.h"
 
 #define SC_SPILL_WAYS 16u   /* partitions of one level: four bits of the hash */
 #define SC_SPILL_LEVELS 9u
@@ -60,6 +61,7 @@ struct sc_aggregate {
     unsigned char *fresh;           /* states as they begin */
     const struct sc_owned *owned;   /* streaming: by morsel, of key `owned_key`; else NULL */
     uint32_t owned_key;
+    struct sc_page_store store;     /* of all states with blocks, wherever their groups are */
     /* By thread number. */
     struct sc_groups *tables;
     struct sc_agg_spill *spills;

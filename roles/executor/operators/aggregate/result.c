@@ -143,6 +143,10 @@ struct result_state {
     struct later *later;
     struct sc_pairs_out pairs;
     const struct sc_owned *owned; /* streaming: only such groups of the cursor come out */
+    struct {                      /* the groups that came out last, if their states have blocks */
+        unsigned char **rows;
+        uint32_t n, agg, block;   /* the last two: what comes next of rows[n - 1] */
+    } paged;
 };
 
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
@@ -165,6 +169,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     s->op = (struct sc_aggregate *)node;
     s->w = w;
     SC_TRY(sc_agg_mover_init(&s->mover, s->op, &s->mem));
+    SC_TRY_ALLOC(s->paged.rows = SC_NEW_N(&s->mem, unsigned char *, w->exec->cap_rows));
     SC_TRY(sc_frame_init_schema(&s->out, &s->mem, &node->plan->out, w->exec->batch_rows));
     uint32_t n = s->op->n_groups; /* kernels write the width that their function says */
     for (uint32_t a = 0; a < s->op->n_aggs; a++)
@@ -214,6 +219,7 @@ static void clear(struct result_state *s) {
     s->list = NULL;
     s->list_kept = false;
     s->list_n = s->list_at = 0;
+    s->paged.n = s->paged.agg = s->paged.block = 0;
     slots_keep(s);
     sc_groups_free(&s->table);
 }
@@ -448,6 +454,19 @@ static struct sc_error *put_key(struct result_state *s, uint32_t c, unsigned cha
     return sc_frame_get(&s->out, c, &op->layout->cols[c], nulls, rows, n, NULL);
 }
 
+/* Of the mover's first n states. Their blocks follow in rows of their own. */
+static struct sc_error *save_without_blocks(struct result_state *s, const struct sc_agg_call *c, uint32_t n, uint32_t to) {
+    struct sc_agg_fn fn = c->fn;
+    fn.store = NULL;
+    return sc_agg_save_states(&fn, s->mover.states, n, s->mover.results, &s->out.b.cols[to]);
+}
+
+/* Other threads' tables may fill memory for a while, which is no reason to refuse a few groups of ordinary size. */
+static size_t result_room(const struct sc_aggregate *op) {
+    const size_t available = sc_mem_available(op->node.exec->pool);
+    return available ? SC_MAX(available, SC_MEM_SLACK) : 0;
+}
+
 /* The result of aggregate a, or its state's columns, from column `to` on. */
 static struct sc_error *put_aggregate(struct result_state *s, uint32_t a, uint32_t to, unsigned char *const *rows, uint32_t n) {
     struct sc_aggregate *op = s->op;
@@ -455,8 +474,59 @@ static struct sc_error *put_aggregate(struct result_state *s, uint32_t a, uint32
     uint32_t cols = op->to_states ? c->fn.n_cols : 1;
     sc_agg_states(c, rows, n, s->mover.states);
     for (uint32_t i = 0; i < cols; i++) SC_TRY(sc_frame_full(&s->out, to + i));
-    if (op->to_states) return sc_agg_save_states(&c->fn, s->mover.states, n, s->mover.results, &s->out.b.cols[to]);
-    return sc_agg_finish_states(&c->fn, s->mover.states, n, s->mover.results, sc_mem_available(op->node.exec->pool), &s->out.b.cols[to]);
+    if (op->to_states) return save_without_blocks(s, c, n, to);
+    return sc_agg_finish_states(&c->fn, s->mover.states, n, s->mover.results, result_room(op), &s->out.b.cols[to]);
+}
+
+static void note_paged(struct result_state *s, unsigned char *const *rows, uint32_t n) {
+    const struct sc_aggregate *op = s->op;
+    uint32_t first = 0;
+    while (first < op->n_aggs && !op->aggs[first].fn.paging) first++;
+    for (uint32_t i = 0; first < op->n_aggs && i < n; i++) {
+        bool has_blocks = false;
+        for (const struct sc_agg_call *c = op->aggs + first; c < op->aggs + op->n_aggs; c++)
+            has_blocks |= c->fn.paging && c->fn.paging->n_blocks(rows[i] + c->state);
+        if (has_blocks) s->paged.rows[s->paged.n++] = rows[i];
+    }
+}
+
+/* Puts out a row of states with the group's keys and one block of `owner`; the other aggregates have seen nothing there. */
+static struct sc_error *emit_block(struct result_state *s, unsigned char *row, const struct sc_agg_call *owner, uint32_t block) {
+    const struct sc_aggregate *op = s->op;
+    struct sc_agg_fn fn = owner->fn;
+    uint32_t to = op->n_groups;
+    sc_arena_reset(s->mover.results);
+    fn.heap = s->mover.results;
+    for (uint32_t c = 0; c < op->n_groups; c++) SC_TRY(put_key(s, c, &row, 1));
+    for (const struct sc_agg_call *c = op->aggs; c < op->aggs + op->n_aggs; to += c->fn.n_cols, c++) {
+        for (uint32_t i = 0; i < c->fn.n_cols; i++) SC_TRY(sc_frame_full(&s->out, to + i));
+        SC_TRY_ALLOC(s->mover.states[0] = sc_arena_zalloc(fn.heap, 1, c->fn.state_size));
+        c->fn.init(s->mover.states[0]);
+        SC_TRY(c == owner ? fn.paging->save_block(&fn, row + c->state, block, &s->out.b.cols[to]) : save_without_blocks(s, c, 1, to));
+    }
+    s->out.b.rows = 1;
+    return NULL;
+}
+
+/* Goes through the blocks of the groups that came out last: frees them unless others will read them, and where states leave the operator
+ * puts out the next one. *ret_n = 0: none is left. */
+static struct sc_error *next_block(struct result_state *s, uint32_t *ret_n) {
+    struct sc_aggregate *op = s->op;
+    for (*ret_n = 0; s->paged.n && !*ret_n;) {
+        unsigned char *row = s->paged.rows[s->paged.n - 1];
+        const struct sc_agg_call *c = &op->aggs[s->paged.agg];
+        if (!c->fn.paging || s->paged.block == c->fn.paging->n_blocks(row + c->state)) {
+            s->paged.block = 0;
+            s->paged.agg = (s->paged.agg + 1) % op->n_aggs;
+            s->paged.n -= !s->paged.agg;
+            continue;
+        }
+        const uint32_t block = s->paged.block++;
+        if (op->to_states) SC_TRY(emit_block(s, row, c, block));
+        if (!op->node.plan->shared) sc_page_store_drop(&op->store, c->fn.paging->block_id(row + c->state, block));
+        *ret_n = op->to_states;
+    }
+    return NULL;
 }
 
 /* Leaves out groups that are not among the first that a TOPN wants, before there are columns of them. */
@@ -479,6 +549,7 @@ static struct sc_error *emit(struct result_state *s, unsigned char *const *rows,
     struct sc_aggregate *op = s->op;
     uint32_t to = op->n_groups;
     sc_arena_reset(s->mover.results);
+    note_paged(s, rows, n);
     SC_TRY(leave_out(s, &rows, &n));
     for (uint32_t c = 0; c < op->n_groups && n; c++) SC_TRY(put_key(s, c, rows, n));
     for (uint32_t a = 0; a < op->n_aggs && n; a++) {
@@ -492,7 +563,8 @@ static struct sc_error *emit(struct result_state *s, unsigned char *const *rows,
 /* Puts out some of the next groups, all of which may be left out; *ret_n = 0: there are no more. */
 static struct sc_error *next_groups(struct result_state *s, uint32_t *ret_n) {
     uint32_t n = 0;
-    *ret_n = 0;
+    SC_TRY(next_block(s, ret_n));
+    if (*ret_n) return NULL;
     if (s->op->how == SC_FROM_PAIRS) return sc_pairs_next(s->op, &s->mover, s->w, &s->pairs, &s->out, ret_n);
     if (s->list) {
         *ret_n = (uint32_t)SC_MIN(s->list_n - s->list_at, s->few);
