@@ -34,7 +34,7 @@ struct sc_app_flags {
     {"--driver-java-options", NULL, "TEXT", NULL, "options of the driver's JVM; without one, only -Dspark.KEY=VALUE and -Duser.timezone=ZONE act", &(f).java_options}, \
     {"--packages", NULL, "LIST", NULL, "Maven coordinates of built-in packages: spark-avro, spark-protobuf", &(f).packages},             \
     {"--jars", NULL, "LIST", NULL, "JARs for Java and Scala code, or the same packages by file name", &(f).jars},                                                               \
-    {"--driver-memory", NULL, "SIZE", NULL, "driver memory (default: 1g)", &(f).driver_memory},                                    \
+    {"--driver-memory", NULL, "SIZE", NULL, "driver memory (default: 1g; in local mode up to 1/4 of RAM)", &(f).driver_memory},                                    \
     {"--executor-memory", NULL, "SIZE", NULL, "memory per executor (default: 1g)", &(f).executor_memory},                               \
     {"--executor-cores", NULL, "N", NULL, "cores per executor (default: all available on a worker, else 1)", &(f).executor_cores},                \
     {"--total-executor-cores", NULL, "N", NULL, "maximum total cores across all executors", &(f).total_cores},                         \

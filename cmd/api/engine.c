@@ -103,11 +103,13 @@ static void stop_executor(void *arg) {
 }
 
 /* Beyond the cgroup's limit the kernel would kill the process before anything spills. */
-static size_t local_memory(const struct sc_conf *conf, const struct sc_warner *warner) {
+static size_t driver_memory(const struct sc_conf *conf, bool is_local, const struct sc_warner *warner) {
     uint64_t configured = (uint64_t)sc_conf_int(conf, SC_K_DRIVER_MEMORY), limit = sc_machine_memory_limit(NULL);
     uint64_t usable = sc_machine_usable_memory(limit);
+    const bool is_set = sc_conf_explicit(conf, sc_conf_info(SC_K_DRIVER_MEMORY)->key) != NULL;
+    if (is_local && !is_set) configured = sc_machine_memory_share(limit, configured);
     if (configured <= usable) return (size_t)configured;
-    if (sc_map_get(&conf->values, sc_str_c(sc_conf_info(SC_K_DRIVER_MEMORY)->key)))
+    if (is_set)
         sc_warn(warner, "spark.driver.memory is reduced to %" PRIu64 " MiB to fit the cgroup's limit of %" PRIu64 " MiB.",
                 usable >> 20, limit >> 20);
     return (size_t)usable;
@@ -123,7 +125,7 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
     e->slots = sc_engine_local_slots(master, &failures);
     SC_TRY(find_dirs(e, conf));
     o.shuffle = (struct sc_shuffle_env){.storage_id = "local", .roots = e->roots, .n_roots = e->n_dirs, .local_dirs = e->dirs};
-    SC_TRY(sc_memory_new(local_memory(conf, warner), &e->memory));
+    SC_TRY(sc_memory_new(driver_memory(conf, e->slots > 0, warner), &e->memory));
     SC_TRY(sc_pool_new(e->memory, NULL, NULL, &e->statements));
     const struct sc_storage *local = options->local_files ? options->local_files : sc_storage_local();
     SC_TRY(sc_stores_new(&(struct sc_stores_options){local, e->dirs[0], sc_memory_limit(e->memory)}, &e->stores));
@@ -132,6 +134,7 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf, c
         SC_TRY(find_python_env(e, conf));
         o.start_executor = start_executor;
         o.stop_executor = stop_executor;
+        o.executor_memory_bytes = sc_memory_limit(e->memory);
         o.max_failures = failures;
         o.fails_fast = !failures;
     } else {

@@ -125,7 +125,7 @@ def a_worker_and_local_mode_respect_cgroup_limits(scratch):
     assert "with 3 cores, 2.0 GiB" in explicit.log()
     result = scratch.run("sql", "-S", "--driver-memory", "2g", "-e", QUERY, wrapper=wrapper)
     assert result.stdout == "10\n" and "reduced to 272 MiB" in result.stderr, result
-    assert scratch.run("sql", "-S", "-e", QUERY, wrapper=wrapper).stderr == ""
+    assert scratch.run("sql", "-S", "-e", QUERY, wrapper=wrapper, env={"SPARK_DRIVER_MEMORY": ""}).stderr == ""
 
 
 def make_old_directory(work, name):

@@ -27,6 +27,7 @@ def environment(state_directory):
     env = {k: v for k, v in os.environ.items() if not k.startswith(INHERITED) and k != "MASTER"}
     env["SPARK_CONF_DIR"] = str(Path(__file__).resolve().parent / "conf")
     env["SPARK_MASTER_PORT"] = "0"
+    env["SPARK_DRIVER_MEMORY"] = "1g"  # what spills must not depend on the machine; any other setting overrides this
     # XDG_STATE_HOME is not enough: root keeps its cluster key in /var/lib/sparkc regardless of it.
     env["STATE_DIRECTORY"] = str(state_directory)
     env.update(AWS_EC2_METADATA_DISABLED="true", NO_GCE_CHECK="true")  # no test may contact a metadata address

@@ -177,3 +177,9 @@ uint64_t sc_machine_usable_memory(uint64_t limit_bytes) {
     uint64_t reserve = SC_MIN(SC_MAX(limit_bytes / 4, 128 * MIB), 1024 * MIB);
     return limit_bytes - SC_MIN(reserve, limit_bytes / 2);
 }
+
+uint64_t sc_machine_memory_share(uint64_t limit_bytes, uint64_t least_bytes) {
+    const long pages = sysconf(_SC_PHYS_PAGES);
+    const uint64_t physical = pages > 0 ? (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+    return SC_MAX(SC_MIN(physical, limit_bytes) / 4 / MIB * MIB, least_bytes);
+}

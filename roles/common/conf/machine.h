@@ -19,5 +19,8 @@ uint32_t sc_machine_cores(const struct sc_machine_scope *scope);
 uint64_t sc_machine_memory_limit(const struct sc_machine_scope *scope);
 /* The part of a limit that operators may fill. The rest is for code, stacks, I/O buffers and the page cache. */
 uint64_t sc_machine_usable_memory(uint64_t limit_bytes);
+/* What local mode takes if no memory is set: a quarter of the machine's memory or of the limit, whichever is less, but
+ * at least `least_bytes`. The rest is for the program, its Python workers and the page cache. */
+uint64_t sc_machine_memory_share(uint64_t limit_bytes, uint64_t least_bytes);
 
 #endif

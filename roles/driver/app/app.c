@@ -146,7 +146,7 @@ static struct sc_error *make_core(struct sc_app *a) {
     SC_TRY(sc_app_read_pools(a));
     o.limits.fair = a->fair;
     SC_TRY(sc_core_new(&o, &a->core));
-    sc_core_roster(a->core)->executor_memory = (uint64_t)(a->o.master ? sc_conf_executor_share(c) : sc_conf_int(c, SC_K_DRIVER_MEMORY));
+    sc_core_roster(a->core)->executor_memory = a->o.master ? (uint64_t)sc_conf_executor_share(c) : a->o.executor_memory_bytes;
     return sc_app_start_backend(a, &o);
 }
 

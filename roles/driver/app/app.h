@@ -30,6 +30,7 @@ struct sc_app_options { /* borrowed until sc_app_stop has returned */
     struct sc_error *(*start_executor)(void *arg, struct sc_loop *loop, const char *app_id, struct sc_link *driver);
     void (*stop_executor)(void *arg); /* on the loop's thread, before the loop ends */
     void *arg;
+    uint64_t executor_memory_bytes; /* that executor's limit, for events */
 
     uint32_t max_failures; /* of one task; 0: spark.task.maxFailures */
     bool fails_fast;       /* an exception of a user's function ends the job at once */

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/str.h"
 #include "roles/common/conf/machine.h"
@@ -118,6 +119,14 @@ static void affinity_limits_the_cores(void **state) {
     assert_int_equal(sched_setaffinity(0, sizeof all, &all), 0);
 }
 
+static void local_mode_takes_a_quarter_but_no_less_than_its_least(void **state) {
+    const uint64_t physical = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    (void)state;
+    assert_int_equal(sc_machine_memory_share(UINT64_MAX, MIB) / MIB, physical / 4 / MIB);
+    assert_int_equal(sc_machine_memory_share(400 * MIB, MIB), 100 * MIB);
+    assert_int_equal(sc_machine_memory_share(2048 * MIB, 1024 * MIB), 1024 * MIB);
+}
+
 static void part_of_a_memory_limit_is_reserved(void **state) {
     (void)state;
     assert_int_equal(sc_machine_usable_memory(100 * MIB), 50 * MIB);
@@ -132,6 +141,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(a_v1_container_sees_its_subtree, make_root, remove_root),
         cmocka_unit_test_setup_teardown(missing_and_malformed_files_are_no_limit, make_root, remove_root),
         cmocka_unit_test(affinity_limits_the_cores),
+        cmocka_unit_test(local_mode_takes_a_quarter_but_no_less_than_its_least),
         cmocka_unit_test(part_of_a_memory_limit_is_reserved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
