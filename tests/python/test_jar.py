@@ -18,6 +18,13 @@ public class Labels {
         String prefix = args[0];
         var labels = spark.range(5000).map((MapFunction<Long, String>) n -> prefix + n % 3, Encoders.STRING());
         System.out.println(labels.groupBy("value").count().orderBy("value").collectAsList());
+        int rows = 0;
+        for (var ids = spark.range(5000).toLocalIterator(); ids.hasNext(); ids.next()) rows++;
+        try {
+            spark.range(5000).collectAsList();
+        } catch (Exception e) {
+            System.out.println(rows + " " + e.getMessage().contains("spark.driver.maxResultSize"));
+        }
         spark.stop();
     }
 }
@@ -27,6 +34,7 @@ public class Labels {
 def test_a_jar_runs_its_main_class_and_a_function(sandbox):
     jar = jvm_programs.build(sandbox.directory / "labels.jar", [sandbox.write("Labels.java", SOURCE)])
     variables = {"XDG_CACHE_HOME": str(cache_directory(BUILD)), "JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1"}
-    done = sandbox.run(SPARKC, "submit", "--class", "Labels", jar, "a long label ", timeout=3 * WAIT_S, **variables)
+    options = "--conf", "spark.driver.maxResultSize=20k", "--class", "Labels"
+    done = sandbox.run(SPARKC, "submit", *options, jar, "a long label ", timeout=3 * WAIT_S, **variables)
     assert done.returncode == 0, done.stderr
-    assert done.stdout == "[[a long label 0,1667], [a long label 1,1667], [a long label 2,1666]]\n"
+    assert done.stdout == "[[a long label 0,1667], [a long label 1,1667], [a long label 2,1666]]\n5000 true\n"

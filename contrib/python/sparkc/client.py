@@ -38,6 +38,7 @@ READS = ("get", "get_with_default", "get_option", "is_modifiable")
 # These may wait for as long as the program runs, and no cancellation of jobs is meant for them.
 STREAMING = ("write_stream_operation_start", "streaming_query_command", "streaming_query_manager_command")
 CLASSIC_TAG = "sparkc:classic"  # interruptAll() does not stop a query that was started with it
+ITERATED = "sparkc:iterated"  # spark.driver.maxResultSize does not apply to a relation with this mark
 # Statements that begin with WITH or FROM may be inserts.
 QUERY = re.compile(r"[\s(]*(select|values|table)\b", re.IGNORECASE)
 
@@ -170,6 +171,11 @@ class Client(stock.SparkConnectClient):  # type: ignore[misc, name-defined]
         if not request.operation_id:  # Ctrl-C interrupts by it
             request.operation_id = str(uuid.uuid4())
         return self._name_caller(request)
+
+    def to_table_as_iterator(self, plan: Any, *args: Any, **kwargs: Any) -> Any:
+        """toLocalIterator() holds one batch at a time, however large the result is."""
+        plan.root.common.source_info = ITERATED
+        return super().to_table_as_iterator(plan, *args, **kwargs)
 
     def _analyze_plan_request_with_metadata(self, *args: Any, **kwargs: Any) -> Any:
         return self._name_caller(super()._analyze_plan_request_with_metadata(*args, **kwargs))

@@ -116,6 +116,7 @@ public final class Application {
       builder.option("authorization", "Bearer " + server.token);
       builder.retryPolicy(List$.MODULE$.<RetryPolicy>empty());
     }
+    builder.interceptor(new Iterators());
     Session session = new Session(this, builder.interceptor(batches).build());
     batches.serve(session);
     synchronized (sessions) {

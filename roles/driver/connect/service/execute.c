@@ -271,7 +271,7 @@ static struct sc_error *relation(struct sc_request *r, const Connect__ExecutePla
         return sc_results_send_report(r, m, report);
     SC_TRY(sc_plan_relation(&r->planner, root, &df));
     SC_TRY(sc_action_observe(r->session->sql, r->cancel, *ret_observed = df));
-    struct sc_error *e = sc_results_send(r, m, df);
+    struct sc_error *e = sc_results_send(r, m, root, df);
     sc_context_add_sql(r, root, df, e);
     return e;
 }

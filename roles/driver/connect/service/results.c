@@ -1,4 +1,5 @@
 /* What a client receives of a query: its progress, and its rows as Arrow batches. */
+#include "metrics/web/ui/page.h"
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/column/json.h"
 #include "roles/common/conf/flag.h"
@@ -12,6 +13,7 @@
 #define CHUNK_BYTES_MIN ((size_t)1024)
 #define CHUNK_BYTES_MAX ((size_t)115 << 20) /* 90 % of what clients accept */
 #define ROWS_KEY "spark.sql.execution.arrow.maxRecordsPerBatch"
+#define ITERATED "sparkc:iterated" /* marks a relation whose client holds one batch at a time */
 
 struct sender {
     struct sc_early_rows early;
@@ -19,6 +21,7 @@ struct sender {
     struct sc_ipc_writer *writer;
     Connect__DataType *schema; /* NULL once it is sent */
     uint64_t rows_sent;
+    uint64_t bytes_sent, bytes_max; /* 0: no limit */
     uint64_t batch_rows_max;
     size_t chunk_bytes; /* SIZE_MAX: the client cannot join chunks */
     uint32_t *selection;
@@ -99,6 +102,17 @@ static struct sc_error *send_chunks(struct sender *s, Connect__ExecutePlanRespon
     return e;
 }
 
+static struct sc_error *count_bytes(struct sender *s, size_t bytes) {
+    s->bytes_sent += bytes;
+    if (!s->bytes_max || s->bytes_sent <= s->bytes_max)
+        return NULL;
+    return SC_ERR(JOB_ABORTED,
+                  {"reason", SC_F("Total size of serialized results (%s so far) is bigger than "
+                                  "spark.driver.maxResultSize (%s). Return fewer rows, write them to files, or "
+                                  "increase that setting; 0 means no limit",
+                                  SC_BYTES_TEXT(s->bytes_sent), SC_BYTES_TEXT(s->bytes_max))});
+}
+
 static struct sc_error *flush(struct sender *s) {
     Connect__ExecutePlanResponse__ArrowBatch batch = CONNECT__EXECUTE_PLAN_RESPONSE__ARROW_BATCH__INIT;
     struct sc_buf data = {0};
@@ -107,6 +121,8 @@ static struct sc_error *flush(struct sender *s) {
     batch.start_offset = (int64_t)s->rows_sent;
     s->rows_sent += (uint64_t)batch.row_count;
     struct sc_error *e = sc_ipc_writer_flush(s->writer, &data);
+    if (!e)
+        e = count_bytes(s, data.n);
     if (!e)
         e = send_chunks(s, &batch, &data);
     sc_buf_free(&data);
@@ -176,10 +192,12 @@ static struct sc_error *begin_sending(struct sc_request *r, const Connect__Execu
 }
 
 struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePlanRequest *m,
-                                 const struct sc_dataframe *df) {
+                                 const Connect__Relation *root, const struct sc_dataframe *df) {
     struct sender s;
     struct sc_result *rows = NULL;
     SC_TRY(begin_sending(r, m, &df->schema, &s));
+    if (!root->common || !sc_str_eqc(sc_str_c(root->common->source_info), ITERATED))
+        s.bytes_max = (uint64_t)sc_conf_int(sc_session_conf(r->session->sql), SC_K_DRIVER_MAX_RESULT);
     struct sc_error *e = sc_session_stream(r->session->sql, df, &s.early, r->cancel, &rows);
     sc_request_unlock(r);
     if (!e) {

@@ -259,7 +259,7 @@ struct sc_error *sc_rpc_get_status(struct sc_request *r, const Connect__GetStatu
 struct sc_error *sc_rpc_execute(struct sc_request *r, const Connect__ExecutePlanRequest *m);
 /* Runs a DataFrame and sends its schema and rows. Called with the session's lock, which it releases. */
 struct sc_error *sc_results_send(struct sc_request *r, const Connect__ExecutePlanRequest *m,
-                                 const struct sc_dataframe *df);
+                                 const Connect__Relation *root, const struct sc_dataframe *df);
 /* The same for the few rows that a change reports. It runs no job, which could fail after the commit. */
 struct sc_error *sc_results_send_report(struct sc_request *r, const Connect__ExecutePlanRequest *m,
                                         const struct sc_plan_rows *rows);
