@@ -145,3 +145,8 @@ bench-balance: all $(BENCH_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready ## rows by e
 .PHONY: bench-ebpf
 bench-ebpf: all $(BENCH_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready ## the eBPF programs' run time against the executors' CPU time on TPC-H; SCALE= EXECUTORS=2 RUNS=
 	$(BENCH_VENV)/bin/python tests/bench/bench_ebpf.py $(BIN) $(BUILD)/tpch-$(SCALE) $(or $(EXECUTORS),2) $(RUNS)
+
+.PHONY: bench-width
+bench-width: all $(BUILD)/connect-venv/ready $(BUILD)/tpch-$(SCALE)/ready $(BUILD)/bench-etl-$(SCALE)/ready ## the largest task's and thread's share of ordinary jobs on 16 cores; ONLY='sort-* tpch-q1' WHERE=cluster|local ROWS= SCALE=
+	set -f; $(BUILD)/connect-venv/bin/python tests/bench/bench_width.py $(BIN) $(ONLY) --where $(or $(WHERE),cluster$(comma)local) \
+	    --rows $(or $(ROWS),1000000) --tpch $(BUILD)/tpch-$(SCALE) --etl $(BUILD)/bench-etl-$(SCALE)

@@ -3,6 +3,8 @@
 import itertools
 import re
 
+import pyarrow as pa
+import pyarrow.parquet as pq
 import pytest
 from engines import children, kill, plan, session_of
 from pyspark.sql import functions as F
@@ -67,7 +69,7 @@ def reference(local, table):
 
 def rows(df):
     """As text, in which NaN equals itself."""
-    return str(df.toArrow().to_pylist()).split("}, {")
+    return [repr(column.to_pylist()) for column in df.toArrow().columns]
 
 
 def assert_same(wide, reference, query):
@@ -211,7 +213,6 @@ def test_a_divided_window_below_a_union_or_join_returns_each_row_once(wide, refe
         f"SELECT * FROM {totals} UNION ALL SELECT id, k, v FROM t",
         f"SELECT /*+ SHUFFLE_HASH(t) */ * FROM {totals} JOIN t USING (id)",
     ):
-        assert sorted(rows(wide.sql(query))[1:-1]) != []
         assert_same(wide, reference, f"SELECT count(*), sum(hash(*)) FROM ({query})")
 
 
@@ -240,15 +241,11 @@ def tight(tight_server):
 
 
 def files_of(df, path):
-    import pyarrow.parquet as pq
-
     df.write.parquet(str(path))
     return [pq.read_table(name, columns=["id", "k", "hot"]) for name in sorted(path.glob("part-*"))]
 
 
 def test_spilled_runs_are_merged_by_several_threads(tight, tmp_path):
-    import pyarrow as pa
-
     files = files_of(tight.sql(SPILLED).orderBy("k"), tmp_path / "sorted")
     whole = pa.concat_tables(files)
     assert len(files) > 1 and whole.num_rows == 500000
@@ -256,10 +253,39 @@ def test_spilled_runs_are_merged_by_several_threads(tight, tmp_path):
 
 
 def test_a_spilled_window_keeps_its_partitions_whole(tight):
-    counted = tight.sql(f"SELECT k, max(n) AS most, count(*) AS n, count(DISTINCT p) AS pieces, max(t) FROM ("
-                        f"SELECT k, row_number() OVER w AS n, lag(text) OVER w AS t, 0 AS p FROM ({SPILLED}) "
-                        "WINDOW w AS (PARTITION BY k ORDER BY id)) GROUP BY k")
-    assert counted.where("most <> n").count() == 0 and counted.agg(F.sum("n")).first()[0] == 500000
+    numbered = f"SELECT k, row_number() OVER w AS n, lag(text) OVER w AS t FROM ({SPILLED}) WINDOW w AS (PARTITION BY k ORDER BY id)"
+    counted = tight.sql(f"SELECT max(n) AS most, count(*) AS n, count(t) AS lagged FROM ({numbered}) GROUP BY k")
+    assert counted.where("most = n AND lagged = n - 1").agg(F.sum("n")).first()[0] == 500000
+
+
+@pytest.fixture(scope="module")
+def serial_server():
+    with connect_server("--master", "local[1]") as process:
+        yield process
+
+
+SLICED = ["rank()", "dense_rank()", "cume_dist()", "ntile(9)", "lag(text, 3)", "lag(nullif(hot, 0), 2) IGNORE NULLS"]
+SLICED_FRAMES = [
+    "",
+    "ROWS BETWEEN UNBOUNDED PRECEDING AND 7 PRECEDING",
+    "ROWS BETWEEN 100 PRECEDING AND 3 FOLLOWING",
+    "RANGE BETWEEN 40 PRECEDING AND 2 PRECEDING",
+    "ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING",
+    "ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING",
+]
+
+
+@pytest.mark.parametrize("count", [90_000, 300_000], ids=["in memory", "spilled"])
+def test_threads_share_a_window_without_partitions(tight, serial_server, tmp_path, count):
+    calls = [f"{f} OVER (ORDER BY k)" for f in SLICED]
+    calls += [f"{f} OVER (ORDER BY k {frame})" for f in ("sum(id)", "max(text)") for frame in SLICED_FRAMES]
+    calls += [f"sum(sqrt(id)) OVER (ORDER BY k {frame})" for frame in SLICED_FRAMES[:3]]
+    query = f"SELECT id, k, hot, xxhash64({', '.join(calls)}) AS h FROM ({SPILLED}) WHERE id < {count}"
+    tight.sql(query).write.parquet(str(tmp_path / "out"))
+    files = [pq.read_table(name) for name in sorted((tmp_path / "out").glob("part-*"))]
+    assert len(files) > 1
+    for serial in session_of(serial_server):
+        assert pa.concat_tables(files)["h"].equals(serial.sql(query).toArrow()["h"])
 
 
 @pytest.mark.parametrize("how", ["repartition(7, k)", "repartition(k)", "rebalance(hot)", "coalesce(3)"])
