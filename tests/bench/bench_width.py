@@ -137,7 +137,7 @@ def measure(sparkc, where, names, rows=USUAL_ROWS, tpch="", etl=""):
     options = {"where": where, "names": names, "rows": rows, "tpch": tpch, "etl": etl}
     with tempfile.TemporaryDirectory(prefix="sc-width-") as scratch, tempfile.TemporaryFile("w+") as log:
         settings = {key: int(value * min(rows / USUAL_ROWS, 1)) for key, value in width_jobs.SETTINGS.items()} | {
-            "spark.sql.execution.rangeExchange.sampleSizePerPartition": 20,
+            "spark.sql.execution.rangeExchange.sampleSizePerPartition": max(4 * rows // USUAL_ROWS, 1),
             "spark.sql.catalog.lake": "org.apache.iceberg.spark.SparkCatalog",
             "spark.sql.catalog.lake.type": "hadoop",
             "spark.sql.catalog.lake.warehouse": f"{scratch}/lake",

@@ -258,10 +258,10 @@ def test_a_spilled_window_keeps_its_partitions_whole(tight):
     assert counted.where("most = n AND lagged = n - 1").agg(F.sum("n")).first()[0] == 500000
 
 
-@pytest.fixture(scope="module")
-def serial_server():
+@pytest.fixture
+def serial():
     with connect_server("--master", "local[1]") as process:
-        yield process
+        yield from session_of(process)
 
 
 SLICED = ["rank()", "dense_rank()", "cume_dist()", "ntile(9)", "lag(text, 3)", "lag(nullif(hot, 0), 2) IGNORE NULLS"]
@@ -276,7 +276,7 @@ SLICED_FRAMES = [
 
 
 @pytest.mark.parametrize("count", [90_000, 300_000], ids=["in memory", "spilled"])
-def test_threads_share_a_window_without_partitions(tight, serial_server, tmp_path, count):
+def test_threads_share_a_window_without_partitions(tight, serial, tmp_path, count):
     calls = [f"{f} OVER (ORDER BY k)" for f in SLICED]
     calls += [f"{f} OVER (ORDER BY k {frame})" for f in ("sum(id)", "max(text)") for frame in SLICED_FRAMES]
     calls += [f"sum(sqrt(id)) OVER (ORDER BY k {frame})" for frame in SLICED_FRAMES[:3]]
@@ -284,8 +284,7 @@ def test_threads_share_a_window_without_partitions(tight, serial_server, tmp_pat
     tight.sql(query).write.parquet(str(tmp_path / "out"))
     files = [pq.read_table(name) for name in sorted((tmp_path / "out").glob("part-*"))]
     assert len(files) > 1
-    for serial in session_of(serial_server):
-        assert pa.concat_tables(files)["h"].equals(serial.sql(query).toArrow()["h"])
+    assert pa.concat_tables(files)["h"].equals(serial.sql(query).toArrow()["h"])
 
 
 @pytest.mark.parametrize("how", ["repartition(7, k)", "repartition(k)", "rebalance(hot)", "coalesce(3)"])

@@ -22,6 +22,6 @@ NAMES = [
 
 
 def test_no_task_has_a_large_share_of_the_rows():
-    shares = {job["name"]: job.get("rows", job) for job in bench_width.measure(SPARKC, "cluster", NAMES, 64_000)}
+    shares = {job["name"]: job.get("rows", job) for job in bench_width.measure(SPARKC, "cluster", NAMES, 200_000)}
     assert list(shares) == NAMES
     assert {name: share for name, share in shares.items() if not (isinstance(share, float) and share <= 0.2)} == {}

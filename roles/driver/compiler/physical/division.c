@@ -8,7 +8,7 @@
 #define SKEWED_SHARES 2.0 /* of a slot: a range with more than that is worth dividing */
 #define RANGES_MAX 8192u
 #define KEYS_MAX 32u /* further ones would hardly make the ranges more even */
-#define SAMPLE_ROWS_PER_RANGE 100.0
+#define SAMPLE_ROWS_PER_RANGE 32.0 /* a task gets several ranges, which evens them out */
 #define SAMPLE_BYTES_MAX ((double)(32 << 20))
 #define SAMPLE_SEED 0x5bd1e995
 #define OWN_NODES ((uint32_t)1 << 31)

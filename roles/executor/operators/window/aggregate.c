@@ -157,6 +157,14 @@ static uint64_t prefix_within(const struct sc_winfn_state *s, uint64_t to) {
     return to == s->range->n ? kept->n_prefixes - 1 : SC_MIN(to / kept->prefix_rows, kept->n_prefixes - 1);
 }
 
+/* Makes the state that `states` repeats that of the first n rows. */
+static struct sc_error *first_rows(struct sc_winfn_state *s, struct sc_win_reader *r, void *const *states, uint64_t n) {
+    const struct sc_win_agg *kept = s->prepared->agg;
+    const uint64_t prefix = prefix_within(s, n);
+    memcpy(states[0], kept->prefixes + prefix * state_bytes(&s->fn->agg), s->fn->agg.state_size);
+    return sc_win_add(s, r, states, SC_MIN(prefix * kept->prefix_rows, n), n);
+}
+
 /* ---- frames ---- */
 
 static struct sc_error *fresh(struct sc_winfn_state *s, uint64_t from, uint64_t to, uint64_t part, uint64_t part_end) {
@@ -164,14 +172,14 @@ static struct sc_error *fresh(struct sc_winfn_state *s, uint64_t from, uint64_t 
     struct sc_win_agg *a = s->agg;
     const struct sc_frame_spec *spec = &s->fn->plan->frame;
     const struct sc_win_agg *kept = s->prepared ? s->prepared->agg : NULL;
-    const uint64_t prefix = prefix_within(s, to);
-    if (kept && kept->tree) a->tree = kept->tree;
-    bool slides = spec->start != SC_BOUND_UNBOUNDED_PRECEDING && (!f->subtract || a->tree);
-    f->init(a->state);
-    if (prefix) {
-        memcpy(a->state, kept->prefixes + prefix * state_bytes(f), f->state_size);
-        from = SC_MIN(prefix * kept->prefix_rows, to);
+    bool slides = spec->start != SC_BOUND_UNBOUNDED_PRECEDING && !f->subtract;
+    if (kept && kept->n_prefixes && from < to) {
+        SC_TRY(first_rows(s, &a->add, a->states, to));
+        if (from) SC_TRY(first_rows(s, &a->del, a->lesses, from));
+        if (!from || f->subtract(a->state, a->less)) return NULL;
     }
+    if (kept && kept->tree) a->tree = kept->tree;
+    f->init(a->state);
     if (!slides || to - from <= SC_SIZE(WINDOW_TREE_ROWS, 0)) return sc_win_add(s, &a->add, a->states, from, to);
     if (!a->tree) SC_TRY(sc_win_tree_build(s, part, part_end));
     return sc_win_tree_add(s, from, to);

@@ -33,11 +33,18 @@ static struct sc_error *join_pieces(struct sc_window_op *op) {
 
 /* ---- preparing ---- */
 
-/* Would its frames be too long to add up again where a slice begins, or wherever they move? */
-static bool needs_tree(const struct sc_winfn *fn, uint64_t slice_rows) {
+/* A frame that ends with the last row is all rows less those before it, where the function can subtract. */
+static bool needs_prefixes(const struct sc_winfn *fn) {
     const struct sc_frame_spec *f = &fn->plan->frame;
-    const uint64_t most = fn->agg.subtract ? slice_rows : SC_SIZE(WINDOW_TREE_ROWS, 0);
-    return !f->rows || f->end == SC_BOUND_UNBOUNDED_FOLLOWING || (sc_i128)f->end_rows - f->start_rows >= (sc_i128)most;
+    return f->start == SC_BOUND_UNBOUNDED_PRECEDING || (f->end == SC_BOUND_UNBOUNDED_FOLLOWING && fn->agg.subtract);
+}
+
+/* May its frames be too long to add up again whenever they move? */
+static bool needs_tree(const struct sc_winfn *fn) {
+    const struct sc_frame_spec *f = &fn->plan->frame;
+    const bool is_short = f->rows && f->end != SC_BOUND_UNBOUNDED_FOLLOWING &&
+                          (sc_i128)f->end_rows - f->start_rows < (sc_i128)SC_SIZE(WINDOW_TREE_ROWS, 0);
+    return !fn->agg.subtract && !is_short;
 }
 
 static struct sc_error *prepare(struct sc_window_op *op, uint64_t i) {
@@ -47,9 +54,9 @@ static struct sc_error *prepare(struct sc_window_op *op, uint64_t i) {
     SC_TRY(sc_win_fn_open(state, fn, &s->range, &s->prepared[i].mem));
     if (fn->kind != SC_WIN_AGG)
         return fn->kind == SC_WIN_VALUE ? sc_win_value_begin(state) : NULL;
-    if (fn->plan->frame.start == SC_BOUND_UNBOUNDED_PRECEDING)
+    if (needs_prefixes(fn))
         SC_TRY(sc_win_agg_take_prefixes(state, s->slice_rows));
-    else if (needs_tree(fn, s->slice_rows))
+    else if (needs_tree(fn))
         SC_TRY(sc_win_tree_build(state, 0, s->range.n));
     sc_win_fn_let_go(state);
     return NULL;
@@ -113,7 +120,7 @@ static void release(struct sc_node *node) {
 static bool can_be_sliced(const struct sc_winfn *fn) {
     const enum sc_fn id = (enum sc_fn)fn->plan->call->fn;
     bool is_fixed = true;
-    if (fn->kind != SC_WIN_AGG || fn->plan->frame.start != SC_BOUND_UNBOUNDED_PRECEDING)
+    if (fn->kind != SC_WIN_AGG || !needs_prefixes(fn))
         return true;
     for (uint32_t c = 0; c < fn->agg.n_cols; c++)
         is_fixed &= fn->agg.col_phys[c] != SC_P_STR && !fn->agg.cols[c]->n_fields;
