@@ -128,8 +128,8 @@ def on_sales(action):
     return called(lambda d: d.sales, lambda d, sales: action(sales))
 
 
-def copy_as(table, using, more=""):
-    return f"CREATE TABLE {table} USING {using} {more} AS SELECT * FROM sales"
+def copy_as(table, using, more="", files=FILES):
+    return f"CREATE TABLE {table} USING {using} {more} AS SELECT /*+ REPARTITION({files}) */ * FROM sales"
 
 
 def merge_into(table):
@@ -244,7 +244,7 @@ JOBS = {
     "delta-delete-vectors": statement(
         copy_as("deleted", "delta", "TBLPROPERTIES (delta.enableDeletionVectors = true)"), "DELETE FROM deleted WHERE day < 20"
     ),
-    "delta-optimize": statement(copy_as("compacted", "delta"), "OPTIMIZE compacted"),
+    "delta-optimize": statement(copy_as("compacted", "delta", files=256), "OPTIMIZE compacted"),
     "delta-zorder": statement(copy_as("clustered", "delta"), "OPTIMIZE clustered ZORDER BY (customer, amount)"),
     "delta-identity": statement(
         "CREATE TABLE keyed (n BIGINT GENERATED ALWAYS AS IDENTITY, token STRING) USING delta",
@@ -258,7 +258,7 @@ JOBS = {
         "INSERT INTO lake.db.daily SELECT token, int(day / 100) FROM sales",
     ),
     "iceberg-rewrite": statement(
-        copy_as("lake.db.compacted", "iceberg"),
+        copy_as("lake.db.compacted", "iceberg", files=256),
         "CALL lake.system.rewrite_data_files('db.compacted', options => map('target-file-size-bytes', '4000000'))",
     ),
     "stream-aggregate": streamed(lambda s: s.groupBy("customer").count(), "update"),

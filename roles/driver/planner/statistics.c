@@ -23,7 +23,33 @@ static struct sc_error *numeric_columns(struct sc_df_planner *p, const char *ope
 
 /* ---- summaries ---- */
 
-static sc_tree_expr statistic(struct sc_df_planner *p, const char *name, sc_tree_expr x, bool is_string) {
+static bool parse_share(const char *name, double *ret) {
+    const struct sc_str text = sc_str_c(name);
+    double percent;
+    if (!sc_str_ends(text, SC_STR("%")) || !sc_parse_f64(sc_str_sub(text, 0, text.n - 1), &percent))
+        return false;
+    *ret = percent / 100;
+    return percent >= 0 && percent <= 100;
+}
+
+/* All percentiles of a column are one call, since each call keeps a sketch of megabytes on every thread. */
+static sc_tree_expr percentile(struct sc_df_planner *p, const char *const *names, size_t n, size_t k, sc_tree_expr x) {
+    struct sc_tree_list shares = {0};
+    int64_t position = 0;
+    for (size_t i = 0; i < n; i++) {
+        double share;
+        if (!parse_share(names[i], &share))
+            continue;
+        position += i < k;
+        sc_tree_add(p, &shares, sc_tree_double(p, share));
+    }
+    return SC_TEMPLATE(p, "approx_percentile(:a, :b, 10000)[int(:c)]", x, sc_tree_call(p, "array", shares.v, shares.n),
+                       sc_tree_long(p, position));
+}
+
+/* Statistic k of the n that are asked for. */
+static sc_tree_expr statistic(struct sc_df_planner *p, const char *const *names, size_t n, size_t k, sc_tree_expr x,
+                              bool is_string) {
     static const struct {
         const char *name, *sql;
     } known[] = {
@@ -33,14 +59,13 @@ static sc_tree_expr statistic(struct sc_df_planner *p, const char *name, sc_tree
         {"max", "max(:a)"},
     };
     sc_tree_expr number = is_string ? SC_TEMPLATE(p, "try_cast(:a AS DOUBLE)", x) : x;
-    struct sc_str text = sc_str_c(name);
-    double percent;
+    const char *name = names[k];
+    double share;
     for (size_t i = 0; i < SC_COUNTOF(known); i++)
-        if (sc_str_ieqc(text, known[i].name))
+        if (sc_str_ieqc(sc_str_c(name), known[i].name))
             return SC_TEMPLATE(p, known[i].sql, x, number);
-    if (sc_str_ends(text, SC_STR("%")) && sc_parse_f64(sc_str_sub(text, 0, text.n - 1), &percent) && percent >= 0 &&
-        percent <= 100)
-        return SC_TEMPLATE(p, "approx_percentile(:a, :b, 10000)", number, sc_tree_double(p, percent / 100));
+    if (parse_share(name, &share))
+        return percentile(p, names, n, k, number);
     return sc_tree_fail(p, invalid("summary()", SC_F("%s is neither a statistic nor a percentile such as 75%%", name)));
 }
 
@@ -57,7 +82,7 @@ static const struct sc_ast_rel *summary(struct sc_df_planner *p, const struct sc
             const struct sc_field *column = &in->schema->fields[i];
             if (!sc_type_is_numeric(column->type) && !sc_type_is_string(column->type))
                 continue;
-            sc_tree_expr x = statistic(p, statistics[k], sc_tree_column(p, in, i), sc_type_is_string(column->type));
+            sc_tree_expr x = statistic(p, statistics, n, k, sc_tree_column(p, in, i), sc_type_is_string(column->type));
             sc_tree_add(p, &fields, sc_tree_string(p, column->name));
             sc_tree_add(p, &fields, sc_tree_cast(p, x, sc_type_of(SC_T_STRING)));
         }

@@ -4,6 +4,8 @@
 #include "roles/common/plan/optimizations.h"
 
 /* The larger side is worth building when the other one, which would have to be built instead, is so many times larger. */
+#define KEYLESS_TURN_BYTES 4194304.0
+#define KEYLESS_TURN_FACTOR 16.0
 #define TURN_FACTOR 2.0
 #define ROW_WEIGHT 48.0 /* bytes */
 
@@ -89,6 +91,13 @@ static void choose_side(struct join *j) {
     }
 }
 
+/* On one machine, threads share the probe side. Without keys, the few rows of a small one would leave them all pairs. */
+static void probe_with_larger(const struct sc_planner *p, struct join *j) {
+    if (p->gang && p->topology.slots_each > 1 && !j->keys[0].n && j->type == SC_JOIN_LEFT && j->weight[1] > KEYLESS_TURN_BYTES &&
+        j->weight[0] * KEYLESS_TURN_FACTOR < j->weight[1])
+        turn(j, SC_JOIN_RIGHT);
+}
+
 /* The type of the join with its children exchanged. */
 static enum sc_join_type mirrored(enum sc_join_type type) {
     switch (type) {
@@ -162,10 +171,12 @@ struct sc_error *sc_join_operator(struct sc_planner *p, const struct sc_logical 
 static void orient(const struct sc_planner *p, struct join *j) {
     if (!sc_optimizes(p->excluded, SC_OPTIMIZE_BUILD_SIDE))
         j->weight[0] = j->weight[1];
-    if (!j->hinted.hint || j->hinted.build < 0)
+    if (!j->hinted.hint || j->hinted.build < 0) {
         choose_side(j);
-    else if (j->hinted.build == 0)
+        probe_with_larger(p, j);
+    } else if (j->hinted.build == 0) {
         turn(j, mirrored(j->type));
+    }
 }
 
 /* Sides are chosen after they have been lowered, when the sizes of their finished stages are known. */
