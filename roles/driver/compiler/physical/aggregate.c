@@ -5,10 +5,14 @@
 #include "roles/common/functions/aggregate/aggregate.h"
 #include "roles/common/plan/optimizations.h"
 
+#include <math.h>
+
 /* Grouping before the exchange is worth its work when it leaves at most so many of the rows. */
 #define PARTIAL_MOST 0.7
 /* No runtime filter passes a reused aggregate. A larger one is left to the optimizer, which takes that into account. */
 #define REUSED_ROWS_MAX 1e5
+#define TREE_SLOTS_MIN 8u
+#define TREE_ROWS_MIN 1e5
 
 static struct sc_error *aggregate(struct sc_planner *p, const struct sc_logical *n, enum sc_agg_phase phase, const struct sc_expr **groups,
                                   const struct sc_expr **aggs, const struct sc_attr *out, uint32_t n_out, double rows, struct sc_frag *f) {
@@ -156,6 +160,15 @@ struct sc_error *sc_physical_partial(struct sc_planner *p, const struct sc_logic
     return aggregate(p, n, SC_AGG_PARTIAL, groups, aggs, out, n_out, rows, ret);
 }
 
+/* Is it an aggregate of all rows whose sketches, of up to a megabyte from each task, are too many for one task to merge? */
+static bool merges_in_tree(const struct sc_planner *p, const struct sc_logical *n, double input_rows) {
+    bool has_sketch = false;
+    for (uint32_t i = 0; i < n->n_out; i++) has_sketch |= n->exprs.exprs[i]->fn == SC_F_APPROX_PERCENTILE;
+    for (uint32_t i = 0; i < n->n_out; i++)
+        if (n->exprs.exprs[i]->fn != SC_F_APPROX_PERCENTILE && !sc_node_ignores_order(n->exprs.exprs[i], NULL)) return false;
+    return has_sketch && sc_physical_slots(p) >= TREE_SLOTS_MIN && input_rows >= TREE_ROWS_MIN;
+}
+
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     struct sc_frag *f = ret;
     uint32_t n_groups = n->exprs.n_groups;
@@ -186,6 +199,7 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     }
     struct sc_attr *out = NULL;
     uint32_t n_partial = 0;
+    const double input_rows = f->rows;
     SC_TRY(partial_out(p, n, aggs, &out, &n_partial));
     SC_TRY(aggregate(p, n, from_states ? SC_AGG_MERGE : SC_AGG_PARTIAL, groups, aggs, out, n_partial, rows, f));
     if (n_groups) {
@@ -199,6 +213,10 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
         SC_TRY(sc_exchange_hash(p, f, keys, logical, n_groups, sc_exchange_parts(p, f->bytes)));
         groups = keys;
     } else {
+        if (merges_in_tree(p, n, input_rows)) {
+            SC_TRY(sc_exchange_even(p, f, (uint32_t)ceil(sqrt(2.0 * (double)sc_physical_slots(p)))));
+            SC_TRY(aggregate(p, n, SC_AGG_MERGE, groups, aggs, out, n_partial, rows, f));
+        }
         SC_TRY(sc_exchange_single(p, f));
     }
     return aggregate(p, n, SC_AGG_FINAL, groups, aggs, n->out, n->n_out, rows, f);
