@@ -199,11 +199,14 @@ static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, d
     return p->is_pinned || sc_plan_partition_count(ret->root) ? number_splits(p, s) : NULL;
 }
 
-#define RANGE_TASK_ROWS ((uint64_t)1 << 20) /* up to so many numbers stay in one task */
+#define RANGE_TASK_ROWS ((uint64_t)1 << 20) /* up to so many numbers stay in one task, unless they are multiplied */
 
 /* Many numbers for several executors: pieces that tasks share as they share those of a table (formats/range). */
 static struct sc_error *range_scan(struct sc_planner *p, const struct sc_logical *n, uint64_t count, double rows, struct sc_frag *ret) {
     const uint32_t stated = n->range.partitions, pieces = sc_range_morsels(count, stated);
+    /* The scheduler counts tasks by the size of the "file", so that stands for the work. */
+    const uint64_t tasks = sc_fanout_tasks(p, count, pieces);
+    const uint64_t weight = SC_MAX(count * sizeof(int64_t), tasks > 1 ? tasks * SC_FILE_TASK_BYTES_MIN : 0);
     struct sc_option *options = SC_NEW_N(p->o.a, struct sc_option, 3);
     SC_TRY_ALLOC(options);
     SC_TRY(sc_physical_node(p, SC_OP_SCAN, n->out, n->n_out, NULL, 0, rows, ret));
@@ -219,7 +222,7 @@ static struct sc_error *range_scan(struct sc_planner *p, const struct sc_logical
     SC_TRY_ALLOC(s->splits = SC_NEW_N(p->o.a, struct sc_split, pieces));
     for (uint32_t i = 0; i < pieces; i++) {
         uint64_t at = sc_range_morsel_start(count, stated, i), len = sc_range_morsel_start(count, stated, i + 1) - at;
-        s->splits[s->n_splits++] = (struct sc_split){.path = SC_STR("range"), .off = at, .len = len, .rows = len, .file_size = count * sizeof(int64_t), .number = i + 1};
+        s->splits[s->n_splits++] = (struct sc_split){.path = SC_STR("range"), .off = at, .len = len, .rows = len, .file_size = weight, .number = i + 1};
     }
     ret->spread = SC_SPREAD_SPLITS;
     return NULL;
@@ -228,7 +231,8 @@ static struct sc_error *range_scan(struct sc_planner *p, const struct sc_logical
 static struct sc_error *leaf(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret) {
     if (n->op == SC_L_RELATION) return scan(p, n, rows, ret);
     const uint64_t count = n->op == SC_L_RANGE && !p->gang ? sc_range_count(n->range.start, n->range.end, n->range.step) : 0;
-    if (count > RANGE_TASK_ROWS || (count > 1 && p->spreads_ranges && sc_range_morsels(count, n->range.partitions) > 1))
+    const uint32_t pieces = count > 1 ? sc_range_morsels(count, n->range.partitions) : 1;
+    if (count > RANGE_TASK_ROWS || (pieces > 1 && (p->spreads_ranges || sc_fanout_tasks(p, count, pieces) > 1)))
         return range_scan(p, n, count, rows, ret);
     SC_TRY(sc_physical_node(p, n->op == SC_L_VALUES ? SC_OP_VALUES : SC_OP_RANGE, n->out, n->n_out, NULL, 0, rows, ret));
     if (n->op == SC_L_VALUES) {
@@ -527,10 +531,13 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
     const bool is_pinned = p->is_pinned, spreads_ranges = p->spreads_ranges;
     p->spreads_ranges &= n->n_children != 1 || sc_logical_keeps_layout(n);
     p->spreads_ranges |= n->op == SC_L_PYTHON_MAP || n->op == SC_L_PYTHON_EVAL;
+    const struct sc_fanout fanout = p->fanout;
+    SC_TRY(sc_fanout_descend(p, n));
     if (n->n_children) p->is_pinned = sc_logical_pins_input(n, is_pinned);
     SC_TRY(lower_node(p, n, is_pinned, ret));
     p->is_pinned = is_pinned;
     p->spreads_ranges = spreads_ranges;
+    p->fanout = fanout;
     if (is_pinned) mark_source(ret->root);
     p->key = parent;
     return correct_estimate(p, n, ret);

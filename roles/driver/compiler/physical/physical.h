@@ -13,6 +13,11 @@
 
 struct sc_division;
 
+struct sc_fanout {
+    const struct sc_logical *node; /* that is being lowered */
+    double factor;                 /* rows that the operators above make of each of its rows; may be infinite */
+};
+
 struct sc_planner {
     struct sc_opt o;  /* for statistics and the optimiser's helpers */
     const struct sc_compile_env *env;
@@ -21,6 +26,7 @@ struct sc_planner {
     bool is_pinned;   /* the node that is being lowered must keep its partitions and their order */
     bool groups_positions; /* for key ranges: row positions will be compared only where the key is equal */
     bool spreads_ranges; /* even a small range may be much work: its rows go to Python or to a cache */
+    struct sc_fanout fanout;
     uint32_t excluded; /* as in sc_stage */
     struct sc_planner *cluster; /* inside a recursion on several executors: the planner of its stage; else NULL */
     uint32_t next_id; /* of plan nodes */
@@ -110,6 +116,12 @@ static inline uint64_t sc_physical_slots(const struct sc_planner *p) {
 
 /* adaptive.c: makes the final plan end with this write. */
 void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write *w, const struct sc_buckets *b);
+
+/* fanout.c */
+/* Moves p->fanout on to n, a child of its node. For any other n it starts anew. */
+struct sc_error *sc_fanout_descend(struct sc_planner *p, const struct sc_logical *n);
+/* The tasks that the leaf p->fanout.node is worth for what is made of its rows; at least 1. */
+uint64_t sc_fanout_tasks(const struct sc_planner *p, uint64_t rows, uint32_t n_partitions);
 
 /* union.c */
 struct sc_error *sc_physical_union(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret);
