@@ -70,9 +70,29 @@ static struct sc_error *infer_types(struct sc_arena *a, struct sc_csv_records *r
     return e;
 }
 
+/* Keeps the header. */
+static struct sc_error *reopen(struct sc_csv_records *r, const struct sc_csv_options *o, const struct sc_reader_env *env, const struct sc_split *split) {
+    const struct sc_buf header = r->header;
+    r->header = (struct sc_buf){0};
+    sc_csv_records_close(r);
+    struct sc_error *e = sc_csv_records_open(r, o, env, split);
+    r->header = header;
+    return e;
+}
+
+/* Places in the text say nothing of those in the file, so even the first split is opened anew. */
+static struct sc_error *enter_bzip2_split(struct sc_csv_records *r, const struct sc_csv_options *o, const struct sc_reader_env *env,
+                                          const struct sc_split *split, bool *found) {
+    SC_TRY(reopen(r, o, env, split));
+    if (!split->off) SC_TRY(sc_csv_skip_titles(r));
+    if (!split->off && o->header && !r->header.n) SC_TRY(sc_csv_records_step(r, found)); /* one that is kept is skipped anyway */
+    return sc_csv_records_step(r, found);
+}
+
 /* From the file's first record, which is the header or else belongs to the first split, to the split's first record of data. */
 static struct sc_error *enter_split(struct sc_csv_records *r, const struct sc_csv_options *o, const struct sc_reader_env *env, struct sc_split split, bool *found) {
     const uint64_t end = split.off + split.len;
+    if (split.len < split.file_size && sc_pack_of(split.path) == SC_PACK_BZIP2) return enter_bzip2_split(r, o, env, &split, found);
     if (!split.off) {
         if (!r->window.whole) r->window.end = end;
         return o->header ? sc_csv_records_step(r, found) : NULL;
@@ -81,12 +101,8 @@ static struct sc_error *enter_split(struct sc_csv_records *r, const struct sc_cs
     *found = split.off < end;
     if (!*found) return NULL;
     split.len = end - split.off;
-    const struct sc_buf header = r->header;
-    r->header = (struct sc_buf){0};
-    sc_csv_records_close(r);
-    struct sc_error *e = sc_csv_records_open(r, o, env, &split);
-    r->header = header;
-    return e ? e : sc_csv_records_step(r, found);
+    SC_TRY(reopen(r, o, env, &split));
+    return sc_csv_records_step(r, found);
 }
 
 static struct sc_error *infer_split(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_csv_options *o, const struct sc_split *split,

@@ -147,7 +147,7 @@ struct sc_error *sc_window_validate(struct sc_window *w, size_t from) {
         w->buf = buf;
         w->n = from + out.n;
         /* The split's end moves with the text, so that each record still belongs to exactly one split. */
-        w->end += w->whole ? 0 : growth;
+        w->end += w->end == UINT64_MAX ? 0 : growth;
     }
     sc_buf_free(&out);
     return buf ? NULL : sc_error_no_memory();

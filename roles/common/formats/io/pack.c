@@ -79,7 +79,8 @@ static void bzip2_free(struct bzip2 *b, bool writing) {
 
 static bool bzip2_step(struct sc_unpack *u, const unsigned char *in, size_t *n_in, unsigned char *out, size_t *n_out) {
     struct bzip2 *b = u->state;
-    if (!b->running && b->read_open(&b->s, 0, 0) != BZ_OK) return false;
+    u->lacks_memory = !b->running && b->read_open(&b->s, 0, 0) != BZ_OK;
+    if (u->lacks_memory) return false;
     b->running = true;
     b->s.next_in = (char *)(uintptr_t)in;
     b->s.avail_in = (unsigned)*n_in;
@@ -89,6 +90,7 @@ static bool bzip2_step(struct sc_unpack *u, const unsigned char *in, size_t *n_i
     *n_in -= b->s.avail_in;
     *n_out -= b->s.avail_out;
     u->is_open = rc != BZ_STREAM_END;
+    u->lacks_memory = rc == BZ_MEM_ERROR;
     if (rc == BZ_STREAM_END) { /* another stream may follow */
         b->read_close(&b->s);
         b->running = false;

@@ -16,6 +16,7 @@ const char *sc_pack_suffix(enum sc_pack p); /* ".gz", or "" */
 struct sc_unpack {
     enum sc_pack how;
     bool is_open; /* inside a frame, which must not end here */
+    bool lacks_memory; /* bzip2: that, and no damage, is why the last step has failed */
     void *state;
 };
 struct sc_error *sc_unpack_open(enum sc_pack how, struct sc_unpack *ret);

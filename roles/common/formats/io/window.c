@@ -1,22 +1,47 @@
 #include "window.h"
 
 #include "roles/common/column/sizes.h"
+#include "bzip2_split.h"
 #include "recode.h"
 
 #define FIRST_BYTES ((size_t)512 << 10)
+#define BZIP2_SPLIT_BYTES_MIN ((uint64_t)2 << 20) /* about ten blocks: each split decodes one of the next split too */
+#define BZIP2_SPLITS 64u                          /* of a larger file, until they reach the usual size */
 
 bool sc_window_splittable(struct sc_str path, struct sc_str encoding) {
-    return sc_pack_of(path) == SC_PACK_NONE && (sc_recode_is_utf8(encoding) || sc_sniffing_of(encoding));
+    const enum sc_pack pack = sc_pack_of(path);
+    return (pack == SC_PACK_NONE || pack == SC_PACK_BZIP2) && (sc_recode_is_utf8(encoding) || sc_sniffing_of(encoding));
 }
 
 struct sc_error *sc_window_refuse(const struct sc_window *w, const char *reason) {
     return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(w->stream.file->path))}, {"offset", SC_F("%" PRIu64, w->base + w->at)}, {"reason", reason});
 }
 
+static bool line_end(const struct sc_window *w, size_t at, size_t *ret, size_t *ret_n);
+
+/* A split is opened so many bytes before its first possible record. */
+static size_t lead_bytes(const struct sc_window *w) { return SC_MAX(w->sep.n, (size_t)1); }
+
+/* The split's end in the text shows only when the next split's first block is read. Blocks are costly, so the text ends with
+ * the first one that completes the split's last line. */
+static struct sc_error *read_blocks(struct sc_window *w) {
+    while (w->n < w->cap && !w->at_end) {
+        const size_t from = w->n;
+        size_t got, line, n_sep;
+        SC_TRY(sc_bzip2_split_read(w->blocks, w->buf + from, w->cap - from, &got));
+        w->n += got;
+        if (w->end == UINT64_MAX && sc_bzip2_split_is_past_end(w->blocks)) w->end = w->base + from + lead_bytes(w);
+        const uint64_t end = SC_MAX(w->end, w->base + from) - w->base;
+        w->at_end = !got || (end < w->n && line_end(w, (size_t)end, &line, &n_sep));
+    }
+    return NULL;
+}
+
 static struct sc_error *read_more(struct sc_window *w) {
     size_t got;
     memcpy(w->buf + w->n, w->held, w->n_held);
     w->n += w->n_held;
+    if (w->blocks) return read_blocks(w);
     SC_TRY(sc_stream_read(&w->stream, w->buf + w->n, w->cap - w->n, &got));
     w->n += got;
     w->at_end = w->n < w->cap;
@@ -56,6 +81,8 @@ static struct sc_error *restart_recoded(struct sc_window *w, struct sc_str encod
     const struct sc_table_file *f = w->stream.file;
     struct sc_stream recoded;
     SC_TRY(sc_stream_open(w->stream.env, (struct sc_file_info){f->path, f->size, f->mtime_us, .version = f->version}, encoding, 0, &recoded));
+    sc_bzip2_split_close(w->blocks);
+    w->blocks = NULL;
     sc_stream_close(&w->stream);
     w->stream = recoded;
     w->whole = true;
@@ -65,18 +92,28 @@ static struct sc_error *restart_recoded(struct sc_window *w, struct sc_str encod
     return read_more(w);
 }
 
+/* The bytes that decide on the encoding, in buf. Beside `blocks`, the stream still stands at the file's start. */
+static struct sc_error *read_head(struct sc_window *w, struct sc_str *ret) {
+    size_t n = w->blocks ? SC_ENCODING_HEAD_BYTES : (size_t)SC_MIN(w->stream.file->size, (uint64_t)SC_ENCODING_HEAD_BYTES);
+    SC_TRY(resize(w, SC_MAX(w->cap, n)));
+    SC_TRY(w->blocks ? sc_stream_read(&w->stream, w->buf, n, &n) : sc_reader_env_read(w->stream.env, w->stream.file->file, 0, w->buf, n));
+    *ret = (struct sc_str){w->buf, n};
+    return NULL;
+}
+
 static struct sc_error *first_fill(struct sc_window *w, uint64_t off) {
-    if (w->sniffing && off) {
-        const struct sc_reader_env *env = w->stream.env;
-        size_t n = (size_t)SC_MIN(w->stream.file->size, (uint64_t)SC_ENCODING_HEAD_BYTES);
-        SC_TRY(resize(w, SC_MAX(w->cap, n)));
-        SC_TRY(sc_reader_env_read(env, w->stream.file->file, 0, w->buf, n));
-        w->at_end = sc_encoding_sniff(w->sniffing, (struct sc_str){w->buf, n}).n != 0;
-        if (w->at_end)
+    if (w->sniffing && w->sniffing != SC_SNIFF_RAW && (off || w->blocks)) {
+        struct sc_str head;
+        SC_TRY(read_head(w, &head));
+        const struct sc_str other = sc_encoding_sniff(w->sniffing, head);
+        w->at_end = other.n && off;
+        if (other.n && !off)
+            SC_TRY(restart_recoded(w, other));
+        if (other.n)
             return finish_text(w, 0);
     }
     SC_TRY(read_more(w));
-    struct sc_str found = sc_encoding_sniff(off ? SC_SNIFF_NOTHING : w->sniffing, (struct sc_str){w->buf, w->n});
+    struct sc_str found = sc_encoding_sniff(off || w->blocks ? SC_SNIFF_NOTHING : w->sniffing, (struct sc_str){w->buf, w->n});
     if (found.n)
         SC_TRY(restart_recoded(w, found));
     return finish_text(w, 0);
@@ -160,36 +197,49 @@ bool sc_window_line(struct sc_window *w, struct sc_str *ret) {
 struct sc_error *sc_window_open(struct sc_window *w, const struct sc_reader_env *env, struct sc_file_info file,
                                 struct sc_str encoding, struct sc_str sep, uint64_t off, uint64_t len) {
     struct sc_str rest;
-    *w = (struct sc_window){.whole = !sc_window_splittable(file.path, encoding), .cap = FIRST_BYTES, .sep = sep};
+    const bool is_bzip2 = sc_pack_of(file.path) == SC_PACK_BZIP2;
+    *w = (struct sc_window){.cap = FIRST_BYTES, .sep = sep};
+    w->whole = !sc_window_splittable(file.path, encoding) || (is_bzip2 && !off && len >= file.size);
     w->sniffing = sc_sniffing_of(encoding);
     if (w->sniffing)
         encoding = (struct sc_str){0};
-    w->end = w->whole ? UINT64_MAX : off + len;
-    w->base = off - SC_MIN(off, SC_MAX(sep.n, (size_t)1)); /* a record begins behind a line end: the bytes before tell */
-    if (!w->whole && file.size - w->base < w->cap) w->cap = (size_t)(file.size - w->base) + 1; /* a small file is read with its end */
-    SC_TRY(sc_stream_open(env, file, sc_recode_is_utf8(encoding) ? (struct sc_str){0} : encoding, w->base, &w->stream));
+    w->end = w->whole || is_bzip2 ? UINT64_MAX : off + len;
+    w->base = off - SC_MIN(off, lead_bytes(w)); /* a record begins behind a line end: the bytes before tell */
+    if (!w->whole && !is_bzip2 && file.size - w->base < w->cap) w->cap = (size_t)(file.size - w->base) + 1; /* a small file is read with its end */
+    SC_TRY(sc_stream_open(env, file, sc_recode_is_utf8(encoding) ? (struct sc_str){0} : encoding, is_bzip2 ? 0 : w->base, &w->stream));
+    if (is_bzip2 && !w->whole) SC_TRY(sc_bzip2_split_open(env, w->stream.file, off, len, &w->blocks));
     w->buf = malloc(w->cap + SC_WINDOW_SLACK);
     SC_TRY_ALLOC(w->buf);
     SC_TRY(first_fill(w, off));
     if (!off) {
         if (w->n >= 3 && memcmp(w->buf, "\xef\xbb\xbf", 3) == 0) w->at = 3; /* byte order mark */
+        if (w->blocks) w->end = SC_MAX(w->end, w->at + 1); /* the first line is this split's even if no block is */
         return NULL;
     }
     while (!sc_window_line(w, &rest)) { /* of a line that begins in the split before */
-        w->at = w->n - SC_MIN(w->n - w->at, SC_MAX(sep.n, (size_t)1));
+        w->at = w->n - SC_MIN(w->n - w->at, lead_bytes(w));
         SC_TRY(sc_window_fill(w));
     }
     return NULL;
 }
 
 void sc_window_close(struct sc_window *w) {
+    sc_bzip2_split_close(w->blocks);
     sc_stream_close(&w->stream);
     free(w->buf);
     *w = (struct sc_window){0};
 }
 
+/* The splits of a bzip2 file are even, since a small last one would have no block. */
+static uint64_t split_bytes_of(const struct sc_file_info *file) {
+    const uint64_t usual = SC_SIZE(TEXT_SPLIT_BYTES, file->size);
+    if (sc_pack_of(file->path) != SC_PACK_BZIP2) return usual;
+    const uint64_t n = SC_MAX(SC_MIN(file->size / BZIP2_SPLIT_BYTES_MIN, (uint64_t)BZIP2_SPLITS), file->size / usual);
+    return file->size / SC_MAX(n, (uint64_t)1) + 1;
+}
+
 struct sc_error *sc_window_splits(struct sc_arena *a, const struct sc_file_info *file, bool splittable, struct sc_file_facts *ret) {
-    const uint64_t split_bytes = SC_SIZE(TEXT_SPLIT_BYTES, file->size);
+    const uint64_t split_bytes = split_bytes_of(file);
     uint64_t n = splittable ? file->size / split_bytes + (file->size % split_bytes != 0) : file->size != 0;
     struct sc_str path = sc_arena_str(a, file->path);
     ret->splits = n <= UINT32_MAX ? SC_NEW_N(a, struct sc_split, (size_t)n) : NULL;

@@ -9,10 +9,13 @@
 #define SC_WINDOW_SLACK 64u /* zeros behind the last byte */
 #define SC_WINDOW_RECORD_MAX ((size_t)512 << 20)
 
+struct sc_bzip2_split; /* bzip2_split.h */
+
 struct sc_window {
     struct sc_stream stream;
+    struct sc_bzip2_split *blocks; /* for a part of a bzip2 file, read in place of the stream; else NULL */
     bool whole;         /* only readable from the start: one split has it all */
-    bool at_end;        /* the stream has no more */
+    bool at_end;        /* the stream has no more, or none that this split needs */
     uint64_t end;       /* records that begin at this byte of the file or behind it are another split's */
     uint64_t base;      /* file offset of buf[0], in plain bytes */
     char *buf;
@@ -27,7 +30,8 @@ struct sc_window {
 /* Can the file be read from anywhere, so that splits may begin at any byte? */
 bool sc_window_splittable(struct sc_str path, struct sc_str encoding);
 
-/* Stands before the first record that begins at or behind `off`. sep must outlive the window.
+/* Stands before the first record that begins at or behind `off`. sep must outlive the window. In a bzip2 file, off and len count
+ * compressed bytes, and the split's records are those that follow a separator which begins in one of its blocks.
  * `encoding` may be one of the names in encoding.h. */
 struct sc_error *sc_window_open(struct sc_window *w, const struct sc_reader_env *env, struct sc_file_info file,
                                 struct sc_str encoding, struct sc_str sep, uint64_t off, uint64_t len);
