@@ -1,6 +1,5 @@
 /* Operations that choose, order and distribute rows, and keep the columns. */
 #include "roles/common/functions/math/jvm_random.h"
-#include "roles/driver/cache/action.h"
 #include "roles/driver/streaming/query.h"
 #include "step.h"
 #include "java/java.h"
@@ -82,18 +81,36 @@ struct sc_error *sc_plan_offset(struct sc_df_planner *p, const Connect__Offset *
     return NULL;
 }
 
+static struct sc_tree_list columns_of(struct sc_df_planner *p, const struct sc_plan_input *in, uint32_t n) {
+    struct sc_tree_list items = {0};
+    for (uint32_t i = 0; i < n; i++)
+        sc_tree_add(p, &items, sc_tree_column(p, in, i));
+    return items;
+}
+
+static const struct sc_ast_rel *sorted_by_column(struct sc_df_planner *p, const struct sc_plan_input *in,
+                                                 uint32_t column, bool desc) {
+    struct sc_ast_sort *key = SC_TREE_NEW(p, struct sc_ast_sort, 1);
+    if (key)
+        *key = (struct sc_ast_sort){.expr = sc_tree_column(p, in, column), .desc = desc};
+    return sorted(p, sc_tree_filter(p, in->rel, NULL), key, 1, true);
+}
+
+/* A top-N by the rows' places in the result, so each task keeps only its last rows. A pinned row ID would not do: it
+ * orders groups and joined rows by their values, which collect() does not. */
 struct sc_error *sc_plan_tail(struct sc_df_planner *p, const Connect__Tail *m, const struct sc_ast_rel **ret) {
     struct sc_plan_input in;
-    struct sc_plan_rows count;
     SC_TRY(sc_plan_input(p, m->input, &in));
     if (m->limit < 0)
         return SC_ERR(INVALID_LIMIT, {"name", "tail"}, {"expr", SC_F("\"%d\"", m->limit)}, {"v", SC_F("%d", m->limit)});
-    SC_TRY(sc_action_observe(p->session, p->cancel, in.df));
-    SC_TRY(sc_plan_collect(p, sc_tree_project(p, in.rel, SC_TREE_ARGS(SC_CALL(p, "count", sc_tree_star(p)))), &count));
-    int64_t skipped = SC_MAX(count.v[0][0].i - m->limit, 0);
-    if (skipped > INT32_MAX)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tail() of more than 2,147,483,647 rows"});
-    *ret = sc_tree_query(p, (struct sc_ast_query){.body = in.rel, .offset = sc_tree_int(p, (int32_t)skipped)});
+    const uint32_t n = in.schema->n;
+    struct sc_tree_list items = columns_of(p, &in, n);
+    sc_tree_add(p, &items, sc_tree_call(p, "physical row id", NULL, 0));
+    SC_TRY(sc_plan_analyze(p, sc_tree_project(p, in.rel, items.v, items.n), &in));
+    SC_TRY(sc_plan_analyze(p, sc_tree_limit(p, sorted_by_column(p, &in, n, true), m->limit), &in));
+    SC_TRY(sc_plan_analyze(p, sorted_by_column(p, &in, n, false), &in));
+    items = columns_of(p, &in, n);
+    *ret = sc_tree_project(p, in.rel, items.v, items.n);
     return NULL;
 }
 
@@ -109,13 +126,6 @@ struct sc_error *sc_plan_alias(struct sc_df_planner *p, const Connect__SubqueryA
 }
 
 /* ---- samples ---- */
-
-static struct sc_tree_list columns_of(struct sc_df_planner *p, const struct sc_plan_input *in, uint32_t n) {
-    struct sc_tree_list items = {0};
-    for (uint32_t i = 0; i < n; i++)
-        sc_tree_add(p, &items, sc_tree_column(p, in, i));
-    return items;
-}
 
 /* The splits of randomSplit() are disjoint only if each of them sees the rows in the same order. */
 static const struct sc_ast_rel *in_fixed_order(struct sc_df_planner *p, const struct sc_plan_input *in) {

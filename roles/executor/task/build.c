@@ -85,6 +85,17 @@ static bool differs_by_task(const struct sc_plan *p) {
     return differs;
 }
 
+/* Is it a projection that needs partition numbers for nothing but physical row IDs? */
+static bool numbers_physical_rows(const struct sc_plan *p) {
+    bool does = false;
+    for (uint32_t i = 0; p && p->op == SC_OP_PROJECT && i < p->out.n; i++) {
+        const struct sc_expr *e = p->project.exprs[i];
+        if (e->kind == SC_X_CALL && e->fn == SC_F_PHYSICAL_ROW_ID) does = true;
+        else if (!sc_expr_is_deterministic(e)) return false;
+    }
+    return does;
+}
+
 static struct sc_error *add_inflows(struct builder *b, struct sc_pipe *p, const struct tail *to) {
     const struct sc_stage *stage = b->x->spec->stage;
     if (!b->numbers_partitions)
@@ -94,6 +105,7 @@ static struct sc_error *add_inflows(struct builder *b, struct sc_pipe *p, const 
     SC_TRY_ALLOC(p->inflows = SC_NEW_N(&b->x->arena, struct sc_inflow, p->n_ops + 1));
     for (uint32_t i = 0; to; i++, to = to->next) {
         p->inflows[i] = (struct sc_inflow){.confluence = to->confluence, .rank = to->confluence->pipes++};
+        p->inflows[i].follows_task = is_share && b->x->width == 1 && numbers_physical_rows(to->node->plan);
         to->confluence->interleaved |= is_share;
         p->inflows[i].first_stated = to->confluence->stated;
         to->confluence->stated += stated;

@@ -23,6 +23,7 @@ struct sc_inflow {
     uint32_t rank;
     uint64_t first_stated;    /* the stated partitions of the pipelines before it */
     uint32_t last_union;      /* the index of the last inflow from here on that is into a union; else its own */
+    bool follows_task;        /* the operator numbers rows as the stage returns them: by task, and then by pipeline */
     uint64_t first_partition; /* set when the pipeline starts */
 };
 

@@ -89,7 +89,10 @@ static uint64_t number_in(const struct sc_inflow *in, uint64_t partition) {
 static void set_partition(struct chain *c, uint32_t i) {
     if (!c->pipe->inflows)
         return;
-    c->w.partition = number_in(&c->pipe->inflows[i], c->partition);
+    const struct sc_inflow *in = &c->pipe->inflows[i];
+    /* Interleaving the pipelines' own partition numbers would mix their rows. */
+    const bool is_by_task = in->follows_task && in->confluence->has_unstated && in->confluence->pipes > 1;
+    c->w.partition = number_in(in, is_by_task ? c->run->x.spec->index : c->partition);
     c->w.united = number_in(&c->pipe->inflows[c->pipe->inflows[i].last_union], c->partition);
     c->w.partition |= (uint64_t)c->run->x.spec->iteration << SC_ITERATION_SHIFT;
 }
