@@ -1,6 +1,7 @@
 #include "reuse.h"
 
 #include "private.h"
+#include "recursion.h"
 #include "roles/common/plan/explain.h"
 #include "roles/driver/compiler/optimizer/reuse/reuse.h"
 
@@ -14,6 +15,7 @@ static struct sc_error *compute(struct sc_run *x, struct sc_shared_part *part, u
                                        SC_STR_ARG(cte), cte.n ? ")" : "");
     SC_TRY_ALLOC(name);
     SC_TRY(sc_part_estimate(part, &estimate));
+    SC_TRY(sc_run_recursions(x, mode, &part->plan));
     SC_TRY(sc_dataset_new(x->s->env.runner->cache, sc_str_c(name), &estimate->schema, &d));
     d->lineage = SC_LINEAGE_SUBPLAN;
     struct sc_error *e = sc_dataset_read(x, d, part->plan, mode, &part->rows);
@@ -54,16 +56,18 @@ struct sc_error *sc_reuse_optimize(struct sc_run *x, const struct sc_logical *pl
         return sc_optimize(x->a, plan, &x->env, ret);
     bool has_references;
     SC_TRY(sc_share_repeats(x->a, plan, &x->env, x->r->cancel, &shared, &has_references));
-    if (!has_references && shared == plan)
-        return sc_optimize(x->a, plan, &x->env, ret);
+    if (!has_references && shared == plan) {
+        SC_TRY(sc_optimize(x->a, plan, &x->env, ret));
+        return sc_run_recursions(x, mode, ret);
+    }
     struct sc_error *e = compute_parts(x, shared, mode, parts);
     if (e && shared != plan && may_succeed_unshared(e)) {
         sc_error_free(e);
         e = compute_parts(x, plan, mode, parts);
     }
-    if (!e)
-        *ret = parts->all.v[parts->all.n - 1]->plan;
-    return e;
+    SC_TRY(e);
+    *ret = parts->all.v[parts->all.n - 1]->plan;
+    return sc_run_recursions(x, mode, ret);
 }
 
 /* ---- EXPLAIN ---- */

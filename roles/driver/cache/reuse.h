@@ -7,8 +7,8 @@
 struct sc_parts; /* compiler/optimizer/reuse/reuse.h */
 
 /* As sc_optimize, for a plan that sc_datasets_bind has returned. With SC_READ_FILL it runs a job for each shared
- * subplan, and fails with DATASET_LOST if the rows of one are lost meanwhile. `ret_parts` may be NULL. All that is
- * returned lives in the statement's arena. */
+ * subplan and for the iterations of large recursions (recursion.h), and fails with DATASET_LOST if the rows of one are
+ * lost meanwhile. `ret_parts` may be NULL. All that is returned lives in the statement's arena. */
 struct sc_error *sc_reuse_optimize(struct sc_run *x, const struct sc_logical *plan, enum sc_read_mode mode,
                                    const struct sc_logical **ret, const struct sc_parts **ret_parts);
 /* EXPLAIN's sections for the shared subplans; empty if there are none. */

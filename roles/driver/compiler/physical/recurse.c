@@ -1,4 +1,4 @@
-/* WITH RECURSIVE: one task runs all rounds, each a plan for one executor. */
+/* WITH RECURSIVE: one task runs all rounds, each a plan for one executor. Large ones run as jobs (cache/recursion.h). */
 #include "physical.h"
 
 static struct sc_error *part(struct sc_planner *p, const struct sc_logical *n, struct sc_plan **ret) {
