@@ -102,6 +102,11 @@ def test_tail_has_the_last_rows_of_collect(either, query):
     assert df.tail(1)[0].__fields__ == df.columns
 
 
+def test_tail_computes_columns_for_its_own_rows_only(either):
+    df = either.table("t").selectExpr("id", "12 DIV id AS ratio").withColumn("next", F.col("ratio") + 1)
+    assert df.tail(1) == [(ROWS - 1, 0, 1)]
+
+
 TREE = """WITH RECURSIVE r(id, path) {} AS (
           SELECT id, array(id) FROM t UNION ALL
           SELECT t.parent, array_append(path, t.parent) FROM r JOIN t ON r.id = t.id WHERE t.id > 0) """

@@ -34,10 +34,50 @@ static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, ui
     return NULL;
 }
 
+/* A top-N by physical row ID, as tail() is. */
+struct last_rows {
+    const struct sc_logical *limit, *sort;
+    const struct sc_expr *call; /* that makes the ID */
+    struct sc_attr id;
+};
+
+/* The top-N of n, with its columns and the ID. Projections are computed for the chosen rows only. */
+static struct sc_error *last_rows_of(struct sc_opt *o, const struct last_rows *t, const struct sc_logical *n, const struct sc_logical **ret) {
+    if (n->op != SC_L_PROJECT || !sc_logical_is_deterministic(n)) {
+        SC_TRY(sc_opt_extend(o, n, &t->call, &t->id, 1, ret));
+        SC_TRY_ALLOC(*ret = sc_opt_with_children(o, t->sort, ret));
+        SC_TRY_ALLOC(*ret = sc_opt_with_children(o, t->limit, ret));
+        return NULL;
+    }
+    const struct sc_expr **exprs = SC_NEW_N(o->a, const struct sc_expr *, n->n_out + 1);
+    struct sc_attr *out = SC_NEW_N(o->a, struct sc_attr, n->n_out + 1);
+    if (!exprs || !out) return sc_error_no_memory();
+    for (uint32_t i = 0; i < n->n_out; i++) exprs[i] = n->exprs.exprs[i], out[i] = n->out[i];
+    out[n->n_out] = t->id;
+    SC_TRY_ALLOC(exprs[n->n_out] = sc_opt_attr(o->a, &t->id));
+    SC_TRY(last_rows_of(o, t, n->children[0], ret));
+    SC_TRY_ALLOC(*ret = sc_opt_project(o, *ret, exprs, out, n->n_out + 1));
+    return NULL;
+}
+
+/* Leaves *limit as it is unless it is such a top-N, by the last column of a projection. */
+static struct sc_error *push_last_rows(struct sc_opt *o, const struct sc_logical **limit) {
+    const struct sc_logical *sort = (*limit)->op == SC_L_LIMIT ? (*limit)->children[0] : NULL;
+    if (!sort || sort->op != SC_L_SORT || sort->sort.local || sort->sort.n_keys != 1) return NULL;
+    struct sc_logical others = *sort->children[0];
+    if (others.op != SC_L_PROJECT || !others.n_out) return NULL;
+    others.n_out--;
+    const struct last_rows t = {*limit, sort, others.exprs.exprs[others.n_out], others.out[others.n_out]};
+    const struct sc_expr *key = sort->sort.keys->expr;
+    const bool is_by_id = t.call->kind == SC_X_CALL && t.call->fn == SC_F_PHYSICAL_ROW_ID && key->kind == SC_X_COLUMN && key->col == t.id.id;
+    return is_by_id && sc_logical_is_deterministic(&others) ? last_rows_of(o, &t, &others, limit) : NULL;
+}
+
 static struct sc_error *push_limit(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
     (void)ctx;
     *ret = n;
-    return n->op == SC_L_LIMIT ? limited(o, n->children[0], n->limit.limit, n->limit.offset, ret) : NULL;
+    SC_TRY(push_last_rows(o, ret));
+    return *ret == n && n->op == SC_L_LIMIT ? limited(o, n->children[0], n->limit.limit, n->limit.offset, ret) : NULL;
 }
 
 struct sc_error *sc_opt_push_down_limits(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {
