@@ -126,6 +126,12 @@ def test_a_large_recursion_has_the_rows_of_a_single_task(either):
     assert found == either.sql(query).first() and found[0] == TREE_ROWS
 
 
+@pytest.mark.parametrize(("length", "rows"), [(1, 0), (32, ROWS)])
+def test_a_large_recursion_may_end_with_its_anchor(wide, length, rows):
+    parts = f"SELECT text FROM t WHERE length(text) = {length} UNION ALL SELECT text FROM r WHERE text = ''"
+    assert wide.sql(f"WITH RECURSIVE r AS ({parts}) SELECT count(text) FROM r").first()[0] == rows
+
+
 def test_small_limited_and_pinned_recursions_stay_in_one_task(wide):
     small = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 9) SELECT * FROM r"
     endless = "WITH RECURSIVE r(n, s) AS (SELECT id, text FROM t UNION ALL SELECT * FROM r) SELECT * FROM r LIMIT 7000"

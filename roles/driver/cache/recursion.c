@@ -173,7 +173,7 @@ static struct sc_error *iterate(struct recursion *r, const struct sc_logical **l
 
 static struct sc_error *run_if_large(struct walk *w, const struct sc_logical **plan) {
     struct recursion r = {w, *plan};
-    const struct sc_logical *anchor = r.node->children[0], *last;
+    const struct sc_logical *anchor = r.node->children[0], *last = anchor;
     struct sc_logical *all;
     bool has_large_source, has_large_anchor;
     SC_TRY(reads_large_table(w, r.node->children[1], &r.has_large_table));
@@ -182,11 +182,12 @@ static struct sc_error *run_if_large(struct walk *w, const struct sc_logical **p
     if (!r.has_large_table && !has_large_source && !has_large_anchor)
         return NULL;
     SC_TRY(compute(&r, anchor, &last));
-    const struct sc_logical *first = last;
+    if (!rows_of(last))
+        return scan_of(w, last->relation.rel, r.node->out, plan);
     while (last && rows_of(last))
         SC_TRY(iterate(&r, &last));
-    if (r.scans.n < 2)
-        return scan_of(w, (r.scans.n ? r.scans.v[0] : first)->relation.rel, r.node->out, plan);
+    if (r.scans.n == 1)
+        return scan_of(w, r.scans.v[0]->relation.rel, r.node->out, plan);
     SC_TRY(copy_with_children(w, &(struct sc_logical){SC_L_UNION, r.node->n_out, r.node->out}, r.scans.v, r.scans.n,
                               &all));
     *plan = all;
