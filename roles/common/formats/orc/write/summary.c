@@ -4,8 +4,6 @@
 
 #include "roles/common/value/text.h"
 
-#define BOUND_BYTES_MAX 1024u
-
 enum sc_pq_cell sc_orc_cell_of(enum sc_orc_kind kind) {
     switch (kind) {
     case SC_ORC_BOOLEAN:
@@ -58,11 +56,11 @@ bool sc_orc_summary_merge(struct sc_orc_summary *s, enum sc_orc_kind kind, const
 /* Readers take a missing bound for a column of nulls, so one that cannot be shortened is written whole. */
 static void put_string_bound(struct sc_buf *b, const union sc_pq_value *v, bool is_max) {
     static const struct sc_pq_node text = {.logical = SC_PQ_STRING};
-    const union sc_pq_value head = {.s = sc_strv_make(sc_strv_ptr(&v->s), SC_MIN(v->s.n, BOUND_BYTES_MAX + 1))};
+    const union sc_pq_value head = {.s = sc_strv_make(sc_strv_ptr(&v->s), SC_MIN(v->s.n, SC_PQ_BOUND_BYTES + 1))};
     struct sc_arena scratch = {0};
     bool is_exact = true;
     const struct sc_str bound =
-        sc_pq_bound_bytes(&scratch, SC_PQ_C_STR, &text, &head, is_max, BOUND_BYTES_MAX, &is_exact);
+        sc_pq_bound_bytes(&scratch, SC_PQ_C_STR, &text, &head, is_max, SC_PQ_BOUND_BYTES, &is_exact);
     if (is_exact || !bound.p)
         sc_orc_put_bytes(b, is_max ? SC_ORC_MAX : SC_ORC_MIN, sc_strv_str(&v->s));
     else

@@ -127,8 +127,16 @@ void sc_pq_cells_put(struct sc_buf *b, enum sc_pq_cell c, uint32_t width, const 
         return true;                                           \
     }
 
-static bool keep_string(struct sc_arena *a, struct sc_strv *s) {
+static size_t cut(char *p, size_t most, bool is_max, bool text);
+
+static bool can_shorten_maximum(const struct sc_strv *s) {
+    char head[SC_PQ_BOUND_BYTES + 1];
+    return cut(memcpy(head, s->ptr, sizeof head), SC_PQ_BOUND_BYTES, true, true) > 0;
+}
+
+static bool keep_string(struct sc_arena *a, struct sc_strv *s, bool is_max) {
     if (!a || s->n <= SC_STRV_INLINE) return true;
+    if (s->n > SC_PQ_BOUND_BYTES && (!is_max || can_shorten_maximum(s))) s->n = SC_PQ_BOUND_BYTES + 1;
     char *p = sc_arena_alloc(a, s->n);
     if (!p) return false;
     memcpy(p, s->ptr, s->n);
@@ -146,7 +154,7 @@ static bool range_strings(struct sc_pq_range *r, const struct sc_strv *x, uint32
     r->set = true;
     if (new_lo) r->min.s = *lo;
     if (new_hi) r->max.s = *hi;
-    return (!new_lo || keep_string(keep, &r->min.s)) && (!new_hi || keep_string(keep, &r->max.s));
+    return (!new_lo || keep_string(keep, &r->min.s, false)) && (!new_hi || keep_string(keep, &r->max.s, true));
 }
 
 bool sc_pq_range_add(struct sc_pq_range *r, enum sc_pq_cell c, const void *cells, uint32_t n, struct sc_arena *keep) {
@@ -200,8 +208,8 @@ struct sc_str sc_pq_bound_bytes(struct sc_arena *a, enum sc_pq_cell c, const str
     struct sc_buf b = {0};
     *exact = true;
     if (c == SC_PQ_C_STR) {
-        char *p = sc_arena_strndup(a, sc_strv_ptr(&v->s), v->s.n);
-        size_t n = v->s.n;
+        size_t n = v->s.n > most && !leaf->length ? most + 1 : v->s.n;
+        char *p = sc_arena_strndup(a, sc_strv_ptr(&v->s), n);
         if (!p) return (struct sc_str){0};
         if (n > most && !leaf->length) {
             *exact = false;

@@ -7,6 +7,8 @@
 #include "roles/common/formats/parquet/meta/meta.h"
 #include "roles/common/column/vector.h"
 
+#define SC_PQ_BOUND_BYTES 1024u /* of a string in statistics, at most */
+
 enum sc_pq_cell { SC_PQ_C_BOOL, SC_PQ_C_I32, SC_PQ_C_I64, SC_PQ_C_I128, SC_PQ_C_F32, SC_PQ_C_F64, SC_PQ_C_STR, SC_PQ_C_MOMENT /* INT96: microseconds */ };
 
 union sc_pq_value {
@@ -37,7 +39,9 @@ void sc_pq_cells_get(enum sc_pq_cell c, const struct sc_vec *v, const uint32_t *
 /* Appends n values plain-encoded; booleans as bytes. `width`: bytes of a FIXED value. */
 void sc_pq_cells_put(struct sc_buf *b, enum sc_pq_cell c, uint32_t width, const void *cells, uint32_t n);
 
-/* Widens r by n values. Strings that become bounds are copied to `keep` unless that is NULL. False when memory is exhausted. */
+/* Widens r by n values. Strings that become bounds are copied to `keep` unless that is NULL: of a long one
+ * only SC_PQ_BOUND_BYTES + 1 bytes, so it must be written shortened. A maximum that cannot be shortened stays whole. False when memory is
+ * exhausted. */
 bool sc_pq_range_add(struct sc_pq_range *r, enum sc_pq_cell c, const void *cells, uint32_t n, struct sc_arena *keep);
 /* Three-way; not for NaN and INT96. */
 int sc_pq_value_compare(enum sc_pq_cell c, const union sc_pq_value *a, const union sc_pq_value *b);

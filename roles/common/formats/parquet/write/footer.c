@@ -8,8 +8,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/formats/parquet/meta/thrift_out.h"
 
-#define STAT_MAX 1024u  /* bytes of a string in a chunk's statistics */
-#define INDEX_MAX 64u   /* and in the page index, as the Java library has it */
+#define INDEX_MAX 64u /* bytes of a string in the page index, as the Java library has it */
 
 static struct sc_error *keep(struct sc_arena *a, struct sc_buf *b, struct sc_str *ret) {
     *ret = b->failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(char *)b->p, b->n});
@@ -45,6 +44,7 @@ static void put_bounds(struct sc_arena *a, struct sc_buf *b, int *last, int id, 
         struct sc_str s = {0};
         if (r->set) {
             s = sc_pq_bound_bytes(a, (enum sc_pq_cell)c->cell, c->leaf, id == 3 ? &r->max : &r->min, id == 3, INDEX_MAX, &exact);
+            if (!s.p) s = sc_pq_bound_bytes(a, (enum sc_pq_cell)c->cell, c->leaf, id == 3 ? &r->max : &r->min, id == 3, SC_PQ_BOUND_BYTES, &exact);
             if (!s.p) s = sc_pq_bound_bytes(a, (enum sc_pq_cell)c->cell, c->leaf, id == 3 ? &r->max : &r->min, id == 3, SIZE_MAX, &exact);
             b->failed |= !s.p;
         }
@@ -122,9 +122,11 @@ struct sc_error *sc_pq_done_make(struct sc_arena *a, const struct sc_pq_chunk_ou
         if (!lo || sc_pq_value_compare(cell, &r->min, lo) < 0) lo = &r->min;
         if (!hi || sc_pq_value_compare(cell, &r->max, hi) > 0) hi = &r->max;
     }
-    if (lo) ret->min = sc_pq_bound_bytes(a, cell, c->leaf, lo, false, STAT_MAX, &ret->min_exact);
-    if (hi) ret->max = sc_pq_bound_bytes(a, cell, c->leaf, hi, true, STAT_MAX, &ret->max_exact);
-    SC_TRY(column_index(a, c, &ret->column_index));
+    if ((uint32_t)c->leaf->length <= SC_PQ_BOUND_BYTES) { /* a bound of a fixed length cannot be shortened */
+        if (lo) ret->min = sc_pq_bound_bytes(a, cell, c->leaf, lo, false, SC_PQ_BOUND_BYTES, &ret->min_exact);
+        if (hi) ret->max = sc_pq_bound_bytes(a, cell, c->leaf, hi, true, SC_PQ_BOUND_BYTES, &ret->max_exact);
+        SC_TRY(column_index(a, c, &ret->column_index));
+    }
     SC_TRY(offset_index(a, c, ret->data_at, &ret->offset_index));
     return bloom(a, c, &ret->bloom);
 }
