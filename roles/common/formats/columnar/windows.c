@@ -353,9 +353,11 @@ struct sc_error *sc_windows_next(struct sc_scan_windows *w, struct sc_batch **re
         if (!w->rows)
             return NULL;
         const uint64_t contiguous = skip_gap(w);
-        const uint32_t rows = (uint32_t)SC_MIN(contiguous, (uint64_t)(w->batch_rows - w->batch.rows));
+        uint32_t rows = (uint32_t)SC_MIN(contiguous, (uint64_t)(w->batch_rows - w->batch.rows));
         if (!rows)
             continue;
+        if (w->ops->limit_window)
+            SC_TRY(w->ops->limit_window(w, &rows));
         struct sc_batch b;
         const uint64_t first = w->end - w->rows;
         for (uint32_t i = 0; i < n_cols; i++)

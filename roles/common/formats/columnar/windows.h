@@ -14,6 +14,11 @@
 #include "roles/common/formats/scan/stages.h"
 #include "roles/common/formats/snapshot/mapping.h"
 
+#define SC_WINDOW_BYTES ((uint64_t)4 << 20) /* of large values in a window */
+/* Average bytes of a row's value from which a column counts as large. Smaller ones are left out, so that a table of
+ * many ordinary columns keeps full batches. */
+#define SC_LARGE_VALUE_BYTES 256u
+
 struct sc_row_span {
     uint64_t from, to; /* rows of a group */
 };
@@ -50,6 +55,8 @@ struct sc_window_ops {
     bool (*holds_too_much)(struct sc_scan_windows *w);
     /* Narrows the selection of a window that begins at row `first` of the file. Required with `has_deleted_rows`. */
     struct sc_error *(*drop_deleted)(struct sc_scan_windows *w, uint64_t first, struct sc_batch *b);
+    /* Lowers *rows, to no less than 1, if the next so many would take too much memory. May be NULL. */
+    struct sc_error *(*limit_window)(struct sc_scan_windows *w, uint32_t *rows);
 };
 
 struct sc_scan_windows {

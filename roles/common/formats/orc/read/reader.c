@@ -90,7 +90,7 @@ static struct sc_error *bind_columns(struct reader *r) {
     const struct sc_scan *scan = r->w.scan;
     const struct sc_orc_tail *t = r->file->meta;
     const bool is_positional = !r->w.mapping && sc_orc_is_positional(t, scan->options, scan->n_options);
-    uint64_t row_bytes = 1;
+    uint64_t row_bytes = 1, large_bytes = 1;
     if (is_positional)
         SC_TRY(check_width(r));
     r->context.has_namesakes = sc_scan_has_namesakes(r->w.scan);
@@ -103,11 +103,14 @@ static struct sc_error *bind_columns(struct reader *r) {
         if (at < t->nodes->n_children) {
             SC_TRY(sc_orc_column_bind(&r->file_mem, &r->context, t->nodes->children[at], f->type, r->w.cols[i].mapping,
                                       f->name, c));
-            row_bytes += SC_MIN(sc_orc_column_bytes(t, c->id) / SC_MAX(t->rows, (uint64_t)1), BATCH_BYTES);
+            const uint64_t bytes = SC_MIN(sc_orc_column_bytes(t, c->id) / SC_MAX(t->rows, (uint64_t)1), BATCH_BYTES);
+            row_bytes += bytes;
+            large_bytes += bytes >= SC_LARGE_VALUE_BYTES ? bytes : 0;
         }
         sc_windows_bind(&r->w, i, !c->node, c->node && !sc_orc_column_is_flat(c));
     }
-    r->w.batch_rows = (uint32_t)SC_MIN((uint64_t)r->batch_rows, BATCH_BYTES / row_bytes + 1);
+    const uint64_t fit = SC_MIN(BATCH_BYTES / row_bytes, SC_WINDOW_BYTES / large_bytes) + 1;
+    r->w.batch_rows = (uint32_t)SC_MIN((uint64_t)r->batch_rows, fit);
     if (r->w.skips_data && !r->w.has_deleted_rows) /* the statistics count deleted rows too */
         tell_row_filters(r, t);
     return NULL;

@@ -6,6 +6,8 @@
 #include "nulls.h"
 #include "strings.h"
 
+#define SMALL_PAGE_BYTES (64u << 10) /* a writer that makes these limits its pages by bytes, and their rows are short */
+
 struct sc_error *sc_pq_column_init(struct sc_pq_column *c, uint32_t batch) {
     size_t room = sc_round_up(batch, 64);
     c->unpack = sc_pq_unpack_best();
@@ -33,7 +35,7 @@ void sc_pq_column_start(struct sc_pq_column *c, const struct sc_pq_chunk *chunk)
     sc_pq_pages_start(&c->pages, chunk);
     c->rows = chunk->values;
     c->pending = 0;
-    c->left = 0;
+    c->left = c->bytes = 0;
     c->dict_at.body = 0;
     c->dict_ready = false;
 }
@@ -130,6 +132,7 @@ static struct sc_error *load(struct sc_pq_column *c, const struct sc_pq_header *
     SC_TRY(set_values(c, h, page));
     if (c->has_levels && sc_pq_runs_all(&c->levels, h->values, 1)) c->has_levels = false;
     c->left = h->values;
+    c->bytes = h->plain;
     return NULL;
 }
 
@@ -384,6 +387,34 @@ struct sc_error *sc_pq_column_pick(struct sc_pq_column *c, uint32_t n, const uin
     }
     sc_pq_column_skip(c, n);
     return NULL;
+}
+
+/* The header of the next data page; zeroed if there is none. It has usually been read ahead. */
+static struct sc_error *peek(struct sc_pq_column *c, struct sc_pq_header *ret) {
+    const uint64_t pos = c->pages.pos;
+    struct sc_error *e = NULL;
+    bool found = false;
+    while (!e && !found && c->pages.pos < c->pages.end) {
+        e = sc_pq_pages_header(&c->pages, ret);
+        found = ret->values && (ret->kind == SC_PQ_DATA || ret->kind == SC_PQ_DATA_V2);
+    }
+    if (!found) *ret = (struct sc_pq_header){0};
+    c->pages.pos = pos;
+    return e;
+}
+
+struct sc_error *sc_pq_column_limit(struct sc_pq_column *c, uint32_t *rows) {
+    if (c->pending > c->left || c->left - c->pending >= *rows) return NULL;
+    const uint32_t left = c->left - (uint32_t)c->pending;
+    struct sc_pq_header next;
+    SC_TRY(peek(c, &next));
+    if (left && SC_MAX(c->bytes, next.plain) > SC_PQ_HUGE_PAGE_BYTES) *rows = left;
+    else if (next.plain >= SMALL_PAGE_BYTES) *rows = SC_MIN(*rows, left + next.values);
+    return NULL;
+}
+
+bool sc_pq_column_leaves_huge_page(const struct sc_pq_column *c) {
+    return c->bytes > SC_PQ_HUGE_PAGE_BYTES && c->pages.lent && c->pending >= c->left;
 }
 
 /* ---- leaves of nested columns ---- */

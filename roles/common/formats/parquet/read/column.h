@@ -36,6 +36,7 @@ struct sc_pq_column {
     /* The loaded page. */
     uint64_t at;      /* its offset, for messages */
     uint32_t left;    /* rows */
+    uint32_t bytes;   /* uncompressed */
     bool has_levels;  /* some rows may be null */
     uint8_t layout;
     const unsigned char *p, *end;
@@ -55,6 +56,11 @@ void sc_pq_column_free(struct sc_pq_column *c);
 struct sc_error *sc_pq_column_read(struct sc_pq_column *c, uint32_t n, struct sc_pq_out *out);
 /* Moves n rows on and appends the rows sel[] (ascending, below n) to out. */
 struct sc_error *sc_pq_column_pick(struct sc_pq_column *c, uint32_t n, const uint32_t *sel, uint32_t n_sel, struct sc_pq_out *out);
+/* Lowers *rows, to no less than 1, so that reading them needs at most one more page that is not small. Reads only headers, and none after
+ * rows beyond the loaded page were skipped. For a flat column that has rows left. */
+struct sc_error *sc_pq_column_limit(struct sc_pq_column *c, uint32_t *rows);
+/* Would the next row need another page, while a batch refers to a huge one? */
+bool sc_pq_column_leaves_huge_page(const struct sc_pq_column *c);
 /* For leaves of nested columns, which count slots of levels, not rows (levels.h). Loads the next page, whose `left` slots the caller
  * deals with; then so many values of it are to be read (replacing what is in out) or passed over. */
 struct sc_error *sc_pq_column_page(struct sc_pq_column *c);

@@ -3,6 +3,10 @@
 #include "roles/common/formats/parquet/codec/encodings.h"
 #include "strings.h"
 
+/* Operators keep a shared dictionary with their rows, where it is neither counted nor spilled. So it is small, or small for each row. */
+#define SHARED_BYTES_MAX (256u << 10)
+#define SHARED_ROW_BYTES_MAX 256u
+
 static void dict_free(struct sc_dict *d) {
     struct sc_pq_dict *q = SC_CONTAINER_OF(d, struct sc_pq_dict, dict);
     sc_pq_buf_free(&q->raw);
@@ -31,7 +35,10 @@ static bool all_differ(const struct sc_strv *v, uint32_t n) {
 }
 
 bool sc_pq_dict_is_sharable(const struct sc_dict *d, uint64_t rows) {
-    return d->n && d->n <= SC_MAX(rows / 8, (uint64_t)256) && all_differ(d->data, d->n);
+    if (!d->n || d->n > SC_MAX(rows / 8, (uint64_t)256)) return false;
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < d->n; i++) bytes += ((const struct sc_strv *)d->data)[i].n;
+    return (bytes <= SHARED_BYTES_MAX || bytes / SHARED_ROW_BYTES_MAX <= rows) && all_differ(d->data, d->n);
 }
 
 struct sc_error *sc_pq_dict_renew(struct sc_pq_dict **dict) {
@@ -64,6 +71,13 @@ static bool convert(struct sc_pq_dict *d, const struct sc_pq_conv *c, uint32_t n
 struct sc_error *sc_pq_dict_read(struct sc_pq_pages *p, const struct sc_pq_header *h, const struct sc_pq_conv *conv, uint64_t rows,
                                  struct sc_pq_buf *scratch, struct sc_pq_dict **dict) {
     struct sc_pq_page page;
+    if (*dict && h->plain > SC_PQ_HUGE_PAGE_BYTES) { /* it takes the place of the one before, instead of being compared with it */
+        SC_TRY(sc_pq_dict_renew(dict));
+        sc_pq_buf_free(scratch);
+        *scratch = (*dict)->raw;
+        (*dict)->raw = (struct sc_pq_buf){0};
+        (*dict)->raw_n = 0;
+    }
     SC_TRY(sc_pq_pages_load(p, h, scratch, &page));
     struct sc_pq_dict *d = *dict;
     if (d && d->dict.n == h->values && d->raw_n == page.n && memcmp(d->raw.p, page.values, page.n) == 0) return NULL;

@@ -14,6 +14,8 @@
 #include "roles/common/formats/parquet/codec/codec.h"
 #include "roles/common/formats/parquet/meta/meta.h"
 
+#define SC_PQ_HUGE_PAGE_BYTES (4u << 20) /* uncompressed: a column avoids holding two larger pages at once */
+
 enum sc_pq_page_kind { SC_PQ_DATA, SC_PQ_INDEX, SC_PQ_DICTIONARY, SC_PQ_DATA_V2 };
 
 struct sc_pq_header {

@@ -22,6 +22,7 @@ struct column {
     struct sc_pq_nest *nest; /* instead of `file` for a nested column, which is always read for whole windows */
     uint32_t leaf;      /* its chunk in a row group */
     uint32_t node;
+    bool is_long; /* its chunk in this row group has more bytes of strings than a window may */
 };
 
 struct reader {
@@ -42,6 +43,7 @@ struct reader {
     struct sc_split_entry split;
     enum sc_field_lookup lookup;
     bool has_namesakes;
+    uint64_t window_rows; /* that fit SC_WINDOW_BYTES, on this row group's average */
 };
 
 static struct reader *reader_of(struct sc_scan_reader *r) { return SC_CONTAINER_OF(r, struct reader, base); }
@@ -267,6 +269,30 @@ static struct sc_error *look_up(struct reader *r, const struct sc_pq_group *g, s
     return sc_pq_look_up(&r->look_mem, &(struct sc_pq_look){&r->w.env, r->file, r->w.scan, r->places, g->rows}, ret, ret_n);
 }
 
+/* Of the values of a row group that a column gives, roughly. */
+static double column_bytes(const struct column *c, const struct sc_pq_group *g) {
+    if (!c->nest) return (double)g->chunks[c->leaf].plain_bytes;
+    double bytes = 0;
+    for (const struct sc_pq_levels *l = c->nest->leaves; l < c->nest->leaves + c->nest->n_leaves; l++) {
+        const struct sc_pq_chunk *k = &g->chunks[l->leaf];
+        const double leaf = SC_MAX((double)k->plain_bytes, (double)k->values * l->out.size);
+        bytes += leaf >= (double)g->rows * SC_LARGE_VALUE_BYTES ? leaf : 0;
+    }
+    return bytes;
+}
+
+static void weigh_group(struct reader *r, const struct sc_pq_group *g) {
+    double row_bytes = 1;
+    for (uint32_t i = 0; i < r->w.scan->table.n; i++) {
+        const struct sc_window_column *use = &r->w.cols[i];
+        struct column *c = &r->cols[i];
+        const double bytes = use->is_missing || (!use->is_used && !use->is_filtered) ? 0 : column_bytes(c, g);
+        c->is_long = bytes > (double)SC_WINDOW_BYTES && !c->nest && c->file.conv.strings;
+        row_bytes += bytes >= (double)g->rows * SC_LARGE_VALUE_BYTES ? bytes / (double)g->rows : 0;
+    }
+    r->window_rows = (uint64_t)((double)SC_WINDOW_BYTES / row_bytes) + 1;
+}
+
 /* Finds the split's next row group that may have rows; r->w.rows stays 0 when there is none. */
 static struct sc_error *next_group(struct sc_scan_windows *w) {
     struct reader *r = owner_of(w);
@@ -295,6 +321,7 @@ static struct sc_error *next_group(struct sc_scan_windows *w) {
             if (k->values != g->rows) return sc_pq_corrupt(r->file->path, k->off, "the value count of a column chunk does not match the row count of its row group");
             sc_pq_column_start(&c->file, k);
         }
+        weigh_group(r, g);
         sc_windows_start(w, r->next_start - g->rows, (struct sc_row_span){skip, skip + rows}, spans, n_spans);
         break;
     }
@@ -331,8 +358,17 @@ static void release_pages(struct sc_scan_windows *w) {
 
 static bool holds_too_much(struct sc_scan_windows *w) {
     for (uint32_t i = 0; i < w->scan->table.n; i++)
-        if (owner_of(w)->cols[i].file.pages.n_held > MAX_HELD) return true;
+        if (owner_of(w)->cols[i].file.pages.n_held > MAX_HELD || sc_pq_column_leaves_huge_page(&owner_of(w)->cols[i].file)) return true;
     return false;
+}
+
+/* Large values may lie together among many small ones, which only the pages show. */
+static struct sc_error *limit_window(struct sc_scan_windows *w, uint32_t *rows) {
+    struct reader *r = owner_of(w);
+    *rows = (uint32_t)SC_MIN((uint64_t)*rows, r->window_rows);
+    for (struct column *c = r->cols; c < r->cols + w->scan->table.n; c++)
+        if (c->is_long) SC_TRY(sc_pq_column_limit(&c->file, rows));
+    return NULL;
 }
 
 static struct sc_error *drop_deleted(struct sc_scan_windows *w, uint64_t first, struct sc_batch *b) {
@@ -340,7 +376,8 @@ static struct sc_error *drop_deleted(struct sc_scan_windows *w, uint64_t first, 
     return sc_split_entry_drop_deleted(&r->split, &w->env, r->file->path, r->file_rows, first, b);
 }
 
-static const struct sc_window_ops window_ops = {next_group, read_column, read_nested, skip_column, dictionary, release_pages, holds_too_much, drop_deleted};
+static const struct sc_window_ops window_ops = {next_group, read_column, read_nested, skip_column, dictionary, release_pages, holds_too_much, drop_deleted,
+                                                limit_window};
 
 static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch **ret) {
     struct reader *r = reader_of(base);
