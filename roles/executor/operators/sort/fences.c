@@ -14,8 +14,8 @@ struct sc_error *sc_sort_run_begin(struct sc_sort *op, struct sc_sort_run *run, 
     return sc_rows_init(&run->rows, op->layout, &op->node.mem, false);
 }
 
-/* NULL unless key k is a string that lies outside the row. */
-static struct sc_strv *long_key(const struct sc_sort *op, unsigned char *row, uint32_t k) {
+/* NULL unless column k is a string that lies outside the row. */
+static struct sc_strv *long_string(const struct sc_sort *op, unsigned char *row, uint32_t k) {
     const struct sc_rowcol *column = &op->layout->cols[k];
     struct sc_strv *s = (struct sc_strv *)(void *)(row + column->off);
     return column->phys == SC_P_STR && !sc_row_null(column, row) && s->n > SC_STRV_INLINE ? s : NULL;
@@ -24,7 +24,7 @@ static struct sc_strv *long_key(const struct sc_sort *op, unsigned char *row, ui
 static size_t fence_bytes(const struct sc_sort *op, unsigned char *row) {
     size_t bytes = op->layout->row_bytes;
     for (uint32_t k = 0; k < op->n_keys; k++) {
-        const struct sc_strv *s = long_key(op, row, k);
+        const struct sc_strv *s = long_string(op, row, k);
         bytes += s ? s->n : 0;
     }
     return bytes;
@@ -40,7 +40,7 @@ static struct sc_error *add_fence(const struct sc_sort *op, struct sc_sort_run *
     memcpy(copy, row, op->layout->row_bytes);
     char *heap = (char *)copy + op->layout->row_bytes;
     for (uint32_t k = 0; k < op->n_keys; k++) {
-        struct sc_strv *s = long_key(op, copy, k);
+        struct sc_strv *s = long_string(op, copy, k);
         if (!s)
             continue;
         s->ptr = memcpy(heap, s->ptr, s->n);
@@ -48,6 +48,19 @@ static struct sc_error *add_fence(const struct sc_sort *op, struct sc_sort_run *
     }
     SC_TRY_ALLOC(sc_vec_push(&run->fence_mem, &run->fences, ((struct sc_sort_fence){at, copy})));
     return NULL;
+}
+
+/* How many of the rows, at least one, are copied at once. A page ends only between two copies, and a merge needs all
+ * its strings in memory. */
+static uint32_t rows_of_copy(const struct sc_sort *op, unsigned char *const *rows, uint32_t n) {
+    size_t bytes = 0;
+    for (uint32_t c = 0; c < op->layout->n; c++) {
+        for (uint32_t i = 0; op->layout->cols[c].phys == SC_P_STR && i < n; i++) {
+            const struct sc_strv *s = long_string(op, rows[i], c);
+            bytes += s ? s->n : 0;
+        }
+    }
+    return bytes <= SC_PUSH_BYTES || n == 1 ? n : rows_of_copy(op, rows, n / 2);
 }
 
 struct sc_error *sc_sort_run_append(const struct sc_sort *op, struct sc_sort_run *run, unsigned char *const *rows,
@@ -58,14 +71,18 @@ struct sc_error *sc_sort_run_append(const struct sc_sort *op, struct sc_sort_run
         run->next_fence = sc_mix64(sc_sort_position(rows[0])) % run->fence_gap;
     for (; run->fence_gap && run->next_fence < first + n; run->next_fence += run->fence_gap)
         SC_TRY(add_fence(op, run, rows[run->next_fence - first], run->next_fence));
-    return sc_rows_copy(&run->rows, rows, n, copies);
+    for (uint32_t at = 0, k; at < n; at += k) {
+        k = rows_of_copy(op, rows + at, n - at);
+        SC_TRY(sc_rows_copy(&run->rows, rows + at, k, copies));
+    }
+    return NULL;
 }
 
 /* ---- searching ---- */
 
 /* Narrows [*from, *to) as far as the page of its middle row allows. */
-static struct sc_error *search_page(struct sc_rows *rows, sc_sort_precedes *precedes, const void *arg,
-                                    uint64_t range, uint64_t *from, uint64_t *to) {
+static struct sc_error *search_page(struct sc_rows *rows, sc_sort_precedes *precedes, const void *arg, uint64_t range,
+                                    uint64_t *from, uint64_t *to) {
     const uint32_t page = sc_rows_page(rows, *from + (*to - *from) / 2);
     const uint64_t first = rows->pages[page].at;
     uint64_t low = SC_MAX(*from, first), high = SC_MIN(*to, first + rows->pages[page].n);
@@ -81,8 +98,8 @@ static struct sc_error *search_page(struct sc_rows *rows, sc_sort_precedes *prec
     return NULL;
 }
 
-struct sc_error *sc_sort_run_seek(struct sc_sort_run *run, sc_sort_precedes *precedes, const void *arg,
-                                  uint64_t range, uint64_t *ret) {
+struct sc_error *sc_sort_run_seek(struct sc_sort_run *run, sc_sort_precedes *precedes, const void *arg, uint64_t range,
+                                  uint64_t *ret) {
     uint64_t end = run->rows.n;
     *ret = 0;
     for (size_t low = 0, high = run->fences.n; low < high;) {
