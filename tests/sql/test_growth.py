@@ -104,6 +104,22 @@ def large_files():
     expect("long_field", view("csv", "f.csv") + "SELECT length(_c1) FROM t", "2000002\n1\n1")
 
 
+def large_values():
+    """48 strings of 1 MiB that rise. Holding all of them would exceed each bound."""
+    rows = "(SELECT id, concat(lpad(id, 2, '0'), repeat('x', 1048574)) s FROM range(0, 48, 1, 1))"
+    for source in ("parquet", "orc"):
+        script = f"INSERT OVERWRITE DIRECTORY 'big' USING {source} SELECT * FROM {rows};\n" + view(source, "big")
+        script += "SELECT sum(octet_length(s)), left(max(s), 2) FROM t;\n"
+        script += (
+            "SELECT id FROM t WHERE s > concat('47', repeat('x', 2000)) OR s < concat('00', repeat('x', 2000), 'y')"
+        )
+        expect(f"large_{source}", script, f"{48 << 20}\t47\n0\n47", "--driver-memory", "32m", most_mib=56)
+    grouped = f"SELECT k, left(last(s), 2), left(min(s), 2), sum(id) FROM (SELECT *, repeat(id div 99, 13) k FROM {rows}) GROUP BY k"
+    expect("large_states", grouped, "0" * 13 + "\t47\t00\t1128", most_mib=45)
+    numbered = f"SELECT s, monotonically_increasing_id() n FROM (SELECT * FROM {rows} ORDER BY s DESC)"
+    expect("large_sort", f"SELECT left(min_by(s, n), 2) FROM ({numbered})", "47", "--driver-memory", "12m")
+
+
 def long_statements():
     rows = many("({i}, 'n{i}', {i}.5, DATE'2024-01-02')", 40000)
     rows += ", (1L, NULL, 1 + 1, CAST(NULL AS DATE))"
@@ -251,6 +267,6 @@ with tempfile.TemporaryDirectory() as folder:
     os.chdir(folder)
     for group in (wide_tables, large_files, long_statements, or_joins, view_chains, changes_below_views):
         group()
-    for group in (inserts, driver_limit, executor_limit):
+    for group in (large_values, inserts, driver_limit, executor_limit):
         group()
 sys.exit(failures != 0)

@@ -360,7 +360,7 @@ static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum 
         for (uint32_t i = 0; i < n; i++) rows[i] = only;
         SC_TRY(update(s, in, sel, n, m->rows));
     }
-    return NULL;
+    return sc_agg_compact(m, s->table);
 }
 
 /* A state that found no room only says that memory is exhausted: the heap knows more. */

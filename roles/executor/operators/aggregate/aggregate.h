@@ -126,6 +126,9 @@ struct sc_error *sc_agg_merge(struct sc_agg_mover *m, struct sc_groups *into, co
 
 /* Do states that grow (lists, strings that win) take what others need, though no new group asks for a page? Then the groups had better be saved. */
 bool sc_agg_swells(const struct sc_groups *g);
+/* A table of a single group never swells. If its heap is mostly values that min, max, last and the like have replaced, this frees them.
+ * The group's row stays where it is. */
+struct sc_error *sc_agg_compact(struct sc_agg_mover *m, struct sc_groups *g);
 /* How many groups of r, at most `most`, may be copied at once: their states may be long. */
 uint32_t sc_agg_few(const struct sc_rows *r, uint32_t most);
 /* Saves all groups of g and empties it. */

@@ -23,6 +23,7 @@ struct sc_groups {
     bool must_grow;       /* emptying it would not help, so memory is never just tight: it grows or fails */
     int64_t last;         /* owner's: the greatest first key appended … */
     unsigned char *last_row; /* … and its group */
+    size_t compact_bytes; /* owner's: of the rows, when their heap had no garbage; 0: not known */
     uint32_t parts[SC_GROUP_PARTS]; /* rows made here, by part: for those who sort them */
     const struct sc_cancel *cancel; /* making slots for a large table takes seconds; NULL: none */
 };

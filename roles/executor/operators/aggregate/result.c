@@ -347,6 +347,7 @@ static struct sc_error *group_saved(struct result_state *s, struct sc_rows *in, 
             }
         }
         if (!e && finer->level < SC_SPILL_LEVELS && sc_agg_swells(&s->table)) e = sc_agg_save(m, &s->table, finer);
+        if (!e) e = sc_agg_compact(m, &s->table);
     }
     sc_row_cursor_end(&all);
     return e;

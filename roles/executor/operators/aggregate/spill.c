@@ -6,6 +6,7 @@
 
 #define SPARE_BYTES (64 * SC_PAGE_BYTES) /* what the next batches may add to states */
 #define COPY_BYTES ((size_t)8 << 20)
+#define GARBAGE_BYTES ((size_t)4 << 20) /* of replaced values, that a table of one group may keep */
 
 bool sc_agg_swells(const struct sc_groups *g) {
     if (!g->rows.n_heap || g->n < 2 || sc_rows_bytes(&g->rows) < SPARE_BYTES / 4) return false; /* a small table may always grow */
@@ -119,6 +120,44 @@ struct sc_error *sc_agg_merge(struct sc_agg_mover *m, struct sc_groups *into, co
     return e;
 }
 
+static bool has_garbage(const struct sc_aggregate *op, struct sc_groups *g) {
+    if (g->rows.n != 1 || !g->rows.n_heap) return false;
+    for (const struct sc_agg_call *c = op->aggs; c < op->aggs + op->n_aggs; c++)
+        if (c->fn.large || c->fn.agg->fn == SC_F_COLLECT_LIST) return false; /* these need all that they keep */
+    const size_t bytes = sc_rows_bytes(&g->rows);
+    if (!g->compact_bytes) g->compact_bytes = bytes;
+    return bytes > 2 * g->compact_bytes + GARBAGE_BYTES;
+}
+
+/* Makes the only group anew from a copy of its row, with its keys and states in the heap that g has now. */
+static struct sc_error *rebuild(struct sc_agg_mover *m, struct sc_groups *g, unsigned char *copy) {
+    const struct sc_layout *l = g->rows.layout;
+    unsigned char *row = sc_rows_first(&g->rows, 0);
+    memcpy(copy, row, l->row_bytes);
+    for (const struct sc_rowcol *c = l->cols; c < l->cols + l->n; c++) {
+        struct sc_strv *key = (struct sc_strv *)(void *)(row + c->off);
+        if (c->phys == SC_P_STR && !sc_row_null(c, row) && key->n > SC_STRV_INLINE) SC_TRY(sc_rows_keep(&g->rows, key->ptr, key->n, &key->ptr));
+    }
+    memcpy(row + l->tail, g->fresh, g->fresh_bytes);
+    SC_TRY(sc_agg_load(m, &copy, 1, NULL));
+    return sc_agg_merge(m, g, &m->saved.b.cols[m->op->n_groups], NULL, 1, &row);
+}
+
+struct sc_error *sc_agg_compact(struct sc_agg_mover *m, struct sc_groups *g) {
+    if (!has_garbage(m->op, g)) return NULL;
+    unsigned char *copy = malloc(g->rows.layout->row_bytes);
+    SC_TRY_ALLOC(copy);
+    struct sc_rows *r = &g->rows, old = {.heap = r->heap, .n_heap = r->n_heap};
+    r->heap = NULL;
+    r->heap_at = r->heap_end = NULL;
+    r->n_heap = r->cap_heap = r->pages->heap_from = r->pages->heap_to = 0;
+    struct sc_error *e = rebuild(m, g, copy);
+    g->compact_bytes = sc_rows_bytes(r);
+    sc_rows_free(&old);
+    free(copy);
+    return e;
+}
+
 /* Appends the loaded groups in m->saved to their partitions. */
 static struct sc_error *spread(struct sc_agg_mover *m, unsigned char *const *rows, uint32_t n, struct sc_agg_spill *to) {
     const struct sc_aggregate *op = m->op;
@@ -137,6 +176,8 @@ static struct sc_error *spread(struct sc_agg_mover *m, unsigned char *const *row
         for (uint32_t c = 0; c < op->saved->n; c++) SC_TRY(sc_rows_put(r, c, &m->saved.b.cols[c], m->order + from, k, m->to));
         if (sc_mem_is_overdrawn(to->mem->pool)) /* the last pages of all partitions are 8 MiB for each thread, with long states far more */
             sc_agg_spill_seal(to);
+        else if (r->n_heap && r->heap[r->n_heap - 1]->bytes > SC_PAGE_BYTES) /* it was made for one large value */
+            sc_rows_seal(r);
     }
     return NULL;
 }
