@@ -24,6 +24,8 @@ struct thread {
     struct run *run;
     uint32_t number;
     pthread_t id;
+    bool is_joinable;           /* written by the thread that starts it, which has a lower number */
+    struct thread *helper;      /* that it starts as soon as it has released the lock */
     const struct sc_pipe *pipe; /* that it reads morsels of */
     uint64_t morsel;            /* being pushed; NONE between two */
 };
@@ -38,7 +40,7 @@ struct run {
     uint32_t busy; /* threads */
     struct sc_node **finishing; /* sinks with jobs that no thread has taken; room for one a pipeline */
     uint32_t n_finishing;
-    struct thread *thread; /* threads of them, those below `started` run */
+    struct thread *thread; /* threads of them, those below `started` have been called for */
     uint32_t threads, started;
     struct sc_error *error;
 };
@@ -402,10 +404,29 @@ static bool pipe_ready(const struct run *r, const struct sc_pipe *p) {
     return true;
 }
 
-static struct sc_error *start_pipe(struct run *r, struct sc_pipe *p) {
+static void *work(void *thread);
+
+/* Releases the lock when a thread has taken its work, and starts the helper that it called for. */
+static void unlock_to_work(struct run *r, uint32_t thread) {
+    struct thread *t = r->thread[thread].helper;
+    r->thread[thread].helper = NULL;
+    pthread_mutex_unlock(&r->lock);
+    if (!t) return;
+    sigset_t all, old;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are for the caller's threads */
+    t->is_joinable = sc_thread_start(&t->id, SC_ROLE_COMPUTE, work, t) == 0;
+    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    if (t->is_joinable) return;
+    pthread_mutex_lock(&r->lock);
+    r->threads = r->started; /* go on with those there are */
+    pthread_mutex_unlock(&r->lock);
+}
+
+static struct sc_error *start_pipe(struct run *r, struct sc_pipe *p, uint32_t thread) {
     uint64_t n = 0;
     p->state = SC_PIPE_STARTING;
-    pthread_mutex_unlock(&r->lock);
+    unlock_to_work(r, thread);
     struct sc_error *e = p->source->source->start(p->source, &n);
     pthread_mutex_lock(&r->lock);
     SC_TRY(e);
@@ -418,7 +439,7 @@ static struct sc_error *start_pipe(struct run *r, struct sc_pipe *p) {
 
 static struct sc_error *work_pipe(struct run *r, struct sc_pipe *p, uint32_t thread) {
     p->active++;
-    pthread_mutex_unlock(&r->lock);
+    unlock_to_work(r, thread);
     struct sc_error *e = join_pipe(r, p, thread);
     pthread_mutex_lock(&r->lock);
     p->active--;
@@ -431,7 +452,7 @@ static struct sc_error *work_job(struct run *r, struct sc_node *n, uint32_t thre
     uint64_t i = n->run.next_job++;
     if (n->run.next_job == n->run.jobs) r->n_finishing--; /* step takes the last */
     n->run.busy++;
-    pthread_mutex_unlock(&r->lock);
+    unlock_to_work(r, thread);
     struct sc_error *e = sc_cancel_check(&r->x.cancel);
     if (!e) e = n->sink->job(n, &w, n->run.round, i);
     pthread_mutex_lock(&r->lock);
@@ -442,21 +463,11 @@ static struct sc_error *work_job(struct run *r, struct sc_node *n, uint32_t thre
     return finish_sink(r, n);
 }
 
-static void *work(void *thread);
-
 /* One more thread when a second one would find something to do. */
-static void call_help(struct run *r) {
+static void call_help(struct run *r, struct thread *me) {
     if (r->started >= r->threads) return;
-    struct thread *t = &r->thread[r->started];
-    *t = (struct thread){.run = r, .number = r->started, .morsel = NONE};
-    sigset_t all, old;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are for the caller's threads */
-    if (sc_thread_start(&t->id, SC_ROLE_COMPUTE, work, t) == 0)
-        r->started++;
-    else
-        r->threads = r->started; /* go on with those there are */
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    me->helper = &r->thread[r->started];
+    *me->helper = (struct thread){.run = r, .number = r->started++, .morsel = NONE};
 }
 
 /* Drops the ended pipelines at a place of the list. */
@@ -485,9 +496,9 @@ static bool step(struct run *r, struct thread *me, struct sc_error **e) {
         if (!pipe) pipe = p;
     }
     if (!found) return false;
-    if (found > 1) call_help(r);
+    if (found > 1) call_help(r, me);
     r->busy++;
-    *e = job ? work_job(r, job, me->number) : pipe->state == SC_PIPE_WAITING ? start_pipe(r, pipe) : work_pipe(r, pipe, me->number);
+    *e = job ? work_job(r, job, me->number) : pipe->state == SC_PIPE_WAITING ? start_pipe(r, pipe, me->number) : work_pipe(r, pipe, me->number);
     r->busy--;
     return true;
 }
@@ -530,7 +541,8 @@ static struct sc_error *run_threads(struct run *r) {
     r->thread[0] = (struct thread){.run = r, .morsel = NONE};
     r->started = 1;
     work(&r->thread[0]);
-    for (uint32_t i = 1; i < r->started; i++) pthread_join(r->thread[i].id, NULL);
+    for (uint32_t i = 1; i < r->started; i++)
+        if (r->thread[i].is_joinable) pthread_join(r->thread[i].id, NULL);
     return r->error;
 }
 
