@@ -150,3 +150,11 @@ bench-ebpf: all $(BENCH_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready ## the eBPF pro
 bench-width: all $(BUILD)/connect-venv/ready $(BUILD)/tpch-$(SCALE)/ready $(BUILD)/bench-etl-$(SCALE)/ready ## the largest task's and thread's share of ordinary jobs on 16 cores; ONLY='sort-* tpch-q1' WHERE=cluster|local ROWS= SCALE=
 	set -f; $(BUILD)/connect-venv/bin/python tests/bench/bench_width.py $(BIN) $(ONLY) --where $(or $(WHERE),cluster$(comma)local) \
 	    --rows $(or $(ROWS),1000000) --tpch $(BUILD)/tpch-$(SCALE) --etl $(BUILD)/bench-etl-$(SCALE)
+
+.PHONY: bench-locks
+$(BUILD)/bench_locks.so: tests/bench/bench_locks.c
+	$(call say,CC,$@)
+	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -shared -o $@ $< -ldl -lpthread
+bench-locks: $(BIN) $(BUILD)/bench_locks.so ## the longest held mutex's share of ordinary jobs on 16 cores; ONLY='join sort' WHERE=local|cluster ROWS=
+	set -f; python3 tests/bench/bench_locks.py $(BIN) $(BUILD)/bench_locks.so $(ONLY) --where $(or $(WHERE),local$(comma)cluster) \
+	    --rows $(or $(ROWS),10000000)
