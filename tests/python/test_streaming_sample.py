@@ -1,7 +1,7 @@
 """Checkpoints with state of format version 1 stay readable (docs/compatibility.md).
 
-A sample is what two calls of `advance` or `advance_join` left. Neither it nor its query may change; a new format gets
-its own.
+A sample is what two calls of `advance`, `advance_join` or `advance_percentiles` left. Neither it nor its query may
+change; a new format gets its own.
 """
 
 import json
@@ -72,3 +72,30 @@ def advance_named(spark, checkpoint, **rows_per_batch):
 def test_named_sources_continue_from_their_sample_in_another_order(spark, tmp_path):
     checkpoint = shutil.copytree(ROOT / "tests/compat/checkpoint-named", tmp_path / "checkpoint")
     assert advance_named(spark, checkpoint, one=1, three=3) == [(2, 1), (6, 3)]
+
+
+PERCENTILE_ROWS = 300  # of a batch: enough for equal values to be counted
+PERCENTILES = """median(x); percentile(x, array(0.1, 0.9)); median(make_ym_interval(0, int(x)));
+    median(make_dt_interval(int(x))); percentile_disc(0.3) WITHIN GROUP (ORDER BY x);
+    percentile_cont(0.3) WITHIN GROUP (ORDER BY x DESC); percentile_cont(0.7) WITHIN GROUP (ORDER BY make_ym_interval(int(x)))"""
+
+
+def percentiles(numbers):
+    """One group has few rows. The other has many, whose few values rise from batch to batch."""
+    rows = numbers.selectExpr("value % 100 = 0 is_rare", "value % 3 + 10 * (value div 100) x")
+    calls = [F.expr(call).cast("string").alias(f"p{i}") for i, call in enumerate(PERCENTILES.split(";"))]
+    return rows.groupBy("is_rare").agg(*calls)
+
+
+def advance_percentiles(spark, checkpoint):
+    numbers = spark.readStream.format("rate-micro-batch").option("rowsPerBatch", PERCENTILE_ROWS).load()
+    writer = percentiles(numbers).writeStream.format("memory").queryName("percentiles").outputMode("complete")
+    writer.trigger(once=True).start(checkpointLocation=str(checkpoint)).awaitTermination()
+    return sorted(spark.table("percentiles").collect())
+
+
+@pytest.mark.parametrize("sample", ["checkpoint-percentile-values", "checkpoint-percentile-counts"])
+def test_percentiles_continue_from_their_samples(spark, tmp_path, sample):
+    checkpoint = shutil.copytree(ROOT / "tests/compat" / sample, tmp_path / "checkpoint")
+    expected = percentiles(spark.range(3 * PERCENTILE_ROWS).toDF("value"))
+    assert advance_percentiles(spark, checkpoint) == sorted(expected.collect())
