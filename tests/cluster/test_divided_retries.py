@@ -14,7 +14,6 @@ from processes import run_tests
 WORKERS = 3
 SETTINGS = {
     "autoBroadcastJoinThreshold": -1,
-    "files.maxPartitionBytes": "1400k",  # 7 map tasks at least, rounded up to a multiple of the slots
     "adaptive.advisoryPartitionSizeInBytes": "200k",
 }
 FACTS = "(SELECT id, if(id % 4 > 0, 0, id) AS k FROM range(0, 1200000, 1, 72))"
@@ -56,7 +55,9 @@ def an_outer_join_without_keys_starts_over_with_other_random_rows(scratch):
     """The first task of the last stage deletes all shuffle output. Each band is still either matched or padded."""
     _, ask = connect(scratch)
     script = scratch.directory / "lose.sh"
-    script.write_text(f"cd {scratch.directory}; mkdir lost 2>/dev/null && rm worker-*/*/app-*/*/*; exec cat\n")
+    script.write_text(
+        f"cd {scratch.directory}; mkdir lost 2>/dev/null && rm worker-*/*/app-*/*/* && touch lost/all; exec cat\n"
+    )
     bands = "(SELECT id * 1000 AS low FROM range(1200) WHERE rand() < 2)"
     facts = f"(SELECT id, rand() < 0.001 AS chosen FROM {FACTS})"
     joined = f"SELECT low, id FROM {bands} LEFT JOIN {facts} ON id BETWEEN low AND low + 999 AND (chosen OR low < 0)"
@@ -65,7 +66,7 @@ def an_outer_join_without_keys_starts_over_with_other_random_rows(scratch):
     assert (
         ask(f"SELECT count(*), every(n = m OR n = 1), any(m = 0), any(m > 1) FROM ({each});") == ["1200"] + ["true"] * 3
     )
-    assert (scratch.directory / "lost").exists()
+    assert (scratch.directory / "lost/all").exists()
 
 
 if __name__ == "__main__":

@@ -184,21 +184,21 @@ def a_skewed_partition_is_divided(e):
 
 
 def skew_is_divided_on_either_side_and_below_a_union(e):
-    wide = "(SELECT i AS part, md5(word) AS name FROM words UNION ALL SELECT n + 200000, md5(n || '') FROM skewed)"
     few = "(SELECT * FROM skewed WHERE n < 100000)"
     nulls = "(SELECT nullif(part, 7) AS part, n FROM skewed WHERE n < 100000)"
     pairs = "SELECT n + size AS x FROM skewed JOIN parts USING (part)"
     full = "SELECT coalesce(amount, size) FROM items FULL JOIN parts USING (part)"  # shares the shuffle of parts
     queries = (
         f"SELECT /*+ SHUFFLE_HASH(s) */ count(*), sum(n), max(name) FROM {few} s JOIN parts USING (part)",
-        f"SELECT count(*), sum(n), count(name), max(name) FROM {nulls} s LEFT JOIN {wide} w USING (part)",
+        f"SELECT /*+ SHUFFLE_HASH(s) */ count(*), sum(n), count(name) FROM {nulls} s LEFT JOIN parts USING (part)",
         f"SELECT /*+ SHUFFLE_HASH(s) */ count(*), sum(n) FROM {nulls} s ANTI JOIN parts USING (part)",
         f"SELECT count(*), sum(x) FROM ({pairs} UNION ALL SELECT i FROM words UNION ALL {full} UNION ALL {pairs})",
     )
-    for plan in e.plans(*queries, settings=NO_BROADCAST):
+    settings = {**NO_BROADCAST, "spark.sql.adaptive.advisoryPartitionSizeInBytes": "100k"}
+    for plan in e.plans(*queries, settings=settings):
         assert figure(plan, "Exchange SinglePartition", "of skewed partitions") >= 2, plan
     unpreserved = f"SELECT count(*), sum(n) FROM parts LEFT JOIN {few} s USING (part)"
-    assert "skewed partitions" not in e.plan(unpreserved, NO_BROADCAST)
+    assert "skewed partitions" not in e.plan(unpreserved, settings)
 
 
 def a_rebalancing_divides_a_frequent_key(e):
@@ -214,9 +214,10 @@ def a_rebalancing_divides_a_frequent_key(e):
 
 
 def iceberg_divides_a_large_partition(e):
-    def files(name, rows):
+    def files(name, count):
+        rows = f"SELECT 1 p, n FROM skewed WHERE n < {count}"
         return [
-            f"CREATE TABLE lake.db.{name} USING iceberg PARTITIONED BY (p) AS SELECT 1 p, n FROM skewed WHERE n < {rows}",
+            f"CREATE TABLE lake.db.{name} USING iceberg PARTITIONED BY (p) AS {rows}",
             f"SELECT count(*) > 1, sum(record_count) FROM lake.db.{name}.files",
         ]
 
@@ -232,13 +233,14 @@ def iceberg_divides_a_large_partition(e):
 
 def joins_without_keys_divide_the_larger_input(e):
     """Half of the bands match nothing, each is there twice, and some bounds are null."""
-    bands = "(SELECT nullif(part // 2, 3) * 10000 AS low, part // 2 * 10000 + 99 AS high FROM parts WHERE part < 40) b"
+    bands = "(SELECT nullif(part % 20, 3) * 10000 AS low, part % 20 * 10000 + 99 AS high FROM parts WHERE part < 40) b"
+    constants = "(VALUES (5, 9), (5, 9), (-2, -1)) b(low, high)"
     on = "id BETWEEN low AND high"
     totals = "count(*), count(low), sum(high), count(id), sum(id)"
     queries = [f"SELECT {totals} FROM {bands} {kind} JOIN sparse ON {on}" for kind in ("LEFT", "FULL")]
     queries += [f"SELECT low, high FROM {bands} {kind} JOIN sparse ON {on}" for kind in ("SEMI", "ANTI")]
     queries += [
-        f"SELECT low, count(id) FROM sparse RIGHT JOIN (VALUES (5, 9), (5, 9), (-2, -1)) b(low, high) ON {on} GROUP BY low",
+        f"SELECT low, count(id) FROM sparse RIGHT JOIN {constants} ON {on} GROUP BY low",
         f"SELECT {totals} FROM (SELECT * FROM {bands} WHERE high % 100 = 1) FULL JOIN sparse ON {on}",
     ]
     for plan in e.plans(*queries):

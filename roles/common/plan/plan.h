@@ -252,7 +252,7 @@ struct sc_task_sizing {
     uint64_t min_bytes, max_bytes; /* of coalesced shuffle partitions: uncompressed, and as stored */
     bool no_coalescing;            /* a task for each partition */
     bool size_first;               /* coalesce up to max_bytes even if that leaves slots idle */
-    uint32_t skew_input;           /* 1 + the stage whose partitions may each be divided among tasks, by map output; 0: none */
+    uint32_t skew_root;            /* 1 + the id of the operator below which a skewed partition may be divided among tasks; 0: none */
     uint64_t skew_bytes;           /* a partition is skewed above this size; 0: above what a task is meant to read */
     double skew_factor;            /* and above so many times the median */
 };

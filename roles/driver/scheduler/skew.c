@@ -105,7 +105,7 @@ static const struct sc_plan *find_node(const struct sc_plan *n, uint32_t id) {
 
 struct sc_error *sc_skew_find_branches(struct sc_arena *a, const struct job *j, const struct stage *st,
                                        struct sc_skew_branches *ret) {
-    const struct search s = {a, j, st->plan, find_node(st->plan->root, st->plan->sizing.skew_input - 1), ret};
+    const struct search s = {a, j, st->plan, find_node(st->plan->root, st->plan->sizing.skew_root - 1), ret};
     if (!s.top)
         return SC_ERR(INTERNAL_ERROR, {"message", "A stage lacks the operator below which skew is divided."});
     return add_branches(&s, s.top);

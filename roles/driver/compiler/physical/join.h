@@ -35,7 +35,7 @@ struct sc_error *sc_join_resume_exchanges(struct sc_planner *p, struct join *j, 
 /* Adds the exchanges that are still needed. */
 struct sc_error *sc_join_bring_together(struct sc_planner *p, struct join *j);
 
-/* The side of j, which is oriented, to pass to sc_join_divide_larger; -1: the join is not worth that, or not fit. */
+/* The side of j to pass to sc_join_divide_larger, once its build side is chosen; -1: the join is planned as usual. */
 int sc_join_preserved_smaller_side(struct sc_planner *p, const struct join *j);
 /* All that is left of planning the join n. */
 struct sc_error *sc_join_divide_larger(struct sc_planner *p, const struct sc_logical *n, const struct join *j,

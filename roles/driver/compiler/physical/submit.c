@@ -41,11 +41,11 @@ static void allow_skew_division(const struct sc_planner *p, const struct sc_draf
     const struct sc_plan *rebalancing = find_rebalancing(st->root);
     const bool unites = has_union(st->root);
     if (rebalancing || (d->divided_read && !unites)) {
-        st->sizing.skew_input = (rebalancing ? rebalancing : d->divided_read)->id + 1;
+        st->sizing.skew_root = (rebalancing ? rebalancing : d->divided_read)->id + 1;
         st->sizing.skew_bytes = rebalancing ? st->sizing.max_bytes : 0;
         st->sizing.skew_factor = 0;
     } else if ((p->settings.splits_skew || unites) && !sc_physical_is_volatile(st->root)) {
-        st->sizing.skew_input = st->root->id + 1; /* by which the scheduler also finds the branches of a union */
+        st->sizing.skew_root = st->root->id + 1; /* by which the scheduler also finds the branches of a union */
         st->sizing.skew_bytes = p->settings.splits_skew ? st->sizing.skew_bytes : UINT64_MAX;
     }
 }

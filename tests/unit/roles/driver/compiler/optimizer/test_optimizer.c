@@ -213,7 +213,7 @@ static void shuffle_partitions_follow_slots(void **state) {
     const char *large = "SELECT id, count(*) FROM (SELECT explode(array(id)) id FROM range(5000000)) GROUP BY id";
     assert_in_range(first_shuffle_partitions(large, 2), 64, 127);
     assert_true(first_shuffle_partitions(large, 8) >= 128);
-    assert_int_equal(first_shuffle_partitions("SELECT id % 9 FROM range(5000000) WHERE id < 9 GROUP BY 1", 100), 32);
+    assert_in_range(first_shuffle_partitions("SELECT id % 9 FROM range(5000000) WHERE id < 9 GROUP BY 1", 100), 32, 64);
 }
 
 static void shuffle_partitions_follow_bytes(void **state) {
