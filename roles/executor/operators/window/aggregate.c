@@ -22,7 +22,7 @@ static struct sc_error *reader_open(struct sc_winfn_state *s, struct sc_win_read
 static struct sc_error *reader_load(struct sc_winfn_state *s, struct sc_win_reader *r, uint64_t at) {
     const struct sc_sort *sort = &s->range->op->sort;
     unsigned char *const *rows;
-    uint32_t n = (uint32_t)SC_MIN(s->range->n - at, s->cap);
+    uint32_t n = (uint32_t)SC_MIN(SC_MIN(s->range->n - at, s->range->step), s->cap);
     sc_win_let_go(&r->hold);
     SC_TRY(sc_cancel_check(&sort->node.exec->cancel));
     SC_TRY(sc_win_rows(&r->hold, at, n, r->ptrs, &rows));

@@ -143,6 +143,12 @@ static struct sc_error *load_runs(struct sc_win_range *r, struct sc_sort_reader 
     return NULL;
 }
 
+/* Rows in pages stay in memory while they are looked at, so large ones go in small steps. */
+static void set_step(struct sc_win_range *r) {
+    const double bytes = r->rows.layout && r->rows.n_heap ? (double)sc_rows_bytes(&r->rows) : 0;
+    r->step = bytes > SC_PUSH_BYTES ? (uint64_t)((double)r->n * SC_PUSH_BYTES / bytes) + 1 : r->n;
+}
+
 struct sc_error *sc_win_range_load(struct sc_win_range *r, struct sc_sort_reader *from) {
     if (r->bits_bytes) {
         size_t used = SC_MIN((r->n / 64 + 1) * 8, r->bits_bytes);
@@ -152,6 +158,7 @@ struct sc_error *sc_win_range_load(struct sc_win_range *r, struct sc_sort_reader
     r->n = 0;
     SC_TRY(r->op->sort.from_runs ? load_runs(r, from) : load_memory(r, from));
     if (!r->n) return NULL;
+    set_step(r);
     set(r->starts, r->n);
     set(r->peers, r->n);
     return NULL;
@@ -197,6 +204,7 @@ struct sc_error *sc_win_range_join(struct sc_win_range *r, struct sc_window_op *
         if (pieces[i].n && at) SC_TRY(mend_border(r, at));
         sc_win_range_close(&pieces[i]);
     }
+    set_step(r);
     set(r->starts, 0);
     set(r->starts, r->n);
     set(r->peers, r->n);

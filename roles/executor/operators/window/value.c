@@ -21,8 +21,9 @@ struct sc_error *sc_win_value_begin(struct sc_winfn_state *s) {
     void *bits;
     SC_TRY(sc_mem_alloc(mem, s->has_bytes, &bits));
     s->has = bits;
-    for (uint64_t at = 0; at < n; at += s->cap) {
-        uint32_t k = (uint32_t)SC_MIN(n - at, s->cap);
+    const uint64_t step = SC_MIN(s->range->step, s->cap);
+    for (uint64_t at = 0; at < n; at += step) {
+        uint32_t k = (uint32_t)SC_MIN(n - at, step);
         unsigned char *const *rows;
         SC_TRY(sc_win_rows(&s->rows[0], at, k, s->ptrs, &rows));
         for (uint32_t i = 0; i < k; i++)

@@ -115,7 +115,7 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     let_go(s);
     *ret = NULL;
     if (s->at == s->end && !is_sliced(op)) SC_TRY(next_range(s));
-    uint32_t n = (uint32_t)SC_MIN(s->end - s->at, s->out.cap), own = s->out.b.n_cols - op->n_fns;
+    uint32_t n = (uint32_t)SC_MIN(SC_MIN(s->end - s->at, s->range->step), s->out.cap), own = s->out.b.n_cols - op->n_fns;
     if (!n) return NULL;
     SC_TRY(sc_win_rows(&s->hold, s->at, n, s->ptrs, &rows));
     SC_TRY(sc_sort_columns(sort, rows, n, own, &s->out));

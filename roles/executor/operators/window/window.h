@@ -39,6 +39,7 @@ struct sc_window_op {
 struct sc_win_range {
     struct sc_window_op *op;
     uint64_t n;
+    uint64_t step;            /* so many rows may be looked at at once */
     unsigned char **ptrs;     /* in memory … */
     size_t ptrs_bytes;
     struct sc_rows rows;      /* … or in pages */
