@@ -110,7 +110,7 @@ static struct sc_error *cut_at_pieces(struct job *j, const struct stage *st, str
     bool *is_bound = SC_NEW_N(&j->mem, bool, st->n_splits + (size_t)1);
     SC_TRY_ALLOC(is_bound);
     for (const struct sc_task_share *piece = j->shares; piece < j->shares + j->n_shares; piece++)
-        if (piece->skew_root == (uint32_t)(st - j->stages) + 1 && piece->skew_from < piece->skew_to &&
+        if (piece->skew_input == (uint32_t)(st - j->stages) + 1 && piece->skew_from < piece->skew_to &&
             piece->skew_to <= st->n_splits)
             is_bound[piece->skew_from] = is_bound[piece->skew_to] = true;
     *shares = (struct sc_shares){0};
