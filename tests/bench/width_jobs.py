@@ -65,7 +65,9 @@ class Data:
 
     @cached_property
     def tiers(self):
-        return self.store("tiers", self.spark.range(0, 20, 1, 1).selectExpr("id * 5000 AS low", "id * 5000 + 4000 AS high"))
+        return self.store(
+            "tiers", self.spark.range(0, 20, 1, 1).selectExpr("id * 5000 AS low", "id * 5000 + 4000 AS high")
+        )
 
     def as_text(self, kind):
         if not Path(kind).exists():
@@ -187,7 +189,9 @@ JOBS = {
     "sort-union": written(lambda d: by_token(d).union(d.sales.where("day = 1"))),
     "sort-dropDuplicates": written(lambda d: d.sales.orderBy(F.desc("amount")).dropDuplicates(["customer"])),
     "sort-collect_list": written(lambda d: by_token(d).groupBy("customer").agg(F.collect_list("token").alias("l"))),
-    "sort-window": written(lambda d: by_token(d).selectExpr("*", "lag(id) OVER (PARTITION BY customer ORDER BY day) l")),
+    "sort-window": written(
+        lambda d: by_token(d).selectExpr("*", "lag(id) OVER (PARTITION BY customer ORDER BY day) l")
+    ),
     "sort-row-ids": written(lambda d: numbered(by_token(d))),
     "sort-sample": written(lambda d: by_token(d).sample(0.5, 1)),
     "sort-udf": written(lambda d: by_token(d).withColumn("u", F.udf(lambda day: day + 1, "int")("day"))),
@@ -196,8 +200,12 @@ JOBS = {
     "dropDuplicates-uuid": written(lambda d: d.sales.dropDuplicates(["customer", "day"]).selectExpr("*", "uuid() u")),
     "exceptAll": written(lambda d: d.sales.exceptAll(d.sales.where("day = 3"))),
     "window": over("sum(amount) OVER (PARTITION BY customer ORDER BY id) s"),
-    "window-top-k": written("SELECT * FROM (SELECT *, rank() OVER (PARTITION BY agent = 0 ORDER BY token) r FROM sales) WHERE r < 9"),
-    "window-global-top-k": written("SELECT * FROM (SELECT *, row_number() OVER (ORDER BY token) r FROM sales) WHERE r < 9"),
+    "window-top-k": written(
+        "SELECT * FROM (SELECT *, rank() OVER (PARTITION BY agent = 0 ORDER BY token) r FROM sales) WHERE r < 9"
+    ),
+    "window-global-top-k": written(
+        "SELECT * FROM (SELECT *, row_number() OVER (ORDER BY token) r FROM sales) WHERE r < 9"
+    ),
     "window-global-ranks": over("row_number() OVER (ORDER BY token) r, ntile(10) OVER (ORDER BY token) t"),
     "window-global-sum": over("sum(amount) OVER (ORDER BY token) s"),
     "window-global-lag": over("lag(amount) OVER (ORDER BY token) l"),
@@ -213,19 +221,27 @@ JOBS = {
     "tail": on_sales(lambda sales: sales.tail(5)),
     "explode": written("SELECT w, count(*) n FROM sales LATERAL VIEW explode(split(token, 'a')) AS w GROUP BY w"),
     "range-explode": written(
-        lambda d: d.sql(f"SELECT md5(string(n)) m FROM range(0, 1000, 1, 16), explode(sequence(0, {d.rows // 1000})) e(n)")
+        lambda d: d.sql(
+            f"SELECT md5(string(n)) m FROM range(0, 1000, 1, 16), explode(sequence(0, {d.rows // 1000})) e(n)"
+        )
     ),
-    "range-cross-join": written(lambda d: d.sql(f"SELECT md5(string(id + low)) m FROM range(0, {d.rows // 20}, 1, 16), tiers")),
+    "range-cross-join": written(
+        lambda d: d.sql(f"SELECT md5(string(id + low)) m FROM range(0, {d.rows // 20}, 1, 16), tiers")
+    ),
     "join": written(lambda d: d.joined()),
     "join-sample": written(lambda d: d.joined().sample(0.5, 1)),
     "join-row-ids": written(lambda d: numbered(d.joined())),
-    "join-underestimated": written(f"SELECT * FROM sales JOIN customers ON customer = key AND {RARELY_TRUE.format('name')}"),
+    "join-underestimated": written(
+        f"SELECT * FROM sales JOIN customers ON customer = key AND {RARELY_TRUE.format('name')}"
+    ),
     "join-skew": written(lambda d: d.joined("agent")),
     "join-skew-left": written(lambda d: d.joined("agent", "left")),
     "join-skew-cache": written(lambda d: d.joined("agent").cache()),
     "join-skew-union": written(lambda d: d.joined("agent").union(d.joined().where("day = 1"))),
     "join-skew-smaller-side": written("SELECT a.token, b.* EXCEPT (token) FROM sales a JOIN sales b ON a.agent = b.id"),
-    "join-null-keys": written("SELECT a.token, b.* EXCEPT (token) FROM sales a LEFT JOIN sales b ON nullif(a.agent, 0) = b.id"),
+    "join-null-keys": written(
+        "SELECT a.token, b.* EXCEPT (token) FROM sales a LEFT JOIN sales b ON nullif(a.agent, 0) = b.id"
+    ),
     "join-between": written("SELECT * FROM sales LEFT JOIN tiers ON amount BETWEEN low AND high"),
     "join-between-full": written("SELECT * FROM sales FULL JOIN tiers ON amount BETWEEN low AND high"),
     "join-between-small-left": written("SELECT * FROM tiers LEFT JOIN sales ON amount BETWEEN low AND high"),
@@ -233,16 +249,21 @@ JOBS = {
         "WITH RECURSIVE r AS (SELECT id, token, 0 AS n FROM sales UNION ALL "
         "SELECT key, name, n + 1 FROM r JOIN customers ON id = key WHERE n < 2) SELECT * FROM r LIMIT ALL"
     ),
-    "applyInPandas": written(lambda d: d.sales.groupBy(F.expr("customer % 200")).applyInPandas(lambda p: p, d.sales.schema)),
+    "applyInPandas": written(
+        lambda d: d.sales.groupBy(F.expr("customer % 200")).applyInPandas(lambda p: p, d.sales.schema)
+    ),
     "infer-json": called(lambda d: d.as_text("json"), lambda d, path: d.spark.read.json(path)),
     "infer-csv": called(lambda d: d.as_text("csv"), lambda d, path: d.spark.read.csv(path, inferSchema=True)),
-    "infer-json-rdd": called(lambda d: d.spark.sparkContext.textFile(d.as_text("json")), lambda d, rdd: d.spark.read.json(rdd)),
+    "infer-json-rdd": called(
+        lambda d: d.spark.sparkContext.textFile(d.as_text("json")), lambda d, rdd: d.spark.read.json(rdd)
+    ),
     "gzip-file": written(lambda d: d.as_one_file("one.csv.gz", gzip.compress)),
     "bzip2-file": written(lambda d: d.as_one_file("one.csv.bz2", bz2.compress)),
     "delta-merge": statement(copy_as("merged", "delta"), merge_into("merged")),
     "delta-update": statement(copy_as("updated", "delta"), "UPDATE updated SET amount = 0 WHERE day < 9"),
     "delta-delete-vectors": statement(
-        copy_as("deleted", "delta", "TBLPROPERTIES (delta.enableDeletionVectors = true)"), "DELETE FROM deleted WHERE day < 20"
+        copy_as("deleted", "delta", "TBLPROPERTIES (delta.enableDeletionVectors = true)"),
+        "DELETE FROM deleted WHERE day < 20",
     ),
     "delta-optimize": statement(copy_as("compacted", "delta", files=256), "OPTIMIZE compacted"),
     "delta-zorder": statement(copy_as("clustered", "delta"), "OPTIMIZE clustered ZORDER BY (customer, amount)"),
@@ -268,7 +289,9 @@ JOBS = {
     "ml-kmeans": fitted(lambda d: d.features, "clustering", "KMeans", k=8, maxIter=3),
     "ml-als": fitted(
         lambda d: d.sql("SELECT int(customer % 50000) user, int(id % 5000) item, day rating FROM sales"),
-        "recommendation", "ALS", maxIter=2,
+        "recommendation",
+        "ALS",
+        maxIter=2,
     ),
     "ml-auc": called(
         lambda d: d.sql("SELECT amount rawPrediction, double(day % 2) label FROM sales"),

@@ -22,9 +22,9 @@ struct ranges {
     const struct sc_sort_key *keys;
     uint32_t n_keys;
     const struct sc_expr *random; /* a DOUBLE in [0, 1) of each row; NULL: rand() */
-    uint32_t count; /* of partitions, at most */
-    bool are_merged; /* by their sizes, several to a task, so they may be less even */
-    char *order;    /* by key: its sc_key_order_digit */
+    uint32_t count;               /* of partitions, at most */
+    bool are_merged;              /* by their sizes, several to a task, so they may be less even */
+    char *order;                  /* by key: its sc_key_order_digit */
 
     struct sc_arena mem;                  /* of all below */
     SC_VEC(const struct sc_value *) rows; /* the sample: a value for each key */
@@ -140,7 +140,8 @@ static struct sc_error *take_sample(struct ranges *r) {
     SC_TRY(sc_opt_init(&o, r->x->a, &env, r->input));
     SC_TRY(sc_stats_rows(&o, r->input, &estimate));
     int64_t each = SC_MIN(sc_conf_int(env.conf, SC_K_RANGE_SAMPLE_SIZE), SAMPLE_ROWS_MAX);
-    uint64_t size = (uint64_t)SC_MIN(r->are_merged ? (each * r->count + 1) / 2 : each * OVERSAMPLING * r->count, SAMPLE_ROWS_MAX);
+    uint64_t size =
+        (uint64_t)SC_MIN(r->are_merged ? (each * r->count + 1) / 2 : each * OVERSAMPLING * r->count, SAMPLE_ROWS_MAX);
     estimate = SC_MIN(SC_MAX(estimate, 1), (double)INT64_MAX);
     for (;;) {
         double fraction = SC_MIN(ESTIMATE_MARGIN * (double)size / estimate, 1);

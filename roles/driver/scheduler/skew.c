@@ -63,7 +63,8 @@ static bool may_divide(const struct search *s, const struct sc_plan *root, uint3
         return false;
     const uint8_t output = input->plan->output;
     const bool is_unordered = output == SC_OUT_HASH || output == SC_OUT_BROADCAST;
-    return (is_unordered || s->top->op == SC_OP_REPARTITION || s->top->op == SC_OP_READ) && count_reads(root, stage) == 1;
+    return (is_unordered || s->top->op == SC_OP_REPARTITION || s->top->op == SC_OP_READ) &&
+           count_reads(root, stage) == 1;
 }
 
 static struct sc_error *add_inputs(const struct search *s, const struct sc_plan *root, const struct sc_plan *n,

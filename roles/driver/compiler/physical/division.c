@@ -4,10 +4,10 @@
 #include "roles/common/native/bound.h"
 #include "roles/common/native/range_bounds.h"
 
-#define EXTRA_PASSES 4.0 /* dividing costs about as much as so many tasks of the least size take */
+#define EXTRA_PASSES 4.0  /* dividing costs about as much as so many tasks of the least size take */
 #define SKEWED_SHARES 2.0 /* of a slot: a range with more than that is worth dividing */
 #define RANGES_MAX 8192u
-#define KEYS_MAX 32u /* further ones would hardly make the ranges more even */
+#define KEYS_MAX 32u               /* further ones would hardly make the ranges more even */
 #define SAMPLE_ROWS_PER_RANGE 32.0 /* a task gets several ranges, which evens them out */
 #define SAMPLE_BYTES_MAX ((double)(32 << 20))
 #define SAMPLE_SEED 0x5bd1e995
@@ -186,7 +186,8 @@ static struct sc_error *range_by_keys(struct sc_division *d, const struct sc_sor
 static struct sc_error *range_by_task(struct sc_division *d, const struct sc_expr **ret) {
     struct sc_arena *a = d->p->o.a;
     const struct sc_type *t = sc_type_of(SC_T_INT);
-    const double tasks = (double)sc_physical_slots(d->p) + d->rows.bytes / (double)SC_MAX(d->p->settings.sizing.max_bytes, 1u);
+    const double tasks =
+        (double)sc_physical_slots(d->p) + d->rows.bytes / (double)SC_MAX(d->p->settings.sizing.max_bytes, 1u);
     d->n_ranges = (uint32_t)SC_MIN(2 * tasks, (double)RANGES_MAX);
     const struct sc_expr *task = sc_expr_call(a, SC_F_SPARK_PARTITION_ID, t, NULL, 0);
     const struct sc_expr *last = sc_expr_literal(a, t, (struct sc_value){.i = d->n_ranges - 1});

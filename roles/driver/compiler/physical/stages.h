@@ -52,8 +52,8 @@ struct sc_draft {
     bool is_visited;
     bool is_divided; /* its readers share even a single partition among their tasks, by map output (division.h) */
     const struct sc_plan *divided_read; /* its READ of such a draft, once it is submitted; may be NULL */
-    double largest_share; /* as in sc_stage_output, once it has a size */
-    uint32_t number;      /* 1 + its place among the submitted stages; 0: it is not submitted */
+    double largest_share;               /* as in sc_stage_output, once it has a size */
+    uint32_t number;                    /* 1 + its place among the submitted stages; 0: it is not submitted */
 };
 
 struct sc_submissions {

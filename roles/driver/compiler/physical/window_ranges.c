@@ -29,10 +29,10 @@ struct rewrite {
     struct sc_opt *o;
     const struct sc_expr *like; /* has the window's keys */
     int64_t reach;
-    struct columns local;   /* over each range, for all its rows */
-    struct columns totals;  /* likewise, for its edges */
-    struct columns across;  /* over the edges of all ranges */
-    struct columns whole;   /* aggregates of all rows */
+    struct columns local;                       /* over each range, for all its rows */
+    struct columns totals;                      /* likewise, for its edges */
+    struct columns across;                      /* over the edges of all ranges */
+    struct columns whole;                       /* aggregates of all rows */
     const struct sc_expr *edge_row, *edge_rows; /* of `totals`: a row's number in its range, and how many that has */
 };
 
@@ -56,7 +56,8 @@ static bool ends_last(const struct sc_frame_spec *f) {
 static bool takes_whole_ranges(const struct sc_frame_spec *f) {
     if (begins_first(f))
         return ends_last(f) || f->end == SC_BOUND_CURRENT_ROW || (f->rows && (f->end_rows == 0 || f->end_rows == -1));
-    return ends_last(f) && (f->start == SC_BOUND_CURRENT_ROW || (f->rows && (f->start_rows == 0 || f->start_rows == 1)));
+    return ends_last(f) &&
+           (f->start == SC_BOUND_CURRENT_ROW || (f->rows && (f->start_rows == 0 || f->start_rows == 1)));
 }
 
 static bool skips_nulls(const struct sc_expr *e) {
@@ -154,7 +155,8 @@ static const struct sc_expr *choose(struct rewrite *r, const struct sc_expr *whe
 }
 
 static const struct sc_expr *ratio(struct rewrite *r, const struct sc_expr *x, const struct sc_expr *count) {
-    return apply(r, SC_F_DIV, cast(r, x, SC_T_DOUBLE), cast(r, apply(r, SC_F_GREATEST, count, number(r, 1)), SC_T_DOUBLE));
+    return apply(r, SC_F_DIV, cast(r, x, SC_T_DOUBLE),
+                 cast(r, apply(r, SC_F_GREATEST, count, number(r, 1)), SC_T_DOUBLE));
 }
 
 /* The column that has e, which is added unless it is there. */
@@ -164,7 +166,8 @@ static const struct sc_expr *column_of(struct rewrite *r, struct columns *c, con
         at++;
     if (!e)
         return NULL;
-    const struct sc_attr column = {r->o->next_id++, sc_str_c(sc_fn_info((enum sc_fn)e->fn)->name), e->type, e->nullable};
+    const struct sc_attr column = {r->o->next_id++, sc_str_c(sc_fn_info((enum sc_fn)e->fn)->name), e->type,
+                                   e->nullable};
     if (at == c->fns.n && (!sc_vec_push(r->o->a, &c->fns, e) || !sc_vec_push(r->o->a, &c->attrs, column)))
         return NULL;
     return sc_opt_attr(r->o->a, &c->attrs.v[at]);
@@ -247,8 +250,10 @@ static const struct sc_expr *is_at_edge(struct rewrite *r, const struct sc_expr 
 static const struct sc_expr *tile(struct rewrite *r, const struct sc_expr *row, const struct sc_expr *rows,
                                   int64_t tiles) {
     const struct sc_expr *one = number(r, 1), *each = apply(r, SC_F_IDIV, rows, number(r, tiles));
-    const struct sc_expr *n_larger = apply(r, SC_F_MOD, rows, number(r, tiles)), *larger = apply(r, SC_F_ADD, each, one);
-    const struct sc_expr *later = apply(r, SC_F_IDIV, apply(r, SC_F_SUB, row, n_larger), apply(r, SC_F_GREATEST, each, one));
+    const struct sc_expr *n_larger = apply(r, SC_F_MOD, rows, number(r, tiles)),
+                         *larger = apply(r, SC_F_ADD, each, one);
+    const struct sc_expr *later =
+        apply(r, SC_F_IDIV, apply(r, SC_F_SUB, row, n_larger), apply(r, SC_F_GREATEST, each, one));
     const struct sc_expr *is_early = test(r, SC_F_LT, row, apply(r, SC_F_MUL, n_larger, larger));
     return apply(r, SC_F_ADD, choose(r, is_early, apply(r, SC_F_IDIV, row, larger), later), one);
 }
@@ -291,7 +296,8 @@ static const struct sc_expr *carried(struct rewrite *r, const struct sc_expr *e,
         return NULL;
     const struct sc_frame_spec others = !begins_first(&frame) ? rows_after : ends_last(&frame) ? all_rows : rows_before;
     const struct sc_expr *total = over(r, &r->totals, e, all_rows);
-    const struct sc_expr *rest = e->fn == SC_F_COUNT ? carry_count(r, total, others) : carry(r, e->fn, total, others, e);
+    const struct sc_expr *rest =
+        e->fn == SC_F_COUNT ? carry_count(r, total, others) : carry(r, e->fn, total, others, e);
     if (begins_first(&frame) && ends_last(&frame))
         return rest;
     const struct sc_expr *own = over(r, &r->local, e, frame);
@@ -378,10 +384,12 @@ static struct sc_error *plan_edges(struct rewrite *r, const struct sc_logical **
     SC_TRY_ALLOC(*ret = window(r, &r->across, *ret));
     for (size_t i = 0; i < r->across.attrs.n + 2; i++) {
         const bool is_key = i >= r->across.attrs.n;
-        const struct sc_expr *e = !is_key ? sc_opt_attr(r->o->a, &r->across.attrs.v[i])
-                                  : i == r->across.attrs.n ? r->d.range : r->edge_row;
+        const struct sc_expr *e = !is_key                  ? sc_opt_attr(r->o->a, &r->across.attrs.v[i])
+                                  : i == r->across.attrs.n ? r->d.range
+                                                           : r->edge_row;
         SC_TRY_ALLOC(e);
-        const struct sc_attr column = {is_key ? r->o->next_id++ : e->col, is_key ? SC_STR("edge") : e->name, e->type, e->nullable};
+        const struct sc_attr column = {is_key ? r->o->next_id++ : e->col, is_key ? SC_STR("edge") : e->name, e->type,
+                                       e->nullable};
         if (!sc_vec_push(r->o->a, &result.fns, e) || !sc_vec_push(r->o->a, &result.attrs, column))
             return sc_error_no_memory();
     }

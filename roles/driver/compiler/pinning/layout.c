@@ -203,7 +203,8 @@ static const struct sc_expr *sample_key(struct sc_pinner *p, const struct sc_log
  * bounds is chosen by a hash of each row's position or values, so no thread or task has a say in it. */
 static struct sc_error *sort_totally(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *order,
                                      struct sc_pinned *ret) {
-    const bool may_divide = n != p->limited && !sc_logical_any_expr(n, sc_opt_has_subquery) && sc_logical_can_run_again(n);
+    const bool may_divide =
+        n != p->limited && !sc_logical_any_expr(n, sc_opt_has_subquery) && sc_logical_can_run_again(n);
     struct sc_logical_repartition hashing = {.n = 1};
     struct sc_keys ranged = {0};
     SC_TRY(break_ties(p, n->children[0], order, ret));

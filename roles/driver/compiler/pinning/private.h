@@ -9,10 +9,10 @@
 struct sc_pinner {
     struct sc_opt o;
     struct sc_rewriter rewriter;
-    struct sc_map surveys;  /* of lineages, by their address */
-    struct sc_map numbered; /* the order of each shared subplan that has been given one, by its address */
+    struct sc_map surveys;            /* of lineages, by their address */
+    struct sc_map numbered;           /* the order of each shared subplan that has been given one, by its address */
     const struct sc_logical *limited; /* the input of the last limit: if it is a sort, a top-N will replace it */
-    double partition_bytes; /* of source data, for each partition of rows that have none of their own */
+    double partition_bytes;           /* of source data, for each partition of rows that have none of their own */
 };
 
 struct sc_pinned {

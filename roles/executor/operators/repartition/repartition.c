@@ -102,7 +102,8 @@ static bool has_exact_shares(const struct sc_repartition *r) {
 }
 
 static bool are_together(const struct sc_sort *sort, const unsigned char *x, const unsigned char *y) {
-    return sort->n_keys ? !sc_sort_compare(&sort->form, x, y, sort->n_keys) : sc_cutter_morsel(x) == sc_cutter_morsel(y);
+    return sort->n_keys ? !sc_sort_compare(&sort->form, x, y, sort->n_keys)
+                        : sc_cutter_morsel(x) == sc_cutter_morsel(y);
 }
 
 /* A key that has two splitters in a row fills a whole partition, and is thus skewed. */
@@ -206,7 +207,7 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     uint32_t n;
     *ret = NULL;
     SC_TRY(s->op->is_streamed ? take_spilled(s, &rows, &n)
-                                 : sc_sort_reader_take(&s->reader, s->out.cap, rows, NULL, &n));
+                              : sc_sort_reader_take(&s->reader, s->out.cap, rows, NULL, &n));
     if (!n)
         return NULL;
     SC_TRY(sc_sort_columns(sort, rows, n, s->out.b.n_cols, &s->out));

@@ -18,8 +18,8 @@ struct sc_error *sc_sort_run_append(const struct sc_sort *op, struct sc_sort_run
 struct sc_error *sc_sort_run_seek(struct sc_sort_run *run, sc_sort_precedes *precedes, const void *arg, uint64_t range,
                                   uint64_t *ret);
 uint64_t sc_sort_count_fences(const struct sc_sort *op);
-/* (*ret)[i], for 0 < i < n, is the first row of range i of n ranges of about equal size. These rows have only keys and a
- * position, and last as long as the runs. Requires n fences. The array is in op->mem, so one thread may call it. */
+/* (*ret)[i], for 0 < i < n, is the first row of range i of n ranges of about equal size. These rows have only keys and
+ * a position, and last as long as the runs. Requires n fences. The array is in op->mem, so one thread may call it. */
 struct sc_error *sc_sort_choose_splitters(struct sc_sort *op, uint64_t n, const unsigned char ***ret);
 
 #endif

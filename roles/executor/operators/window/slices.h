@@ -18,7 +18,7 @@ struct sc_win_slices {
     struct sc_win_prepared {
         struct sc_arena mem;
         struct sc_winfn_state state;
-    } *prepared; /* by function */
+    } * prepared; /* by function */
 };
 
 /* Gives a window whose functions are made op->slices, and the sink that fills them, if all functions allow that. */
