@@ -278,9 +278,9 @@ def source_code(program):
 def sorted_after(program, name):
     """Rows that are created anew lose their positions, so the steps that would notice sort their input first.
 
-    They sort one partition, since those of orderBy depend on the size and a sample of its input.
+    The limit makes one partition, since those of orderBy depend on the size and a sample of its input.
     """
-    in_order = r"\g<0>.repartition(1).sortWithinPartitions(COLUMNS)"
+    in_order = r"\g<0>.orderBy(COLUMNS).limit(10**6)"
     return {
         own: step._replace(template=re.sub(r"\{0\}|\)(?=\.withColumn)", in_order, step.template))
         if step.is_positional and own != name and name in ending_at(program, own)
