@@ -24,6 +24,12 @@ def shuffled(n):
 CASES = {
     "few_values": (LOCAL, "SELECT median(id % 100) FROM range(7000000)", "49.5"),
     "distinct_values": (LOCAL, f"SELECT median(x) FROM {shuffled(7000001)}", "3500000.0"),
+    "sketches": (
+        LOCAL,
+        "SELECT bround(approx_percentile(x, 0.5) / 1e5), bround(approx_percentile(-x, 0.5) / 1e5), "
+        f"bround(approx_percentile(id, 0.2) / 1e5) FROM {shuffled(7000001)}",
+        "35.0\t-35.0\t14.0",
+    ),
     "groups_that_spill_too": (
         LOCAL,
         "SELECT count(*), max(m) FROM (SELECT median(x) m, count(*) n "

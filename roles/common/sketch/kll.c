@@ -31,6 +31,10 @@ static uint32_t total(uint32_t k, uint32_t levels) {
     return sum;
 }
 
+static void place_levels(struct sc_kll *s) {
+    for (uint32_t l = s->levels, at = 0; s->items && l--; at += s->level[l].n) s->level[l].v = s->items + at;
+}
+
 static struct sc_error *raise_levels(struct sc_kll *s, uint32_t levels, struct sc_agg_heap *heap) {
     if (levels <= s->levels) return NULL;
     if (levels > SC_KLL_LEVELS) return SC_ERR(INTERNAL_ERROR, {"message", "A KLL sketch has too many levels."});
@@ -40,6 +44,7 @@ static struct sc_error *raise_levels(struct sc_kll *s, uint32_t levels, struct s
     s->level = more;
     s->levels = levels;
     s->room = total(s->k, levels);
+    place_levels(s);
     return NULL;
 }
 
@@ -48,22 +53,17 @@ struct sc_error *sc_kll_init(struct sc_kll *s, enum sc_kll_kind kind, uint32_t k
     return raise_levels(s, 1, heap);
 }
 
-static struct sc_error *make_room(struct sc_kll_level *l, uint32_t n, struct sc_agg_heap *heap) {
-    if (n <= l->cap - l->n) return NULL;
-    const size_t cap = SC_MAX(SC_MAX((size_t)l->cap * 2, (size_t)l->n + n), 4u);
+/* For n more items. Only a merge needs more than the capacities add up to. */
+static struct sc_error *make_room(struct sc_kll *s, size_t n, struct sc_agg_heap *heap) {
+    const size_t needed = s->retained + n, usual = 3 * (size_t)s->k + LEAST * SC_KLL_LEVELS;
+    if (needed <= s->cap) return NULL;
+    const size_t cap = SC_MAX(SC_MAX(SC_MIN((size_t)s->cap * 2, needed <= usual ? usual : SIZE_MAX), needed), 4u);
     union sc_kll_item *more = sc_agg_room(heap, cap * sizeof *more);
     SC_TRY_ALLOC(more);
-    if (l->n) memcpy(more, l->v, l->n * sizeof *more);
-    l->v = more;
-    l->cap = (uint32_t)cap;
-    return NULL;
-}
-
-static inline struct sc_error *put(struct sc_kll *s, uint32_t level, union sc_kll_item v, struct sc_agg_heap *heap) {
-    struct sc_kll_level *l = &s->level[level];
-    if (l->n == l->cap) SC_TRY(make_room(l, 1, heap));
-    l->v[l->n++] = v;
-    s->retained++;
+    if (s->retained) memcpy(more, s->items, s->retained * sizeof *more);
+    s->items = more;
+    s->cap = (uint32_t)cap;
+    place_levels(s);
     return NULL;
 }
 
@@ -79,9 +79,15 @@ static struct sc_error *compress(struct sc_kll *s, struct sc_agg_heap *heap) {
         s->random ^= s->random >> 7;
         s->random ^= s->random << 17;
         uint32_t odd = l->n & 1; /* one stays */
-        for (uint32_t i = odd + (s->random >> 40 & 1); i < l->n; i += 2) SC_TRY(put(s, at + 1, l->v[i], heap));
-        s->retained -= l->n - odd;
+        const union sc_kll_item first = l->v[0], *lower = l->v + l->n;
+        union sc_kll_item *to = l->v; /* the end of the next level */
+        for (uint32_t i = odd + (s->random >> 40 & 1); i < l->n; i += 2) *to++ = l->v[i];
+        if (odd) *to++ = first;
+        memmove(to, lower, (size_t)(s->items + s->retained - lower) * sizeof *to);
+        s->retained -= l->n / 2;
+        l[1].n += l->n / 2;
         l->n = odd;
+        place_levels(s);
     }
     return NULL;
 }
@@ -95,7 +101,9 @@ struct sc_error *sc_kll_add(struct sc_kll *s, union sc_kll_item v, struct sc_agg
     if (s->kind != SC_KLL_LONG && isnan(v.d)) return NULL;
     note(s, v, v);
     s->n++;
-    SC_TRY(put(s, 0, v, heap));
+    if (s->retained == s->cap) SC_TRY(make_room(s, 1, heap));
+    s->items[s->retained++] = v;
+    s->level[0].n++;
     return s->retained > s->room ? compress(s, heap) : NULL;
 }
 
@@ -104,9 +112,15 @@ struct sc_error *sc_kll_merge(struct sc_kll *s, const struct sc_kll *other, stru
     note(s, other->min, other->max);
     s->n += other->n;
     SC_TRY(raise_levels(s, other->levels, heap));
+    SC_TRY(make_room(s, other->retained, heap));
+    s->retained += other->retained;
+    union sc_kll_item *end = s->items + s->retained;
     for (uint32_t l = 0; l < other->levels; l++) {
-        SC_TRY(make_room(&s->level[l], other->level[l].n, heap));
-        for (uint32_t i = 0; i < other->level[l].n; i++) SC_TRY(put(s, l, other->level[l].v[i], heap));
+        struct sc_kll_level *own = &s->level[l];
+        end -= own->n + other->level[l].n;
+        memcpy(end + own->n, other->level[l].v, other->level[l].n * sizeof *end);
+        own->v = memmove(end, own->v, own->n * sizeof *end);
+        own->n += other->level[l].n;
     }
     return compress(s, heap);
 }
@@ -243,13 +257,15 @@ bool sc_kll_read(struct sc_arena *a, enum sc_kll_kind kind, struct sc_str s, str
     from[ret->levels] = total(k, ret->levels);
     ret->min = get_item(kind, &r);
     ret->max = get_item(kind, &r);
+    uint64_t items = 0;
     for (uint32_t l = 0; l < ret->levels; l++) {
-        const uint32_t items = from[l + 1] - from[l]; /* modulo 2^32: releases up to 0.3.0 stored overfull sketches, which begin below zero */
-        if (items > sc_get_left(&r)) return false;
-        if ((*ret_no_memory = make_room(&ret->level[l], items, &heap.base) != NULL)) return false;
-        for (uint32_t i = 0; i < items && !r.failed; i++)
-            if ((*ret_no_memory = put(ret, l, get_item(kind, &r), &heap.base) != NULL)) return false;
+        ret->level[l].n = from[l + 1] - from[l]; /* modulo 2^32: releases up to 0.3.0 stored overfull sketches, which begin below zero */
+        items += ret->level[l].n;
     }
+    if (items > sc_get_left(&r) / sizeof(float) || (*ret_no_memory = make_room(ret, items, &heap.base) != NULL)) return false;
+    ret->retained = (uint32_t)items;
+    for (uint32_t l = 0; l < ret->levels; l++)
+        for (uint32_t i = 0; i < ret->level[l].n; i++) ret->level[l].v[i] = get_item(kind, &r);
     unsigned __int128 weight = 0; /* items stand for all values: without one there would be no answer */
     for (uint32_t l = 0; l < ret->levels; l++) weight += (unsigned __int128)ret->level[l].n << l;
     ret->n = n;

@@ -14,8 +14,8 @@ union sc_kll_item {
 
 #define SC_KLL_LEVELS 61u
 struct sc_kll_level {
-    union sc_kll_item *v;
-    uint32_t n, cap;
+    union sc_kll_item *v; /* among the sketch's items */
+    uint32_t n;
 };
 struct sc_kll {
     enum sc_kll_kind kind;
@@ -24,6 +24,8 @@ struct sc_kll {
     uint64_t n, random;
     union sc_kll_item min, max;
     struct sc_kll_level *level; /* in the heap given */
+    union sc_kll_item *items;   /* likewise: the highest level first. Any level may hold nearly all of them, so they share one array */
+    uint32_t cap;
 };
 #define SC_KLL_K 200u
 #define SC_KLL_K_MIN 8
