@@ -147,9 +147,11 @@ bench-ebpf: all $(BENCH_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready ## the eBPF pro
 	$(BENCH_VENV)/bin/python tests/bench/bench_ebpf.py $(BIN) $(BUILD)/tpch-$(SCALE) $(or $(EXECUTORS),2) $(RUNS)
 
 .PHONY: bench-width
-bench-width: all $(BUILD)/connect-venv/ready $(BUILD)/tpch-$(SCALE)/ready $(BUILD)/bench-etl-$(SCALE)/ready ## the largest task's and thread's share of ordinary jobs on 16 cores; ONLY='sort-* tpch-q1' WHERE=cluster|local ROWS= SCALE=
+# At scale 1, most queries of TPC-H end before 16 threads have begun.
+WIDTH_TPCH := $(BUILD)/tpch-$(if $(filter file,$(origin SCALE)),4,$(SCALE))
+bench-width: all $(BUILD)/connect-venv/ready $(WIDTH_TPCH)/ready $(BUILD)/bench-etl-$(SCALE)/ready ## the largest task's and thread's share of ordinary jobs on 16 cores; ONLY='sort-* tpch-q1' WHERE=cluster|local ROWS= SCALE=
 	set -f; $(BUILD)/connect-venv/bin/python tests/bench/bench_width.py $(BIN) $(ONLY) --where $(or $(WHERE),cluster$(comma)local) \
-	    --rows $(or $(ROWS),1000000) --tpch $(BUILD)/tpch-$(SCALE) --etl $(BUILD)/bench-etl-$(SCALE)
+	    --rows $(or $(ROWS),1000000) --tpch $(WIDTH_TPCH) --etl $(BUILD)/bench-etl-$(SCALE)
 
 .PHONY: bench-locks
 $(BUILD)/bench_locks.so: tests/bench/bench_locks.c

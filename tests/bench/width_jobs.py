@@ -29,6 +29,7 @@ SETTINGS = {
 INDIVISIBLE = {
     "gzip-file": "a gzip stream can only be read from its start",
     "limit": "one task counts the rows of a limit",
+    "median": "one task selects the middle value",
 }
 
 
@@ -215,14 +216,16 @@ JOBS = {
     "count-distinct-rollup": written("SELECT day, count(DISTINCT token) a FROM sales GROUP BY ROLLUP (day)"),
     "approx_percentile": written("SELECT approx_percentile(amount, array(0.5, 0.9)) a FROM sales"),
     "median": written("SELECT median(amount) a FROM sales"),
-    "summary": on_sales(lambda sales: sales.drop("token").summary().collect()),
+    # Merging the sketches takes the same time for any number of rows.
+    "summary": on_sales(lambda sales: sales.union(sales).drop("token").summary().collect()),
     "pivot": written(lambda d: d.sales.groupBy("customer").pivot("day", list(range(30))).sum("amount")),
     "limit": written(lambda d: d.sales.limit(d.rows * 3 // 4)),
     "tail": on_sales(lambda sales: sales.tail(5)),
     "explode": written("SELECT w, count(*) n FROM sales LATERAL VIEW explode(split(token, 'a')) AS w GROUP BY w"),
     "range-explode": written(
         lambda d: d.sql(
-            f"SELECT md5(string(n)) m FROM range(0, 1000, 1, 16), explode(sequence(0, {d.rows // 1000})) e(n)"
+            "SELECT md5(string(n)) m FROM range(0, 1000, 1, 16), "
+            f"LATERAL explode(sequence(id, id + {d.rows // 1000})) e(n)"
         )
     ),
     "range-cross-join": written(

@@ -461,6 +461,11 @@ static void values(struct sc_opt *o, const struct sc_logical *n) {
     }
 }
 
+double sc_stats_list_length(const struct sc_expr *list, double if_unknown) {
+    if (list->kind == SC_X_LITERAL) return list->value->null ? 1 : SC_MAX(list->value->n_items, 1u);
+    return list->kind == SC_X_CALL && (list->fn == SC_F_ARRAY || list->fn == SC_F_MAP) ? SC_MAX(list->n_args, 1u) : if_unknown;
+}
+
 static struct sc_error *estimate(struct sc_opt *o, const struct sc_logical *n, double *ret) {
     double in = 0, total = 0, right = 0;
     for (uint32_t i = 0; i < n->n_children; i++) {
@@ -501,7 +506,7 @@ static struct sc_error *estimate(struct sc_opt *o, const struct sc_logical *n, d
             set(o, n->out[i].id, a);
         }
         return NULL;
-    case SC_L_GENERATE: *ret = in * 4; break; /* nothing is known of the lists' lengths */
+    case SC_L_GENERATE: *ret = in * sc_stats_list_length(n->generate.list, 4); break;
     default: break;
     }
     for (uint32_t i = sc_logical_first_own(n); i < n->n_out; i++)

@@ -21,6 +21,7 @@ struct sc_attr_stats {
 /* Rows that n gives, at least 1. Also makes the statistics of its attributes. Results are kept by node. */
 struct sc_error *sc_stats_rows(struct sc_opt *o, const struct sc_logical *n, double *ret);
 double sc_stats_width(const struct sc_type *t); /* bytes of a value, as far as its type tells */
+double sc_stats_list_length(const struct sc_expr *list, double if_unknown); /* of an array or map; at least 1 */
 /* rows × width of the output. */
 struct sc_error *sc_stats_bytes(struct sc_opt *o, const struct sc_logical *n, double *ret);
 /* Never NULL; `known` is false for attributes nobody made statistics for. */

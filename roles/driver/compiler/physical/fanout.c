@@ -6,14 +6,6 @@
 
 #define ROW_BYTES 8.0 /* what a row that is made counts for against the least size of a task */
 
-static double list_length(const struct sc_expr *list) {
-    if (list->kind == SC_X_LITERAL)
-        return list->value->null ? 1 : SC_MAX(list->value->n_items, 1u);
-    if (list->kind == SC_X_CALL && (list->fn == SC_F_ARRAY || list->fn == SC_F_MAP))
-        return SC_MAX(list->n_args, 1u);
-    return INFINITY; /* nothing bounds it, so the program's own partitions are the best guess */
-}
-
 /* *ret is 0 for the input that will be built, which gains nothing from tasks. */
 static struct sc_error *of_join(struct sc_planner *p, const struct sc_logical *join, int side, double *ret) {
     const struct sc_logical *input = join->children[side], *other = join->children[1 - side];
@@ -48,7 +40,7 @@ struct sc_error *sc_fanout_descend(struct sc_planner *p, const struct sc_logical
     else if (parent->op == SC_L_JOIN)
         SC_TRY(of_join(p, parent, (int)at, &factor));
     else if (parent->op == SC_L_GENERATE)
-        factor = list_length(parent->generate.list);
+        factor = sc_stats_list_length(parent->generate.list, INFINITY); /* the stated partitions are the best guess */
     else if (parent->op == SC_L_EXPAND)
         factor = parent->expand.n_sets;
     else if (parent->op == SC_L_UNION || sc_logical_keeps_layout(parent))
