@@ -47,7 +47,7 @@ def all_checks(seed):
         yield make(f"fuzz-{group[0]}-to-{group[-1]}", "fuzz", f"FUZZ={' '.join(group)}")
     for part in "files", "delta", "iceberg", "catalogs":
         yield make(f"sweep-{part}", "sweep", f"ONLY={part}", f"SWEEP_SECONDS={RANDOM_SECONDS}", f"SEED={seed}")
-    yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds"])
+    yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds", "bench-width"])
     yield make("sim", "sim", "SEEDS=1000")
     yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")
     yield from (make(f"package-{name}", name) for name in ("deb", "wheel"))
