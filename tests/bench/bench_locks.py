@@ -32,7 +32,8 @@ MASTERS = {"local": "local[16]", "cluster": f"local-cluster[{EXECUTORS},16,2048]
 HEADER, SLOT = struct.Struct("2Q"), struct.Struct("6Q")  # as in bench_locks.c
 MANY_THREADS = 2**64 - 1
 
-ROWS = """SELECT id, pmod(hash(id), 1000000) k, id % 1000 g, hash(id, 1) / 7 x, concat('customer number ', hash(id, 2)) s
+ROWS = """SELECT id, pmod(hash(id), 1000000) k, id % 1000 g, hash(id, 1) / 7 x,
+    concat('customer number ', hash(id, 2)) s
     FROM range(0, {rows}, 1, 64)"""
 JOBS = {
     "aggregate": "SELECT sum(n), max(m) FROM (SELECT count(*) n, max(upper(s)) m, avg(x) FROM t GROUP BY g)",

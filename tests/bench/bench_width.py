@@ -8,7 +8,8 @@ Each job of width_jobs.py runs on 16 executors of one core, and on local[16] wit
   largest   the CPU time of the largest task, or on local[16] of the busiest thread, over that of the job
   driver    the driver's CPU time, over that of the job
 
-An even share is 6 %. The status is 1 if a job fails, or if `largest` or `driver` exceeds 20 % although it can be divided.
+An even share is 6 %. The status is 1 if a job fails, or if `largest` or `driver` exceeds 20 % and the job is not listed
+as serial.
 """
 
 import argparse

@@ -226,7 +226,8 @@ def test_a_divided_window_survives_the_loss_of_an_executor(wide, wide_server, re
 
 # ---- one machine, with less memory than rows ----
 
-SPILLED = "SELECT id, hash(id) % 3000 AS k, if(id % 4 = 0, id, 0) AS hot, repeat(string(id), 12) AS text FROM range(0, 500000, 1, 20)"
+SPILLED = """SELECT id, hash(id) % 3000 AS k, if(id % 4 = 0, id, 0) AS hot, repeat(string(id), 12) AS text
+    FROM range(0, 500000, 1, 20)"""
 
 
 @pytest.fixture(scope="module")
@@ -253,7 +254,8 @@ def test_spilled_runs_are_merged_by_several_threads(tight, tmp_path):
 
 
 def test_a_spilled_window_keeps_its_partitions_whole(tight):
-    numbered = f"SELECT k, row_number() OVER w AS n, lag(text) OVER w AS t FROM ({SPILLED}) WINDOW w AS (PARTITION BY k ORDER BY id)"
+    numbered = f"""SELECT k, row_number() OVER w AS n, lag(text) OVER w AS t FROM ({SPILLED})
+        WINDOW w AS (PARTITION BY k ORDER BY id)"""
     counted = tight.sql(f"SELECT max(n) AS most, count(*) AS n, count(t) AS lagged FROM ({numbered}) GROUP BY k")
     assert counted.where("most = n AND lagged = n - 1").agg(F.sum("n")).first()[0] == 500000
 

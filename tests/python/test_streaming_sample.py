@@ -77,7 +77,8 @@ def test_named_sources_continue_from_their_sample_in_another_order(spark, tmp_pa
 PERCENTILE_ROWS = 300  # of a batch: enough for equal values to be counted
 PERCENTILES = """median(x); percentile(x, array(0.1, 0.9)); median(make_ym_interval(0, int(x)));
     median(make_dt_interval(int(x))); percentile_disc(0.3) WITHIN GROUP (ORDER BY x);
-    percentile_cont(0.3) WITHIN GROUP (ORDER BY x DESC); percentile_cont(0.7) WITHIN GROUP (ORDER BY make_ym_interval(int(x)))"""
+    percentile_cont(0.3) WITHIN GROUP (ORDER BY x DESC);
+    percentile_cont(0.7) WITHIN GROUP (ORDER BY make_ym_interval(int(x)))"""
 
 
 def percentiles(numbers):

@@ -114,7 +114,8 @@ def large_values():
             "SELECT id FROM t WHERE s > concat('47', repeat('x', 2000)) OR s < concat('00', repeat('x', 2000), 'y')"
         )
         expect(f"large_{source}", script, f"{48 << 20}\t47\n0\n47", "--driver-memory", "32m", most_mib=56)
-    grouped = f"SELECT k, left(last(s), 2), left(min(s), 2), sum(id) FROM (SELECT *, repeat(id div 99, 13) k FROM {rows}) GROUP BY k"
+    keyed = f"(SELECT *, repeat(id div 99, 13) k FROM {rows})"
+    grouped = f"SELECT k, left(last(s), 2), left(min(s), 2), sum(id) FROM {keyed} GROUP BY k"
     expect("large_states", grouped, "0" * 13 + "\t47\t00\t1128", most_mib=45)
     numbered = f"SELECT s, monotonically_increasing_id() n FROM (SELECT * FROM {rows} ORDER BY s DESC)"
     expect("large_sort", f"SELECT left(min_by(s, n), 2) FROM ({numbered})", "47", "--driver-memory", "12m")

@@ -39,7 +39,8 @@ CASES = {
     "states_cross_a_shuffle": (
         CLUSTER,
         f"SELECT x % 2, count(*), min_by(x, id), median(x), {DISC}, percentile(x DIV 8, array(0, 1)), "
-        f"size(collect_list(IF(x < 9, x, NULL))) FROM {shuffled(800000)} WHERE x > 1 OR id = 0 GROUP BY 1 HAVING min(x) = 0",
+        f"size(collect_list(IF(x < 9, x, NULL))) FROM {shuffled(800000)} "
+        "WHERE x > 1 OR id = 0 GROUP BY 1 HAVING min(x) = 0",
         "0\t400000\t0\t399999.0\t600000.0\t[0.0,99999.0]\t5",
     ),
 }

@@ -1,5 +1,6 @@
 #include "store.h"
 
+/* NOLINTNEXTLINE(misc-redundant-expression) */
 _Static_assert(SC_AGG_BLOCK_BYTES == SC_PAGE_BYTES, "a block is a page of the size that is recycled");
 
 static struct sc_page_store *of(struct sc_agg_store *base) {
