@@ -44,7 +44,7 @@ static uint32_t tasks_before(const struct stage *st, uint32_t split) {
     return low;
 }
 
-/* The maps of its input end where the piece does (sc_shares_of_splits). False: it is no piece of this job. */
+/* The maps of its input end where the piece does (sc_shares_of_splits). False: it is not a piece of this job. */
 static bool repeat_piece(const struct job *j, const struct sc_task_share *share, struct task *t) {
     t->piece = (struct skew_piece){share->union_branch, share->skew_input};
     if (!share->skew_input) return true;

@@ -66,7 +66,7 @@ static inline struct sc_error *sc_multiset_add(struct sc_multiset *s, double val
 
 void sc_multiset_copy_buffer(const struct sc_multiset *s, void *to); /* n_buffered doubles */
 
-/* These return bytes in f->heap. Without f->store the blocks are left out. p is NULL when memory is exhausted. */
+/* These return bytes in f->heap. Without f->store the blocks are left out. p is NULL when out of memory. */
 struct sc_str sc_multiset_save(const struct sc_agg_fn *f, const struct sc_multiset *s, bool may_be_plain);
 struct sc_error *sc_multiset_save_block(const struct sc_agg_fn *f, const struct sc_multiset_block *b,
                                         struct sc_str *ret);
