@@ -120,6 +120,8 @@ const struct sc_logical *sc_opt_limit(struct sc_opt *o, const struct sc_logical 
 const struct sc_logical *sc_opt_empty(struct sc_opt *o, const struct sc_logical *like); /* no rows, the output of `like` */
 /* `n` over other children; the output is derived anew where it comes from them. */
 const struct sc_logical *sc_opt_with_children(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *const *children);
+/* Replaces *plan by a copy of `node` over it, with its columns. */
+struct sc_error *sc_opt_put_above(struct sc_opt *o, struct sc_logical node, const struct sc_logical **plan);
 bool sc_opt_passes_on(const struct sc_logical *n); /* a projection that only leaves columns out */
 bool sc_opt_same_out(const struct sc_logical *a, const struct sc_logical *b); /* same attributes in the same order */
 /* Gives `n` the output of `like`, by a projection when it differs. Attributes of `like` must be in n's output. */

@@ -172,6 +172,19 @@ const struct sc_logical *sc_opt_window(struct sc_opt *o, const struct sc_logical
     return window_out(o, x, own) ? x : NULL;
 }
 
+struct sc_error *sc_opt_put_above(struct sc_opt *o, struct sc_logical node, const struct sc_logical **plan) {
+    struct sc_logical *n = SC_NEW(o->a, struct sc_logical);
+    SC_TRY_ALLOC(n);
+    *n = node;
+    n->n_out = (*plan)->n_out;
+    n->out = (*plan)->out;
+    n->n_children = 1;
+    SC_TRY_ALLOC(n->children = SC_NEW(o->a, const struct sc_logical *));
+    n->children[0] = *plan;
+    *plan = n;
+    return NULL;
+}
+
 static bool same_output(const struct sc_logical *a, const struct sc_logical *b) { return a->out == b->out && a->n_out == b->n_out; }
 
 const struct sc_logical *sc_opt_with_children(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *const *children) {

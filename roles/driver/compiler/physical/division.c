@@ -31,24 +31,11 @@ bool sc_division_is_due(const struct sc_planner *p, const struct sc_frag *f, dou
 
 /* ---- plans over the leaf ---- */
 
-static struct sc_error *put_above(struct sc_arena *a, struct sc_logical node, const struct sc_logical **plan) {
-    struct sc_logical *n = SC_NEW(a, struct sc_logical);
-    SC_TRY_ALLOC(n);
-    *n = node;
-    n->n_out = node.out ? node.n_out : (*plan)->n_out;
-    n->out = node.out ? node.out : (*plan)->out;
-    n->n_children = 1;
-    SC_TRY_ALLOC(n->children = SC_NEW(a, const struct sc_logical *));
-    n->children[0] = *plan;
-    *plan = n;
-    return NULL;
-}
-
 /* The leaf is a Pin, since nothing looks through one, and its columns keep their statistics. */
 static struct sc_error *set_leaf(struct sc_division *d, const struct sc_logical *input, const struct sc_frag *f) {
     d->rows = *f;
     d->leaf = input;
-    return put_above(d->p->o.a, (struct sc_logical){.op = SC_L_PIN}, &d->leaf);
+    return sc_opt_put_above(&d->p->o, (struct sc_logical){.op = SC_L_PIN}, &d->leaf);
 }
 
 struct sc_error *sc_division_begin(struct sc_planner *p, const struct sc_logical *input, const struct sc_frag *f,
@@ -103,7 +90,7 @@ struct sc_error *sc_division_join(struct sc_division *d, enum sc_join_type type,
                                   const struct sc_expr *condition, const struct sc_logical **plan) {
     const struct sc_logical hint = {.op = SC_L_HINT, .hint = {SC_JOIN_HINT_BROADCAST, "BROADCAST"}};
     SC_TRY_ALLOC(small);
-    SC_TRY(put_above(d->p->o.a, hint, &small));
+    SC_TRY(sc_opt_put_above(&d->p->o, hint, &small));
     SC_TRY_ALLOC(*plan = sc_opt_join(&d->p->o, type, *plan, small, condition));
     return NULL;
 }
@@ -144,23 +131,28 @@ static struct sc_error *plan_sample(struct sc_division *d, const struct sc_expr 
     SC_TRY_ALLOC(chosen);
     SC_TRY_ALLOC(*ret = sc_opt_filter(o, d->leaf, &chosen, 1));
     SC_TRY_ALLOC(*ret = sc_opt_project(o, *ret, &key, &column, 1));
-    return put_above(o->a, (struct sc_logical){.op = SC_L_REPARTITION, .repartition = {.n = 1, .is_implicit = true}},
-                     ret);
+    return sc_opt_put_above(
+        o, (struct sc_logical){.op = SC_L_REPARTITION, .repartition = {.n = 1, .is_implicit = true}}, ret);
 }
 
 static struct sc_error *plan_bounds(struct sc_division *d, const struct sc_expr *key, const struct sc_logical **ret) {
     struct sc_opt *o = &d->p->o;
-    struct sc_logical bounds = {.op = SC_L_NATIVE, .n_out = 1, .out = SC_NEW(o->a, struct sc_attr)};
+    struct sc_logical *bounds = SC_NEW(o->a, struct sc_logical);
+    const struct sc_logical **sample = SC_NEW(o->a, const struct sc_logical *);
+    struct sc_attr *out = SC_NEW(o->a, struct sc_attr);
     struct sc_buf model = {0};
-    SC_TRY_ALLOC(bounds.out);
-    SC_TRY(plan_sample(d, key, ret));
-    *bounds.out = (struct sc_attr){o->next_id++, SC_STR("bounds"), sc_type_of(SC_T_BINARY), true};
+    if (!bounds || !sample || !out)
+        return sc_error_no_memory();
+    SC_TRY(plan_sample(d, key, sample));
+    *out = (struct sc_attr){o->next_id++, SC_STR("bounds"), sc_type_of(SC_T_BINARY), true};
+    *bounds = (struct sc_logical){SC_L_NATIVE, 1, out, 1, sample};
     sc_put_varint(&model, d->n_ranges);
     if (!model.failed)
-        bounds.native = sc_native_bind(o->a, &sc_native_range_bounds, (struct sc_str){(char *)model.p, model.n});
+        bounds->native = sc_native_bind(o->a, &sc_native_range_bounds, (struct sc_str){(char *)model.p, model.n});
     sc_buf_free(&model);
-    SC_TRY_ALLOC(bounds.native.p);
-    return put_above(o->a, bounds, ret);
+    SC_TRY_ALLOC(bounds->native.p);
+    *ret = bounds;
+    return NULL;
 }
 
 /* Joins *plan with the bounds. */

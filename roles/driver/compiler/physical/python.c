@@ -185,31 +185,15 @@ static struct sc_error *map_in_barrier(struct sc_planner *p, const struct sc_log
 /* ---- the rows of a function of groups; partitions and order are added only here, so that no rule can undo them ----
  */
 
-/* Puts a copy of `node` above *plan, with the same columns. */
-static struct sc_error *put_above(struct sc_planner *p, struct sc_logical node, const struct sc_logical **plan) {
-    struct sc_logical *copy = SC_NEW(p->o.a, struct sc_logical);
-    const struct sc_logical **child = SC_NEW(p->o.a, const struct sc_logical *);
-    if (!copy || !child)
-        return sc_error_no_memory();
-    *child = *plan;
-    *copy = node;
-    copy->n_out = (*plan)->n_out;
-    copy->out = (*plan)->out;
-    copy->n_children = 1;
-    copy->children = child;
-    *plan = copy;
-    return NULL;
-}
-
 static struct sc_error *repartition(struct sc_planner *p, uint8_t how, uint32_t count, struct sc_sort_key *keys,
                                     uint32_t n_keys, const struct sc_logical **plan) {
     const struct sc_logical_repartition r = {.how = how, .n = count, .keys = keys, .n_keys = n_keys};
-    return put_above(p, (struct sc_logical){SC_L_REPARTITION, .repartition = r}, plan);
+    return sc_opt_put_above(&p->o, (struct sc_logical){SC_L_REPARTITION, .repartition = r}, plan);
 }
 
 static struct sc_error *sort_partitions(struct sc_planner *p, struct sc_sort_key *keys, uint32_t n_keys,
                                         const struct sc_logical **plan) {
-    return put_above(p, (struct sc_logical){SC_L_SORT, .sort = {keys, n_keys, true}}, plan);
+    return sc_opt_put_above(&p->o, (struct sc_logical){SC_L_SORT, .sort = {keys, n_keys, true}}, plan);
 }
 
 static struct sc_error *first_columns(struct sc_planner *p, const struct sc_logical *n, uint32_t count,

@@ -80,13 +80,13 @@ static struct sc_error *break_ties(struct sc_pinner *p, const struct sc_logical 
 
 static struct sc_error *sort_by(struct sc_pinner *p, const struct sc_keys *keys, bool local, struct sc_pinned *rows) {
     const struct sc_logical sort = {.op = SC_L_SORT, .sort = {keys->v, (uint32_t)keys->n, local}};
-    return keys->n ? sc_pin_put_above(p, sort, &rows->plan) : NULL;
+    return keys->n ? sc_opt_put_above(&p->o, sort, &rows->plan) : NULL;
 }
 
 static struct sc_error *shuffle(struct sc_pinner *p, struct sc_logical_repartition how, const struct sc_keys *order,
                                 struct sc_pinned *rows) {
     rows->count = how.n;
-    SC_TRY(sc_pin_put_above(p, (struct sc_logical){.op = SC_L_REPARTITION, .repartition = how}, &rows->plan));
+    SC_TRY(sc_opt_put_above(&p->o, (struct sc_logical){.op = SC_L_REPARTITION, .repartition = how}, &rows->plan));
     SC_TRY(sort_by(p, order, true, rows));
     return sc_pin_seal(p, rows);
 }

@@ -1,22 +1,9 @@
 #include "private.h"
 
-struct sc_error *sc_pin_put_above(struct sc_pinner *p, struct sc_logical node, const struct sc_logical **plan) {
-    struct sc_logical *n = SC_NEW(p->o.a, struct sc_logical);
-    SC_TRY_ALLOC(n);
-    *n = node;
-    n->n_out = (*plan)->n_out;
-    n->out = (*plan)->out;
-    n->n_children = 1;
-    SC_TRY_ALLOC(n->children = SC_NEW(p->o.a, const struct sc_logical *));
-    n->children[0] = *plan;
-    *plan = n;
-    return NULL;
-}
-
 struct sc_error *sc_pin_seal(struct sc_pinner *p, struct sc_pinned *rows) {
     if (rows->plan->op == SC_L_PIN)
         return NULL;
-    return sc_pin_put_above(p, (struct sc_logical){.op = SC_L_PIN, .pin = {rows->count}}, &rows->plan);
+    return sc_opt_put_above(&p->o, (struct sc_logical){.op = SC_L_PIN, .pin = {rows->count}}, &rows->plan);
 }
 
 struct sc_error *sc_pin_add_column(struct sc_pinner *p, const struct sc_expr *e, const struct sc_logical **plan,

@@ -245,7 +245,7 @@ static struct sc_error *of_sort(struct sc_pinner *p, const struct sc_logical *n,
     sort.sort.keys = keys.v;
     sort.sort.n_keys = (uint32_t)keys.n;
     SC_TRY(append_keys(p, r, &input));
-    return sc_pin_put_above(p, sort, &r->plan);
+    return sc_opt_put_above(&p->o, sort, &r->plan);
 }
 
 static struct sc_error *of_window(struct sc_pinner *p, const struct sc_logical *n, struct rows *r) {

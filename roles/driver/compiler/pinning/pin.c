@@ -106,7 +106,7 @@ static struct sc_error *split_filter(struct sc_pinner *p, const struct sc_logica
     SC_TRY_ALLOC(condition);
     SC_TRY_ALLOC(*condition = sc_opt_join_bool(p->o.a, SC_F_AND, late.v, late.n));
     SC_TRY_ALLOC(*n = sc_opt_filter(&p->o, (*n)->children[0], early.v, early.n));
-    return sc_pin_put_above(p, (struct sc_logical){.op = SC_L_FILTER, .filter = {condition, 1}}, n);
+    return sc_opt_put_above(&p->o, (struct sc_logical){.op = SC_L_FILTER, .filter = {condition, 1}}, n);
 }
 
 /* Whole if possible: as in Spark, a call then draws only for the rows that reach it. */

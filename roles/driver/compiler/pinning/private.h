@@ -84,8 +84,6 @@ struct sc_error *sc_pin_restate_order(struct sc_pinner *p, const struct sc_logic
 
 /* ---- nodes.c ---- */
 
-/* Replaces *plan by a copy of `node` over it, with its columns. */
-struct sc_error *sc_pin_put_above(struct sc_pinner *p, struct sc_logical node, const struct sc_logical **plan);
 struct sc_error *sc_pin_seal(struct sc_pinner *p, struct sc_pinned *rows); /* puts a Pin on top */
 /* Appends a column to *plan; e NULL: out of memory. */
 struct sc_error *sc_pin_add_column(struct sc_pinner *p, const struct sc_expr *e, const struct sc_logical **plan,

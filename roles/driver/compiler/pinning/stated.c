@@ -162,7 +162,7 @@ static struct sc_error *restate(struct sc_pinner *p, enum sight sight, const str
         struct sc_logical local = **n;
         local.sort.local = true;
         *n = local.children[0];
-        SC_TRY(sc_pin_put_above(p, local, n));
+        SC_TRY(sc_opt_put_above(&p->o, local, n));
     } else if (survives) {
         SC_TRY(drop_repartition(p, joins ? s.side : 0, n));
     }
@@ -174,7 +174,7 @@ static struct sc_error *restate(struct sc_pinner *p, enum sight sight, const str
         SC_TRY(restate(p, below, &children[i]));
     }
     SC_TRY_ALLOC(*n = sc_opt_with_children(&p->o, *n, children));
-    return survives && !sorts ? sc_pin_put_above(p, s.node, n) : NULL;
+    return survives && !sorts ? sc_opt_put_above(&p->o, s.node, n) : NULL;
 }
 
 struct sc_error *sc_pin_restate_partitions(struct sc_pinner *p, const struct sc_logical **plan) {

@@ -68,7 +68,7 @@ static struct sc_error *restate(struct descent *d, const struct sc_logical *n, c
     SC_TRY(sc_logical_map_exprs(d->p->o.a, &again, stored_key, d));
     if (n->op == SC_L_SORT ? n->sort.local : n->repartition.how == SC_PARTITIONING_COALESCE || n->repartition.n == 1)
         SC_TRY(restate(d, n->children[0], ret));
-    return sc_pin_put_above(d->p, again, ret);
+    return sc_opt_put_above(&d->p->o, again, ret);
 }
 
 struct sc_error *sc_pin_restate_order(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret) {
