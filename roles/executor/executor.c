@@ -148,6 +148,7 @@ static void name_status(struct task *t) {
 
 static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const Sc__TaskDescriptor *d) {
     t->x = x;
+    t->fetches.parent = &t->cancel;
     t->job = d->job;
     t->wire = d->stage;
     t->stage_attempt = d->stage_attempt;
@@ -222,7 +223,7 @@ static void take_cancel(struct sc_executor *x, const Sc__CancelTasks *m) {
     for (struct task *t = x->queue; t; t = t->next)
         if (concerns(m, t)) sc_cancel_set(&t->cancel, SC_CANCEL_FAILED_ELSEWHERE);
     for (struct task *t = x->running; t; t = t->next)
-        if (concerns(m, t)) sc_cancel_set(&t->cancel, SC_CANCEL_FAILED_ELSEWHERE);
+        if (concerns(m, t)) sc_cancel_set(m->if_fetching ? &t->fetches : &t->cancel, SC_CANCEL_FAILED_ELSEWHERE);
     pthread_mutex_unlock(&x->lock);
 }
 

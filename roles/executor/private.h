@@ -57,6 +57,7 @@ struct task {
     uint32_t skew_input;
     uint32_t union_branch;     /* as in TaskDescriptor */
     struct sc_cancel cancel;
+    struct sc_cancel fetches;  /* below `cancel`: the task ends only if it has more input to fetch */
     struct sc_barrier barrier;
     struct sc_result_writer *result; /* while the driver may peek at it; under x->lock */
     const struct sc_storage *storage; /* its plan's, with `cancel` */

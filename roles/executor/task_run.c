@@ -91,7 +91,9 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
     struct sc_places **places = SC_NEW_N(&t->mem, struct sc_places *, t->n_places);
     SC_TRY_ALLOC(places);
     for (uint32_t i = 0; i < t->n_places; i++) places[i] = t->skewed && i == t->skew_input ? t->skewed : t->places[i];
-    SC_TRY(sc_shuffle_source_new(&o->shuffle, places, t->n_places, t->plan->fetch, &source));
+    struct sc_fetch_limits limits = t->plan->fetch;
+    limits.stop = &t->fetches;
+    SC_TRY(sc_shuffle_source_new(&o->shuffle, places, t->n_places, limits, &source));
     struct sc_task_spec spec = {
         .stage = with_splits ? with_splits : st, .splits = st->gang || with_splits ? NULL : t->splits,
         .n_splits = t->n_splits, .broadcasts = t->plan->broadcasts, .files = st->gang ? NULL : t->plan->files->cache,
@@ -148,6 +150,7 @@ static struct sc_error *run_map(struct task *t, const struct sc_stage *st, const
         e = t->status.partition_bytes ? sc_map_writer_commit(w, t->status.partition_bytes) : sc_error_no_memory();
     }
     if (!e) sc_map_writer_measure(w, t->status.partition_bytes, &t->status.result_rows, &t->status.data_bytes);
+    t->status.output_checksum = sc_map_writer_checksum(w);
     if (!e) sc_map_writer_add_metrics(w, t->status.partition_bytes, &t->metrics);
     sc_map_writer_free(w);
     return e ? e : sample_sizes(t);

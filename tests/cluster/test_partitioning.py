@@ -293,12 +293,14 @@ def determinacy(e):
         "SELECT sum(r) FROM (SELECT rank() OVER (PARTITION BY k ORDER BY id) r FROM src)": False,
         "SELECT sum(r) FROM (SELECT row_number() OVER (PARTITION BY k ORDER BY id) r FROM src)": True,
         "SELECT /*+ REPARTITION_BY_RANGE(3, k) */ * FROM src": False,
-        "SELECT * FROM src DISTRIBUTE BY rand()": True,
-        "SELECT /*+ REPARTITION(3) */ * FROM src": True,
-        "SELECT count(*) FROM src GROUP BY rand() < 0.5": True,
-        "SELECT count(*) FROM src GROUP BY ROLLUP (k, rand() < 0.5)": True,
-        "SELECT id FROM src ORDER BY rand() LIMIT 3": True,
-        "SELECT sum(id) OVER (PARTITION BY rand() < 0.5) FROM src": True,
+        "SELECT * FROM src DISTRIBUTE BY rand()": False,
+        "SELECT /*+ REPARTITION(3) */ * FROM src": False,
+        "SELECT k, first(id), collect_list(id) FROM src GROUP BY k": False,
+        "SELECT /*+ REPARTITION(3) */ k, count(*) FROM src GROUP BY k": True,
+        "SELECT /*+ REPARTITION(3, k) */ k, aes_encrypt(string(id), '0123456789abcdef') FROM src": True,
+        "SELECT count(*) FROM src GROUP BY ROLLUP (k, aes_encrypt(string(id), '0123456789abcdef'))": True,
+        "SELECT id FROM src ORDER BY rand() LIMIT 3": False,
+        "SELECT sum(id) OVER (PARTITION BY aes_encrypt(string(id), '0123456789abcdef')) FROM src": True,
     }
     for (query, want), text in zip(cases.items(), e.answers([f"EXPLAIN {query}" for query in cases]), strict=True):
         check(f"{'in' * want}determinate: {query}", "indeterminate" in text, want)
@@ -328,9 +330,9 @@ def retry_ranges(e, cluster):
 
 def retry(e, cluster):
     rows = 2_200_000
-    query = f"SELECT id FROM range({rows}) DISTRIBUTE BY rand()"
+    query = f"SELECT id FROM range({rows}) DISTRIBUTE BY aes_encrypt('x', '0123456789abcdef')"
     ids = [i for f in write_with_loss(e, "retried", query, cluster.processes["worker-2"].kill) for i in f]
-    check("DISTRIBUTE BY rand() has every row once after it", (len(ids), len(set(ids))), (rows, rows))
+    check("a partitioning that differs in each run has every row once after it", (len(ids), len(set(ids))), (rows, rows))
 
 
 def main():

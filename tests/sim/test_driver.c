@@ -227,7 +227,7 @@ static void write_output(struct run *r, const struct sc_stage *st) {
     struct task *t = r->t;
     struct store *s = &world_at(r->b)->stores[r->b->x->worker->number];
     struct output *o = calloc(1, sizeof *o);
-    uint64_t nonce = sc_rand_u64(sim_rand(world_at(r->b)->s));
+    uint64_t nonce = sc_rand_below(sim_rand(world_at(r->b)->s), 2); /* so half of the reruns return the same */
     if (!o || !(o->ends = calloc(st->n_partitions, sizeof *o->ends)) || !(o->rows = calloc(r->out.n + 1, sizeof *o->rows))) abort();
     o->id = (struct sc_shuffle_id){.stage = t->wire, .stage_attempt = t->stage_attempt, .map = t->index, .attempt = t->attempt};
     snprintf(o->id.app, sizeof o->id.app, "%s", r->b->e->o.shuffle.app_id);
@@ -236,6 +236,7 @@ static void write_output(struct run *r, const struct sc_stage *st) {
         for (size_t i = 0; i < r->out.n; i++)
             if (sim_partition(st, r->out.v[i], nonce) == p) o->rows[n++] = r->out.v[i];
         o->ends[p] = n;
+        for (size_t i = p ? o->ends[p - 1] : 0; i < n; i++) t->status.output_checksum += sc_mix64(o->rows[i] + p);
     }
     o->next = s->files;
     s->files = o;
@@ -342,7 +343,7 @@ static void next_input(struct run *r) {
     }
     const struct sc_places *p = r->in[r->at].places;
     const struct sc_place *v = &p->v[r->place];
-    r->fetch = (struct fetch){.in = w, .by = r->b->x->node, .own = (int)r->b->x->worker->number, .storage = v->storage_id, .cancel = &r->t->cancel, .got = on_input, .arg = r};
+    r->fetch = (struct fetch){.in = w, .by = r->b->x->node, .own = (int)r->b->x->worker->number, .storage = v->storage_id, .cancel = &r->t->fetches, .got = on_input, .arg = r};
     r->fetch.id = (struct sc_shuffle_id){.stage = p->stage, .stage_attempt = p->stage_attempt, .map = v->map, .attempt = v->attempt};
     snprintf(r->fetch.id.app, sizeof r->fetch.id.app, "%s", r->b->e->o.shuffle.app_id);
     fetch(&r->fetch);

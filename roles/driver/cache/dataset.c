@@ -157,11 +157,25 @@ static void put_splits(struct sc_buf *b, const struct sc_plan *p) {
         put_splits(b, p->children[i]);
 }
 
+/* Unless its partitions are stated or pinned, a round-robin repartitioning counts the rows of a task, and another job
+ * may divide the splits differently. A dataset that was repaired may have its rows in another order. */
+static bool depends_on_job(const struct sc_plan *p) {
+    bool does = false;
+    for (uint32_t i = 0; p->op == SC_OP_PROJECT && i < p->out.n; i++)
+        does |= sc_expr_is_positional(p->project.exprs[i]);
+    const struct sc_plan *source = sc_plan_morsel_source(p);
+    does = does && (sc_plan_is_dataset_scan(source) || (!source->is_pinned && !sc_plan_partition_count(source)));
+    for (uint32_t i = 0; i < p->n_children && !does; i++)
+        does = depends_on_job(p->children[i]);
+    return does;
+}
+
 /* A task can be repeated on its own if its input will be the same. */
 static struct sc_error *set_digest(struct sc_fill *fill) {
     const struct sc_query *q = &fill->query;
     for (uint32_t i = 0; i < q->n_stages; i++)
-        if (q->stages[i].gang || (i + 1 < q->n_stages && !q->stages[i].determinate))
+        if (q->stages[i].gang ||
+            (i + 1 < q->n_stages && (!q->stages[i].determinate || depends_on_job(q->stages[i].root))))
             return NULL;
     struct sc_buf b = {0};
     struct sc_error *e = NULL;

@@ -1,5 +1,5 @@
-/* Map output that is lost. Where a stage is determinate exactly the tasks that made it run again, and those that read the
- * stage wait for them; where it is not, the stage and everything downstream start over, since rows may now fall elsewhere. */
+/* Map output that is lost. Exactly the tasks that made it run again, and those that have yet to read it wait for them. If the
+ * stage is not determinate and a checksum shows that rows now fall elsewhere, everything downstream starts over. */
 #include "state.h"
 
 static bool reads(const struct stage *st, uint32_t input) {
@@ -27,7 +27,7 @@ void sc_sched_restart(struct sc_sched *s, sc_ms now, struct job *j, struct stage
     for (size_t i = 0; i < st->plan_sent.n; i++) st->plan_sent.v[i] = 0;
 }
 
-/* The stage and all that has read it, directly or not. False when memory is exhausted. */
+/* All that has read the stage, directly or not. False when memory is exhausted. */
 static bool restart_downstream(struct sc_sched *s, sc_ms now, struct job *j, uint32_t from) {
     bool *again = SC_NEW_N(&j->mem, bool, j->n_stages);
     if (!again) return false;
@@ -35,9 +35,20 @@ static bool restart_downstream(struct sc_sched *s, sc_ms now, struct job *j, uin
         struct stage *st = &j->stages[i];
         again[i] = i == from;
         for (uint32_t k = 0; k < st->n_inputs; k++) again[i] |= again[st->inputs[k]];
-        if (again[i] && st->tasks) sc_sched_restart(s, now, j, st, "its input was lost and may differ when it is recomputed");
+        st->was_read &= !again[i];
+        if (again[i] && i != from && st->tasks) sc_sched_restart(s, now, j, st, "its input was lost, and has changed in being recomputed");
     }
     return true;
+}
+
+void sc_sched_compare_output(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t, uint64_t checksum) {
+    const bool has_changed = st->was_read && !st->plan->determinate && checksum != t->checksum;
+    t->checksum = checksum;
+    if (!has_changed) return;
+    if (!restart_downstream(s, now, j, (uint32_t)(st - j->stages)))
+        sc_sched_end(s, now, j, sc_error_no_memory());
+    else if (j->given && j->stages[j->n_stages - 1].attempt != j->result.stage_attempt)
+        sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", "part of the result was lost, and recomputing it has changed rows that were already returned"}));
 }
 
 /* Losing output again and again while the job gets no further has a cause that another attempt does not cure. Each time that it has
@@ -45,21 +56,15 @@ static bool restart_downstream(struct sc_sched *s, sc_ms now, struct job *j, uin
 static bool is_hopeless(struct sc_sched *s, struct job *j, struct stage *st) {
     uint32_t done = 0;
     for (uint32_t i = 0; i < j->n_stages; i++) done += j->stages[i].n_done;
-    for (uint32_t i = 0; i < j->n_stages && done > j->furthest; i++) j->stages[i].losses = 0;
+    for (uint32_t i = 0; i < j->n_stages && (done > j->furthest || j->has_advanced); i++) j->stages[i].losses = 0;
     j->furthest = SC_MAX(j->furthest, done);
+    j->has_advanced = false;
     return st->state == STAGE_DONE && ++st->losses >= s->limits.max_stage_attempts; /* else: more of the same loss */
 }
 
-static void make_again(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const uint32_t *maps, uint32_t n) {
+static void make_again(struct job *j, struct stage *st, const uint32_t *maps, uint32_t n) {
     uint32_t index = (uint32_t)(st - j->stages);
-    if (!st->plan->determinate && st->state == STAGE_DONE) {
-        if (!restart_downstream(s, now, j, index))
-            sc_sched_end(s, now, j, sc_error_no_memory());
-        else if (j->given && j->stages[j->n_stages - 1].attempt != j->result.stage_attempt)
-            sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", "part of the result was lost, and recomputing it could change rows that were already returned"}));
-        return;
-    }
-    for (uint32_t i = 0; i < n; i++) undo(st, &st->tasks[maps[i]]); /* of an indeterminate stage that was not complete nobody has read */
+    for (uint32_t i = 0; i < n; i++) undo(st, &st->tasks[maps[i]]);
     st->generation++;
     st->state = STAGE_WAITING;
     for (uint32_t i = index + 1; i < j->n_stages; i++)
@@ -84,7 +89,7 @@ static void lose(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st,
         sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", SC_F("stage %u lost its shuffle output %u times, most recently in %s on %s", st->wire,
                                                                     st->losses, p->n_roots ? p->roots[0] : where, p->host)}));
     else if (n)
-        make_again(s, now, j, st, maps, n);
+        make_again(j, st, maps, n);
     sc_arena_free(&scratch);
 }
 
@@ -112,7 +117,7 @@ void sc_sched_lose_place(struct sc_sched *s, sc_ms now, uint32_t place) {
             if (st->state != STAGE_DONE || needed(j, i)) lose(s, now, j, st, place, SC_NO_PLACE);
             if (st->generation == was) continue;
             for (uint32_t r = i + 1; r < j->n_stages; r++) /* they would wait for a place that says nothing */
-                if (reads(&j->stages[r], i)) sc_sched_stop_stage(s, now, j, &j->stages[r], "its shuffle input was lost");
+                if (reads(&j->stages[r], i)) sc_sched_stop_fetches(s, j, &j->stages[r], "its shuffle input was lost");
         }
     }
 }

@@ -209,24 +209,37 @@ void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t) {
     st->scan_from = SC_MIN(st->scan_from, (uint32_t)(t - st->tasks));
 }
 
-void sc_sched_stop_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const char *reason) {
-    struct sc_arena scratch = {0};
-    bool *runs = SC_NEW_N(&scratch, bool, s->execs.n), any = st->n_on > 0;
-    for (uint32_t k = 0; k < st->n_tasks && st->n_on; k++) {
-        while (st->tasks[k].state == TASK_ON) { /* twice if it has a rival */
-            if (runs) runs[st->tasks[k].executor] = true;
-            sc_sched_emit_task_killed(s, now, j, st, &st->tasks[k], reason);
-            sc_sched_unplace(s, st, &st->tasks[k]);
-        }
+/* To the executors that run tasks of the stage. */
+static void cancel_tasks(struct sc_sched *s, const struct job *j, const struct stage *st, const char *reason, bool if_fetching) {
+    if (!st->n_on) return;
+    bool *runs = calloc(s->execs.n, sizeof *runs);
+    for (const struct task *t = st->tasks; runs && t < st->tasks + st->n_tasks; t++) {
+        if (t->state == TASK_ON) runs[t->executor] = true;
+        if (t->state == TASK_ON && t->rival.is_on) runs[t->rival.executor] = true;
     }
     Sc__CancelTasks m = SC__CANCEL_TASKS__INIT;
     m.epoch = s->limits.epoch;
     m.job = j->id;
     m.stage = st->wire;
     m.reason = (char *)(uintptr_t)reason;
-    for (uint32_t x = 0; x < s->execs.n && any; x++) /* without memory everyone is told */
+    m.if_fetching = if_fetching;
+    for (uint32_t x = 0; x < s->execs.n; x++) /* without memory everyone is told */
         if (s->execs.v[x].up && (!runs || runs[x])) s->act.send(s->act.arg, s->execs.v[x].id, SC_MSG_CancelTasks, &m.base);
-    sc_arena_free(&scratch);
+    free(runs);
+}
+
+void sc_sched_stop_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const char *reason) {
+    cancel_tasks(s, j, st, reason, false);
+    for (uint32_t k = 0; k < st->n_tasks && st->n_on; k++) {
+        while (st->tasks[k].state == TASK_ON) { /* twice if it has a rival */
+            sc_sched_emit_task_killed(s, now, j, st, &st->tasks[k], reason);
+            sc_sched_unplace(s, st, &st->tasks[k]);
+        }
+    }
+}
+
+void sc_sched_stop_fetches(struct sc_sched *s, struct job *j, const struct stage *st, const char *reason) {
+    cancel_tasks(s, j, st, reason, true);
 }
 
 struct sc_error *sc_sched_describe_part(const struct sc_sched *s, struct job *j, struct task *t, struct sc_job_part *ret) {

@@ -4,7 +4,7 @@
  * clock or file, and iterates in order of creation only, so the simulator runs this very code. One thread.
  *
  * Faults (docs/design.md, "Fault tolerance"): a failed task is tried again, elsewhere if there is another place, up to max_failures times; map output
- * that is lost is made again by exactly the tasks that made it when their stage is determinate, else the stage and all that read
+ * that is lost is made again by exactly the tasks that made it, and if it then has other rows all that read
  * it start over; every status carries the attempt it speaks of, and older ones are dropped. A job ends exactly once: with all
  * rows or with a typed reason. */
 #ifndef SC_DRIVER_SCHEDULER_H

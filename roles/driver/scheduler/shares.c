@@ -53,7 +53,7 @@ static double target_bytes(const struct sc_sched *s, const struct job *j, const 
     bool retains = st->plan->output == SC_OUT_RESULT && j->retention.level != SC_RETAIN_NOTHING &&
                    (sc_plan_partition_count(root) || sc_plan_morsel_source(root)->is_pinned);
     least = (retains || sc_sched_runs_python(root)) && !st->plan->sizing.size_first ? 1 : least;
-    return (double)SC_MAX(total, (uint64_t)1) / (double)sc_task_count(total, least, most, sc_sched_planned_slots(s));
+    return (double)SC_MAX(total, (uint64_t)1) / (double)sc_task_count(total, least, most, sc_sched_wanted_tasks(s, st));
 }
 
 /* Merges adjacent shares until the stage has no more than it may. */

@@ -9,6 +9,7 @@
 
 #define SC_NO_EXECUTOR UINT32_MAX
 #define SC_NO_PLACE UINT32_MAX
+#define SC_USER_CODE_WAVES 8u
 
 enum task_state { TASK_PENDING, TASK_ON, TASK_DONE };
 
@@ -73,6 +74,7 @@ struct task {
     struct sc_job_part result;
     struct sc_str sizes;  /* TASK_DONE: of its partitions (shuffle/sizes.h) */
     uint64_t bytes;       /* their sum */
+    uint64_t checksum;    /* of its latest output, also after that is lost */
     uint32_t duration_ms; /* TASK_DONE */
     struct rival rival;
     struct failure failed[SC_FAILURES_KEPT]; /* the latest first */
@@ -112,6 +114,7 @@ struct stage {
     uint32_t losses;      /* of its complete output, since the job last got further than ever */
     uint32_t lost_place;  /* the last of them; SC_NO_PLACE: none */
     bool wrote;           /* there may be files of it */
+    bool was_read;        /* later stages may have work that rests on its output */
     uint32_t n_tasks, n_done, n_on;
     uint32_t scan_from;   /* no pending task below this one */
     uint64_t n_ran, ran_ms; /* tasks that have ended, and how long they took */
@@ -163,6 +166,7 @@ struct job {
     const struct sc_conf *settings;
     bool has_news;     /* a stage has finished since the last planning */
     uint32_t furthest; /* most tasks that were done at once when output was lost */
+    bool has_advanced; /* some task has finished for the first time since then */
     bool is_small;     /* its tasks need not wait for a slot */
     bool ended;        /* done was called; waits for release */
     bool given;        /* rows of the result were handed out: they must stay true */
@@ -259,7 +263,9 @@ bool sc_sched_runs_python(const struct sc_plan *p);
 /* The slots to cut a stage for: with those of expected executors, and with room to grow, since only waiting tasks
  * make dynamic allocation ask for more. */
 uint32_t sc_sched_planned_slots(const struct sc_sched *s);
-/* A slot's share of `total` input bytes, but at least `least` unless the stage runs Python, whose time per byte can be
+/* One for each of those slots; or several, if users' code runs on stated partitions, since a retry repeats all of a task's. */
+uint64_t sc_sched_wanted_tasks(const struct sc_sched *s, const struct stage *st);
+/* A task's share of `total` input bytes, but at least `least` unless the stage runs Python, whose time per byte can be
  * anything. */
 uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least);
 
@@ -392,6 +398,8 @@ bool sc_sched_send_locations(struct sc_sched *s, struct job *j, struct stage *st
 /* outputs.c */
 /* Every task of the stage again, under a new attempt, so that what the old ones still say is not heard. */
 void sc_sched_restart(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const char *reason);
+/* A task has finished. If its output differs from what has been read, all that rests on it starts over, or the job ends. */
+void sc_sched_compare_output(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t, uint64_t checksum);
 /* All that lay there is gone: what is still needed of it is made again. */
 void sc_sched_lose_place(struct sc_sched *s, sc_ms now, uint32_t place);
 /* The output of task `map` could not be read. */
@@ -408,6 +416,8 @@ void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error 
 void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t); /* a task that is TASK_ON gives its slots back; a rival goes on in its place */
 /* All tasks of the stage that run go back to the queue, and their executors are told to stop them. */
 void sc_sched_stop_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const char *reason);
+/* Executors stop its tasks that have input left to fetch, and report them. The others go on. */
+void sc_sched_stop_fetches(struct sc_sched *s, struct job *j, const struct stage *st, const char *reason);
 uint32_t sc_sched_find_place(const struct sc_sched *s, const char *storage_id); /* UINT32_MAX: unknown */
 struct stage *sc_sched_stage_by_wire(struct sc_sched *s, uint32_t wire, struct job **ret_job);
 const struct sc_plan *sc_sched_find_scan(const struct sc_plan *p);

@@ -36,6 +36,7 @@ static struct sc_error *keep_result(struct job *j, struct task *t, const Sc__Tas
 static struct sc_error *keep_accumulator_updates(struct job *j, struct task *t, const Sc__TaskStatus *u) {
     const struct sc_str updates = {(char *)u->accumulator_updates.data, u->accumulator_updates.len};
     const bool counts = !t->has_finished && updates.n;
+    j->has_advanced |= !t->has_finished;
     t->has_finished = true;
     if (!counts)
         return NULL;
@@ -46,6 +47,7 @@ static struct sc_error *keep_accumulator_updates(struct job *j, struct task *t, 
 static void finish_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st) {
     uint64_t bytes = 0;
     st->state = STAGE_DONE;
+    st->was_read = true;
     for (uint32_t p = 0; p < st->plan->n_partitions; p++) bytes += st->part_bytes[p];
     sc_sched_emit_stage_end(s, now, j, st, NULL);
     sc_sched_sum_up(s, now, j, st, bytes);
@@ -105,7 +107,8 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     s->counts.tasks_done++;
     add_figures(j, u);
     sc_sched_emit_task_end(s, now, j, st, t, u, NULL);
-    if (st->n_done == st->n_tasks) finish_stage(s, now, j, st);
+    sc_sched_compare_output(s, now, j, st, t, u->output_checksum);
+    if (st->n_done == st->n_tasks && !j->ended) finish_stage(s, now, j, st);
 }
 
 /* A block that the task needed is gone: not the task's fault. What was made again in the meantime, or is served at another address
@@ -175,8 +178,9 @@ static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *s
     }
 }
 
-static void cancelled(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t) {
+static void cancelled(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t, const Sc__TaskStatus *u) {
     sc_sched_emit_task_killed(s, now, j, st, t, "its executor has stopped it");
+    t->may_have_committed &= !u->committed_nothing;
     sc_sched_unplace(s, st, t);
 }
 
@@ -198,7 +202,7 @@ void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc_
         else if (u->state == SC__TASK_STATE__TASK_FAILED)
             failed(s, now, j, st, t, u);
         else if (u->state == SC__TASK_STATE__TASK_CANCELLED)
-            cancelled(s, now, j, st, t);
+            cancelled(s, now, j, st, t, u);
     }
     sc_sched_assign(s, now);
 }

@@ -18,8 +18,19 @@ uint32_t sc_sched_planned_slots(const struct sc_sched *s) {
     return (uint32_t)SC_MIN(s->counts.slots * SC_MAX(n + s->n_expected, grown) / n, (uint64_t)UINT32_MAX);
 }
 
+static bool runs_python_on_stated_partitions(const struct sc_plan *p) {
+    bool does = p->op == SC_OP_PYTHON && sc_plan_partition_count(p);
+    for (uint32_t i = 0; i < p->n_children && !does; i++)
+        does = runs_python_on_stated_partitions(p->children[i]);
+    return does;
+}
+
+uint64_t sc_sched_wanted_tasks(const struct sc_sched *s, const struct stage *st) {
+    return (uint64_t)sc_sched_planned_slots(s) * (runs_python_on_stated_partitions(st->plan->root) ? SC_USER_CODE_WAVES : 1);
+}
+
 uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least) {
-    uint64_t share = total / SC_MAX(sc_sched_planned_slots(s), 1u) + 1;
+    uint64_t share = total / SC_MAX(sc_sched_wanted_tasks(s, st), (uint64_t)1) + 1;
     return sc_sched_runs_python(st->plan->root) || runs_native(st->plan->root) ? share : SC_MAX(share, least);
 }
 

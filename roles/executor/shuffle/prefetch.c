@@ -306,7 +306,7 @@ struct sc_error *sc_prefetch_new(const struct sc_prefetch_spec *spec, struct sc_
     struct sc_shuffle_prefetch *p = calloc(1, sizeof *p + spec->places->n * sizeof *p->items);
     SC_TRY_ALLOC(p);
     p->spec = *spec;
-    p->cancel.parent = spec->cancel;
+    p->cancel.parent = spec->limits.stop ? spec->limits.stop : spec->cancel;
     p->failed = NONE;
     pthread_mutex_init(&p->lock, NULL);
     pthread_cond_init(&p->arrived, NULL);

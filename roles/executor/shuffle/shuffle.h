@@ -32,6 +32,7 @@ struct sc_error *sc_map_writer_commit(struct sc_map_writer *w, uint64_t *sizes);
 /* After the commit. Apportions the sum of `sizes` by what the partitions take in memory, which is a better measure of their
  * readers' work: the rows of a skewed key compress well. */
 void sc_map_writer_measure(const struct sc_map_writer *w, uint64_t *sizes, uint64_t *ret_rows, uint64_t *ret_data_bytes);
+uint64_t sc_map_writer_checksum(const struct sc_map_writer *w); /* checksum.h; 0 if the stage is determinate */
 void sc_map_writer_add_metrics(const struct sc_map_writer *w, const uint64_t *sizes, struct sc_task_metrics *to); /* after the commit */
 void sc_map_writer_free(struct sc_map_writer *w); /* removes what was not committed; NULL is fine */
 
@@ -87,6 +88,7 @@ struct sc_lost {
 struct sc_fetch_limits {
     uint64_t max_bytes; /* fetched and not yet read, in memory, for each reader; more waits on disk */
     bool no_host_local; /* files of other workers on this host are fetched too */
+    const struct sc_cancel *stop; /* ends fetches, in place of the reader's token; may be NULL */
 };
 
 /* A source over the places of stages first_stage … first_stage + n - 1 (NULL where the plan reads none). After FETCH_FAILED `lost` tells which output it was. */

@@ -13,6 +13,7 @@
 #include "roles/common/shuffle/files.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/executor/memory/rows.h"
+#include "checksum.h"
 #include "dictionary.h"
 #include "shuffle.h"
 
@@ -43,6 +44,7 @@ struct sc_map_writer {
     unsigned char **ptrs;
     uint32_t *pauses;          /* by column: dictionary.h */
     uint64_t next_robin;
+    uint64_t checksum;
     uint64_t n_rows, *data_bytes; /* written; by partition */
     const char *path;          /* of the data file */
     int fd, runs_fd;
@@ -250,6 +252,7 @@ static struct sc_error *put_locked(struct sc_map_writer *w, const struct sc_batc
     SC_TRY(sc_rows_extend(&w->rows, n, w->ptrs));
     for (uint32_t i = 0; i < n; i++) memcpy(w->ptrs[i], &w->part[i], sizeof w->part[i]);
     for (uint32_t c = 0; c < w->layout->n; c++) SC_TRY(sc_rows_put(&w->rows, c, &b->cols[c], b->sel, n, w->ptrs));
+    if (!w->spec.stage->determinate) w->checksum += sc_shuffle_checksum(w->layout, w->ptrs, w->part, n, w->hash);
     const bool is_full = is_run_full(w);
     if (w->spec.stage->n_partitions > 1) return is_full ? spill_run(w) : NULL;
     if (!is_full && w->rows.n < SC_BATCH_ROWS_MAX) return NULL;
@@ -339,6 +342,8 @@ void sc_map_writer_measure(const struct sc_map_writer *w, uint64_t *sizes, uint6
         data -= w->data_bytes[p];
     }
 }
+
+uint64_t sc_map_writer_checksum(const struct sc_map_writer *w) { return w->checksum; }
 
 /* Runs are cut however much memory there is, so they do not count as spill. */
 void sc_map_writer_add_metrics(const struct sc_map_writer *w, const uint64_t *sizes, struct sc_task_metrics *to) {

@@ -310,11 +310,20 @@ static bool has_operator(const struct sc_plan *p, enum sc_op op) {
     return has;
 }
 
+/* In a determinate stage, only filters and projections can have functions of a row's position. */
+static bool uses_positions(const struct sc_plan *p) {
+    bool uses = false;
+    for (uint32_t i = 0; p->op == SC_OP_PROJECT && i < p->out.n; i++) uses |= !sc_expr_is_deterministic(p->project.exprs[i]);
+    for (uint32_t i = 0; p->op == SC_OP_FILTER && i < p->filter.n_preds; i++) uses |= !sc_expr_is_deterministic(p->filter.preds[i]);
+    for (uint32_t i = 0; i < p->n_children && !uses; i++) uses = uses_positions(p->children[i]);
+    return uses;
+}
+
 struct sc_error *sc_pipes_build(struct sc_exec *x, struct sc_pipes *ret) {
     struct builder b = {.x = x, .pipes = ret};
     const struct sc_plan *root = x->spec->stage->root;
     struct tail out = {0};
-    b.numbers_partitions = !x->spec->stage->determinate || (has_operator(root, SC_OP_UNION) && has_operator(root, SC_OP_PYTHON));
+    b.numbers_partitions = !x->spec->stage->determinate || uses_positions(root) || (has_operator(root, SC_OP_UNION) && has_operator(root, SC_OP_PYTHON));
     SC_TRY_ALLOC(out.confluence = SC_NEW(&x->arena, struct sc_confluence));
     SC_TRY(sc_output_new(x, &out.node));
     out.node->exec = x;

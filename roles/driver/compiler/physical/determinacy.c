@@ -1,12 +1,15 @@
-/* Would a task that runs again return the same rows, in the same shuffle partitions? If not, the scheduler restarts
- * everything that has read the stage when any of its output is lost. */
+/* Would a task that runs again return the same rows, in the same shuffle partitions? If that is not certain, its output
+ * gets a checksum, by which the scheduler finds out. */
 #include "physical.h"
+#include "roles/common/formats/format.h"
+#include "roles/common/plan/dataset.h"
 #include "roles/common/plan/methods.h"
 
 struct findings {
-    bool reads;           /* rows come from other tasks, in whatever order they arrive */
+    bool reads;           /* rows come from other tasks or a server, in whatever order they arrive */
     bool order_sensitive; /* something depends on the order of rows */
     bool is_volatile;     /* a nondeterministic function or operator */
+    bool is_positional;   /* such a function, but its values follow from positions that are the same in every run */
 };
 
 static void look_at(const struct sc_expr *e, struct findings *f) {
@@ -25,6 +28,34 @@ static void look_at(const struct sc_expr *e, struct findings *f) {
 static void look_at_list(const struct sc_expr *const *v, size_t n, struct findings *f) {
     for (size_t i = 0; i < n; i++)
         look_at(v[i], f);
+}
+
+/* A database or a user's source may return its rows in any order. */
+static bool has_fixed_order(const struct sc_plan *n) {
+    while (n->op == SC_OP_FILTER || n->op == SC_OP_PROJECT)
+        n = n->children[0];
+    return n->op == SC_OP_RANGE ||
+           (n->op == SC_OP_SCAN &&
+            (sc_format_find(n->scan.format) || sc_plan_is_dataset_scan(n) || sc_str_eqc(n->scan.format, "range")));
+}
+
+static bool follows_from_position(const struct sc_expr *e, void *unused) {
+    (void)unused;
+    return sc_node_is_deterministic(e) || sc_node_is_positional(e) ||
+           (e->kind == SC_X_CALL && e->fn == SC_F_PHYSICAL_ROW_ID);
+}
+
+/* The expressions of a filter or a projection. */
+static void look_at_row_expressions(const struct sc_plan *n, const struct sc_expr *const *v, size_t count,
+                                    struct findings *f) {
+    for (size_t i = 0; i < count; i++) {
+        if (sc_expr_is_deterministic(v[i]))
+            continue;
+        if (has_fixed_order(n) && sc_expr_walk(v[i], follows_from_position, NULL))
+            f->is_positional = true;
+        else
+            f->is_volatile = true;
+    }
 }
 
 static void look_at_keys(const struct sc_sort_key *keys, uint32_t n, struct findings *f) {
@@ -55,13 +86,14 @@ static void look_at_node(const struct sc_plan *n, struct findings *f) {
         f->reads = true;
         break;
     case SC_OP_SCAN:
+        f->reads |= !has_fixed_order(n);
         look_at_list(n->scan.filters, n->scan.n_filters, f);
         break;
     case SC_OP_FILTER:
-        look_at_list(n->filter.preds, n->filter.n_preds, f);
+        look_at_row_expressions(n, n->filter.preds, n->filter.n_preds, f);
         break;
     case SC_OP_PROJECT:
-        look_at_list(n->project.exprs, n->out.n, f);
+        look_at_row_expressions(n, n->project.exprs, n->out.n, f);
         break;
     case SC_OP_EXPAND:
         look_at_list(n->expand.exprs, (size_t)n->out.n * n->expand.n_sets, f);
@@ -110,5 +142,5 @@ bool sc_physical_is_determinate(const struct sc_stage *st) {
 bool sc_physical_is_volatile(const struct sc_plan *n) {
     struct findings f = {0};
     look(n, &f);
-    return f.is_volatile;
+    return f.is_volatile || f.is_positional;
 }

@@ -8,7 +8,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/driver/compiler/shuffle.h"
 
-#define SHUFFLE_PARTITIONS_PER_SLOT 4u
+#define SHUFFLE_PARTITIONS_PER_SLOT 8u
 #define SHUFFLE_PARTITIONS_MAX 4096u
 
 /* ---- partition ids; these return NULL when out of memory, and pass NULL on ---- */

@@ -53,6 +53,7 @@ struct world {
     char why[64];
     uint32_t plans, cancels, ended;
     sc_ms now;
+    uint64_t checksum; /* that maps report */
     char message[300]; /* of the last exclusion or error */
 };
 
@@ -117,6 +118,7 @@ static void answer(struct world *w, uint32_t i, struct sc_error *e, const uint32
     t.stage = r.stage, t.stage_attempt = r.stage_attempt, t.task = r.task, t.attempt = r.attempt;
     t.state = e ? SC__TASK_STATE__TASK_FAILED : SC__TASK_STATE__TASK_FINISHED;
     t.error = sc_error_to_proto(&a, e);
+    t.output_checksum = w->checksum;
     if (!e && r.stage % 2 == 0) t.partition_bytes = bytes, t.n_partition_bytes = 4;
     uint32_t map = lost_map ? lost_map[0] : 0, attempt = lost_map ? lost_map[1] : 0;
     if (lost_map) t.lost_stage = lost_stage, t.lost_maps = &map, t.n_lost_maps = 1, t.lost_attempts = &attempt, t.n_lost_attempts = 1, t.lost_storage = (char *)"s0";
@@ -254,26 +256,29 @@ static void accumulators_count_once_for_each_task(void **s) {
     }
 }
 
-static void a_lost_map_of_an_indeterminate_stage_restarts_its_readers(void **s) {
+static void a_lost_map_restarts_its_readers_only_if_it_has_changed(void **s) {
     (void)s;
-    struct world w;
-    struct query q;
-    start(&w, &q, false);
-    answer_all_of(&w, 0);
-    uint32_t readers = w.n;
-    const uint32_t lost[2] = {0, 0};
-    if (readers > 1) answer(&w, 1, NULL, NULL, 0);
-    answer(&w, 0, SC_ERR(FETCH_FAILED, {"block", "b"}, {"peer", "p"}, {"reason", "gone"}), lost, 0);
-    uint32_t again = 0;
-    for (uint32_t i = 0; i < w.n; i++) again += w.on[i].stage == 0 && w.on[i].stage_attempt == 1;
-    assert_int_equal(again, 2);
-    answer_all_of(&w, 0);
-    uint32_t restarted = 0;
-    for (uint32_t i = 0; i < w.n; i++) restarted += w.on[i].stage == 1 && w.on[i].stage_attempt == 1;
-    assert_int_equal(restarted, readers);
-    answer_all_of(&w, 1);
-    assert_int_equal(w.done, 1);
-    sc_sched_free(w.s);
+    for (uint32_t changes = 0; changes < 2; changes++) {
+        struct world w;
+        struct query q;
+        start(&w, &q, false);
+        answer_all_of(&w, 0);
+        const uint32_t readers = w.n, lost[2] = {0, 0};
+        assert_true(readers > 2);
+        answer(&w, 1, NULL, NULL, 0);
+        answer(&w, 0, SC_ERR(FETCH_FAILED, {"block", "b"}, {"peer", "p"}, {"reason", "gone"}), lost, 0);
+        uint32_t again = 0, restarted = 0;
+        for (uint32_t i = 0; i < w.n; i++) again += w.on[i].stage == 0;
+        assert_int_equal(again, 1);
+        w.checksum = changes;
+        answer_all_of(&w, 0);
+        for (uint32_t i = 0; i < w.n; i++) restarted += w.on[i].stage == 1 && w.on[i].stage_attempt == 1;
+        assert_int_equal(restarted, changes ? readers : 0);
+        if (!changes) assert_int_equal(w.n, readers - 1);
+        answer_all_of(&w, 1);
+        assert_int_equal(w.done, 1);
+        sc_sched_free(w.s);
+    }
 }
 
 static void a_lost_place_is_made_again_only_while_it_is_needed(void **s) {
@@ -579,7 +584,7 @@ int main(void) {
         cmocka_unit_test(a_lost_executor_loses_its_tasks_but_not_its_output),
         cmocka_unit_test(exactly_the_lost_map_runs_again),
         cmocka_unit_test(accumulators_count_once_for_each_task),
-        cmocka_unit_test(a_lost_map_of_an_indeterminate_stage_restarts_its_readers),
+        cmocka_unit_test(a_lost_map_restarts_its_readers_only_if_it_has_changed),
         cmocka_unit_test(a_lost_place_is_made_again_only_while_it_is_needed),
         cmocka_unit_test(output_lost_again_and_again_ends_the_job),
         cmocka_unit_test(short_tasks_queue_up_and_are_moved_from_who_is_stuck),
