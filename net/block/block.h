@@ -14,6 +14,7 @@
 #include "net/secure/keys.h"
 
 #define SC_BLOCK_ID_MAX 255u
+#define SC_BLOCK_PEER_CONNECTIONS 8u /* that one client has to one server, at most */
 
 /* ---- server ---- */
 
@@ -32,8 +33,8 @@ struct sc_block_server_options {
     void *find_arg;
     sc_block_resolve resolve;
     void *resolve_arg;
-    unsigned threads;         /* 0: as many as processors, at most 4 */
-    unsigned connections_max; /* 0: 1024 */
+    unsigned threads;         /* 0: as many as processors up to 4, then one for every 4 up to 16 */
+    unsigned connections_max; /* near it, idle ones are closed; 0: 3/8 of the process's descriptors, at least 1024 */
     sc_ms idle_ms;            /* a connection on which nothing moves ends; 0: 5 min */
 };
 
@@ -45,6 +46,7 @@ void sc_block_server_rekey(struct sc_block_server *s, const struct sc_keyring *k
 
 struct sc_block_figures {
     uint64_t connections; /* open now */
+    uint64_t accepted;    /* ever */
     uint64_t refused;     /* had no key, made no sense or were too many */
     uint64_t blocks, bytes;
 };
@@ -54,7 +56,7 @@ struct sc_block_figures sc_block_server_figures(struct sc_block_server *s); /* a
 
 struct sc_block_client_options {
     const struct sc_keyring *keys; /* a reference is taken */
-    unsigned connections_max;      /* to all peers together; who finds them all busy waits; 0: 64 */
+    unsigned connections_max;      /* to all peers together; who finds them all busy waits; 0: by its descriptors */
     sc_ms connect_ms, idle_ms;     /* without a sign of the peer; 0: 10 s and 120 s */
     sc_ms unreachable_ms;          /* without a packet from its machine, which is probed every second; 0: 5 s */
 };

@@ -2,27 +2,22 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
-#include <pthread.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/condition.h"
 #include "metrics/account/wait.h"
 #include "net/block/block.h"
+#include "net/block/pool.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
 #include "net/secure/tls.h"
 
-enum { READ_BYTES = 65536, RECORD_BYTES = 16384, HEAD_BYTES = 9, REASON_MAX = 200, AHEAD = 64, LOOK_MS = 20 };
+enum { READ_BYTES = 65536, RECORD_BYTES = 16384, HEAD_BYTES = 9, REASON_MAX = 200, AHEAD = 64 };
 
-struct conn {
-    struct conn *next;
-    int fd;
-    struct sc_tls *tls;
+struct conn { /* while it is in use: an idle one has no buffers */
+    struct sc_block_link link;
     bool answered; /* since it was taken from the idle ones */
     bool silent;   /* it ended because nothing came from the peer */
-    uint32_t retransmits; /* that have been counted */
-    char peer[SC_PEER_CHARS];
     size_t at, n; /* plain bytes not yet taken */
     unsigned char plain[RECORD_BYTES], raw[READ_BYTES];
 };
@@ -31,10 +26,7 @@ struct sc_block_client {
     struct sc_block_client_options o;
     struct sc_keyring *keys;
     const struct sc_clock *clock;
-    pthread_mutex_t lock; /* guards what follows */
-    pthread_cond_t freed;
-    struct conn *idle; /* the last used first */
-    unsigned open;
+    struct sc_block_pool *pool;
 };
 
 struct call { /* one sc_block_fetch_all */
@@ -77,13 +69,13 @@ static struct sc_error *flush(const struct call *call, struct conn *c) {
     size_t n;
     const unsigned char *p;
     bool silent = false;
-    while (p = sc_tls_waiting(c->tls, &n), n) {
-        ssize_t sent = send(c->fd, p, n, MSG_NOSIGNAL);
+    while (p = sc_tls_waiting(c->link.tls, &n), n) {
+        ssize_t sent = send(c->link.fd, p, n, MSG_NOSIGNAL);
         if (sent >= 0) {
-            sc_tls_sent(c->tls, (size_t)sent);
+            sc_tls_sent(c->link.tls, (size_t)sent);
             sc_count_traffic((uint64_t)sent, 0);
         } else if (errno == EAGAIN) {
-            SC_TRY(wait_for(call, c->fd, POLLOUT, call->client->o.idle_ms, &silent));
+            SC_TRY(wait_for(call, c->link.fd, POLLOUT, call->client->o.idle_ms, &silent));
             if (silent) return lost(call, "the peer stopped reading requests");
         } else if (errno != EINTR) {
             return broke(call, c, errno);
@@ -96,15 +88,15 @@ static struct sc_error *flush(const struct call *call, struct conn *c) {
 static struct sc_error *receive(const struct call *call, struct conn *c, sc_ms limit_ms) {
     for (;;) {
         bool silent = false;
-        ssize_t n = recv(c->fd, c->raw, sizeof c->raw, 0);
+        ssize_t n = recv(c->link.fd, c->raw, sizeof c->raw, 0);
         if (n > 0) {
-            sc_tls_feed(c->tls, c->raw, (size_t)n);
+            sc_tls_feed(c->link.tls, c->raw, (size_t)n);
             sc_count_traffic(0, (uint64_t)n);
             return NULL;
         }
         if (n == 0) return lost(call, "the peer closed the connection");
         if (errno == EAGAIN) {
-            SC_TRY(wait_for(call, c->fd, POLLIN, limit_ms, &silent));
+            SC_TRY(wait_for(call, c->link.fd, POLLIN, limit_ms, &silent));
             c->silent = silent;
             if (silent) return lost(call, SC_F("no data received for %" PRId64 " ms", limit_ms));
         } else if (errno != EINTR) {
@@ -117,9 +109,9 @@ static struct sc_error *receive(const struct call *call, struct conn *c, sc_ms l
 static struct sc_error *more(const struct call *call, struct conn *c) {
     while (c->at == c->n) {
         c->at = 0;
-        SC_TRY(sc_tls_read(c->tls, c->plain, sizeof c->plain, &c->n));
+        SC_TRY(sc_tls_read(c->link.tls, c->plain, sizeof c->plain, &c->n));
         if (c->n) return NULL;
-        if (sc_tls_ended(c->tls)) return lost(call, "the peer closed the connection");
+        if (sc_tls_ended(c->link.tls)) return lost(call, "the peer closed the connection");
         SC_TRY(receive(call, c, call->client->o.idle_ms));
     }
     return NULL;
@@ -139,16 +131,13 @@ static struct sc_error *take(const struct call *call, struct conn *c, unsigned c
 
 /* ---- connections ---- */
 
-static void close_conn(struct conn *c) {
-    sc_tls_free(c->tls);
-    if (c->fd >= 0) close(c->fd);
-    free(c);
-}
+/* Only while it is in use, or a thousand idle connections would each send a packet every second. */
+static void set_probing(int fd, int on) { (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on); }
 
 /* The peer's kernel answers probes however busy its process is, so a cut link shows long before idle_ms. */
 static void probe(int fd, sc_ms unreachable_ms) {
-    const int on = 1, every_s = 1, limit_ms = (int)SC_MIN(unreachable_ms, (sc_ms)INT32_MAX);
-    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on); /* without these, idle_ms still holds */
+    const int every_s = 1, limit_ms = (int)SC_MIN(unreachable_ms, (sc_ms)INT32_MAX);
+    set_probing(fd, 1); /* without these, idle_ms still holds */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &every_s, sizeof every_s);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every_s, sizeof every_s);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof limit_ms);
@@ -181,87 +170,22 @@ static struct sc_error *dial(const struct call *call, int *ret_fd) {
 
 static struct sc_error *greet(const struct call *call, struct conn *c) {
     bool done = false;
-    SC_TRY(sc_tls_handshake(c->tls, &done));
+    SC_TRY(sc_tls_handshake(c->link.tls, &done));
     while (!done) {
         SC_TRY(flush(call, c));
         SC_TRY(receive(call, c, call->client->o.connect_ms));
-        SC_TRY(sc_tls_handshake(c->tls, &done));
+        SC_TRY(sc_tls_handshake(c->link.tls, &done));
     }
-    return sc_tls_write(c->tls, "SCB\x01", 4);
+    return sc_tls_write(c->link.tls, "SCB\x01", 4);
 }
 
-static struct sc_error *open_conn(const struct call *call, struct conn **ret) {
-    struct conn *c = malloc(sizeof *c);
-    SC_TRY_ALLOC(c);
-    c->fd = -1;
-    c->tls = NULL;
-    c->answered = c->silent = false;
-    c->at = c->n = 0;
-    c->retransmits = 0;
-    memcpy(c->peer, call->peer, sizeof c->peer);
-    struct sc_error *e = dial(call, &c->fd);
-    if (!e) e = sc_tls_client(call->client->keys, call->peer, &c->tls);
+static struct sc_error *open_conn(const struct call *call, struct conn *c) {
+    struct sc_error *e = dial(call, &c->link.fd);
+    if (!e) e = sc_tls_client(call->client->keys, call->peer, &c->link.tls);
     if (!e) e = greet(call, c);
-    if (!e) {
-        *ret = c;
-        return NULL;
-    }
-    close_conn(c);
-    if (e->cls != SC_E_PEER_LOST && e->cls != SC_E_PROTOCOL) return e;
+    if (!e || (e->cls != SC_E_PEER_LOST && e->cls != SC_E_PROTOCOL)) return e;
     const char *reason = sc_error_param(e, SC_STR("reason"));
     return sc_error_because(SC_ERR(UNREACHABLE, {"peer", call->peer}, {"reason", reason ? reason : ""}), e);
-}
-
-/* Takes an idle connection to the peer out of the list, or with peer NULL the one that is idle longest. */
-static struct conn *take_idle(struct sc_block_client *b, const char *peer) {
-    for (struct conn **at = &b->idle, *c; (c = *at); at = &c->next) {
-        if (peer ? strcmp(c->peer, peer) != 0 : c->next != NULL) continue;
-        *at = c->next;
-        return c;
-    }
-    return NULL;
-}
-
-static void wait_a_little(struct sc_block_client *b) {
-    SC_WAIT(NETWORK, sc_cond_wait_for(&b->freed, &b->lock, LOOK_MS));
-}
-
-/* An idle connection, or the right to open one (*ret NULL). */
-static struct sc_error *get_turn(const struct call *call, bool fresh, struct conn **ret) {
-    struct sc_block_client *b = call->client;
-    struct sc_error *e = NULL;
-    struct conn *evicted = NULL;
-    *ret = NULL;
-    pthread_mutex_lock(&b->lock);
-    for (;;) {
-        if (!fresh && (*ret = take_idle(b, call->peer))) break;
-        if (b->open < b->o.connections_max) {
-            b->open++;
-            break;
-        }
-        if ((evicted = take_idle(b, NULL))) break; /* its place is ours */
-        if ((e = sc_cancel_check(call->cancel))) break;
-        if (sc_now(b->clock) >= call->deadline) {
-            e = late(call, "timed out waiting for a free connection");
-            break;
-        }
-        wait_a_little(b);
-    }
-    pthread_mutex_unlock(&b->lock);
-    if (evicted) close_conn(evicted);
-    return e;
-}
-
-static void give_back(struct sc_block_client *b, struct conn *c_or_null) {
-    pthread_mutex_lock(&b->lock);
-    if (c_or_null) {
-        c_or_null->next = b->idle;
-        b->idle = c_or_null;
-    } else {
-        b->open--;
-    }
-    pthread_cond_signal(&b->freed);
-    pthread_mutex_unlock(&b->lock);
 }
 
 /* ---- fetching ---- */
@@ -274,7 +198,7 @@ static struct sc_error *ask(const struct call *call, struct conn *c, const struc
         if (ids[i].n) memcpy(text + at, ids[i].p, ids[i].n);
         at += ids[i].n;
     }
-    SC_TRY(sc_tls_write(c->tls, text, at));
+    SC_TRY(sc_tls_write(c->link.tls, text, at));
     return flush(call, c);
 }
 
@@ -341,6 +265,28 @@ static struct sc_error *fetch_over(const struct call *call, struct conn *c, cons
     return e;
 }
 
+/* Opens the connection if need be, and closes it after an error. */
+static struct sc_error *use_conn(const struct call *call, struct conn *c, const struct sc_str *ids, size_t n, sc_block_piece piece, void *arg) {
+    const struct sc_block_client *client = call->client;
+    for (;;) {
+        bool was_idle = c->link.fd >= 0, lost_early = false;
+        c->silent = false;
+        c->at = c->n = 0;
+        if (was_idle) set_probing(c->link.fd, 1);
+        struct sc_error *e = was_idle ? NULL : open_conn(call, c);
+        const sc_ms began = sc_now(client->clock);
+        if (!e) {
+            e = fetch_over(call, c, ids, n, piece, arg, &lost_early);
+            sc_count_retransmits(c->link.fd, &c->link.retransmits);
+        }
+        if (!e) return NULL;
+        sc_block_link_close(&c->link);
+        const bool timed_out = c->silent && sc_now(client->clock) - began >= client->o.unreachable_ms / 2;
+        if (!was_idle || !lost_early || timed_out) return e;
+        sc_error_free(e); /* it had ended meanwhile: once more, over a new one */
+    }
+}
+
 struct sc_error *sc_block_fetch_all(struct sc_block_client *c, const char *host, uint16_t port, const struct sc_str *ids, size_t n,
                                     const struct sc_cancel *cancel, sc_ms left_ms, sc_block_piece piece, void *arg) {
     struct call call = {.client = c, .host = host, .port = port, .cancel = cancel, .left_ms = left_ms};
@@ -349,26 +295,17 @@ struct sc_error *sc_block_fetch_all(struct sc_block_client *c, const char *host,
     sc_peer_name(call.peer, host, port);
     for (size_t i = 0; i < n; i++)
         if (ids[i].n > SC_BLOCK_ID_MAX) return SC_ERR(INVALID_ARGUMENT, {"what", "block ID"}, {"reason", "the value is too long"});
-    bool stale = false;
-    do {
-        struct conn *conn;
-        SC_TRY(get_turn(&call, stale, &conn));
-        bool was_idle = conn != NULL, lost_early = false;
-        struct sc_error *e = was_idle ? NULL : open_conn(&call, &conn);
-        if (e) {
-            give_back(c, NULL);
-            return e;
-        }
-        sc_ms began = sc_now(c->clock);
-        e = fetch_over(&call, conn, ids, n, piece, arg, &lost_early);
-        sc_count_retransmits(conn->fd, &conn->retransmits);
-        bool timed_out = conn->silent && sc_now(c->clock) - began >= c->o.unreachable_ms / 2;
-        if (e) close_conn(conn);
-        give_back(c, e ? NULL : conn);
-        stale = was_idle && lost_early && !timed_out; /* it had ended meanwhile: once more, over a new one */
-        if (!stale) return e;
-        sc_error_free(e);
-    } while (true);
+    struct conn conn;
+    bool is_late;
+    SC_TRY(sc_block_pool_take(c->pool, call.peer, cancel, call.deadline, &conn.link, &is_late));
+    if (is_late) return late(&call, "timed out waiting for a free connection");
+    struct sc_error *e = use_conn(&call, &conn, ids, n, piece, arg);
+    if (!e) {
+        sc_tls_feed(conn.link.tls, NULL, 0);
+        set_probing(conn.link.fd, 0);
+    }
+    sc_block_pool_return(c->pool, call.peer, conn.link);
+    return e;
 }
 
 static struct sc_error *append(void *arg, size_t i, uint64_t total, const void *p, size_t n) {
@@ -388,23 +325,22 @@ struct sc_error *sc_block_client_new(const struct sc_block_client_options *o, st
     struct sc_block_client *c = calloc(1, sizeof *c);
     SC_TRY_ALLOC(c);
     c->o = *o;
-    if (!c->o.connections_max) c->o.connections_max = 64;
     if (!c->o.connect_ms) c->o.connect_ms = 10000;
     if (!c->o.idle_ms) c->o.idle_ms = 120000;
     if (!c->o.unreachable_ms) c->o.unreachable_ms = 5000;
     c->keys = sc_keyring_ref(o->keys);
     c->clock = sc_system_clock();
-    sc_cond_init(&c->freed);
-    pthread_mutex_init(&c->lock, NULL);
-    *ret = c;
-    return NULL;
+    struct sc_error *e = sc_block_pool_new(o->connections_max, c->clock, &c->pool);
+    if (e)
+        sc_block_client_free(c);
+    else
+        *ret = c;
+    return e;
 }
 
 void sc_block_client_free(struct sc_block_client *c) {
     if (!c) return;
-    for (struct conn *i; (i = take_idle(c, NULL));) close_conn(i);
-    pthread_cond_destroy(&c->freed);
-    pthread_mutex_destroy(&c->lock);
+    sc_block_pool_free(c->pool);
     sc_keyring_unref(c->keys);
     free(c);
 }

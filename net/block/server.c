@@ -6,10 +6,12 @@
 #include <unistd.h>
 
 #include "net/block/block.h"
+#include "net/block/pool.h"
 #include "net/loop/socket.h"
 #include "net/secure/stream.h"
 
 enum { CHUNK_BYTES = 262144, HEAD_BYTES = 9, REASON_MAX = 200, BACKLOG_BYTES = 65536, HANDSHAKE_MS = 10000, SWEEP_MS = 10000 };
+enum { EVICTABLE_MS = 1000 }; /* of silence; sooner, its answer may still be on its way */
 
 struct thread {
     struct sc_block_server *server;
@@ -28,7 +30,7 @@ struct conn {
     struct sc_keyring *keys;
     struct sc_buf in; /* requests to answer, from in_at on */
     size_t in_at;
-    bool greeted, paused;
+    bool greeted, paused, has_answered;
     struct sc_block_range now; /* being sent; fd -1: none */
     sc_ms moved;
 };
@@ -42,7 +44,7 @@ struct sc_block_server {
     struct sc_timer *pause;
     unsigned n_threads, next;
     struct thread *threads;
-    atomic_uint_fast64_t connections, refused, blocks, bytes;
+    atomic_uint_fast64_t connections, accepted, refused, blocks, bytes;
 };
 
 /* ---- answering ---- */
@@ -125,6 +127,7 @@ static void on_produce(void *arg) {
     }
     if (!n) return;
     c->moved = sc_now(sc_system_clock());
+    c->has_answered = true;
     sc_stream_write(c->stream, chunk, n);
 }
 
@@ -182,9 +185,21 @@ static struct sc_error *open_conn(struct conn *c, const struct arrival *a) {
     return e;
 }
 
+/* Its client opens another when it needs one, whereas a client that is refused takes the server for unreachable. */
+static void drop_longest_idle(struct thread *t) {
+    struct conn *oldest = NULL;
+    for (struct conn *c = t->conns; c; c = c->next)
+        if (c->has_answered && c->now.fd < 0 && c->in_at == c->in.n && (!oldest || c->moved < oldest->moved)) oldest = c;
+    if (!oldest || sc_now(sc_system_clock()) - oldest->moved < EVICTABLE_MS) return;
+    sc_stream_free(oldest->stream);
+    drop(oldest);
+}
+
 static void on_arrival(void *arg) { /* on the connection's own thread */
     struct arrival *a = arg;
     struct thread *t = a->thread;
+    if (atomic_load(&t->server->connections) > t->server->o.connections_max / 4 * 3) drop_longest_idle(t);
+    atomic_fetch_add(&t->server->accepted, 1);
     struct conn *c = calloc(1, sizeof *c);
     if (c) {
         *c = (struct conn){.thread = t, .now.fd = -1, .at = &t->conns, .next = t->conns, .moved = sc_now(sc_system_clock()),
@@ -277,10 +292,10 @@ struct sc_error *sc_block_server_new(const struct sc_block_server_options *o, co
     pthread_mutex_init(&s->lock, NULL);
     s->o = *o;
     s->keys = sc_keyring_ref(o->keys);
-    if (!s->o.connections_max) s->o.connections_max = 1024;
+    if (!s->o.connections_max) s->o.connections_max = SC_MAX(sc_block_descriptor_limit() / 8 * 3, 1024u); /* each may have a file open */
     if (!s->o.idle_ms) s->o.idle_ms = 300000;
     long cpus = sysconf(_SC_NPROCESSORS_ONLN);
-    unsigned want = o->threads ? o->threads : (unsigned)SC_MAX(1, SC_MIN(cpus, 4));
+    unsigned want = o->threads ? o->threads : (unsigned)SC_MAX(1, SC_MAX(SC_MIN(cpus, 4), SC_MIN(cpus / 4, 16)));
     s->threads = calloc(want, sizeof *s->threads);
     if (!s->threads) e = sc_error_no_memory();
     for (; !e && s->n_threads < want; s->n_threads++) e = start_thread(s, &s->threads[s->n_threads]);
@@ -320,6 +335,6 @@ void sc_block_server_rekey(struct sc_block_server *s, const struct sc_keyring *k
 }
 
 struct sc_block_figures sc_block_server_figures(struct sc_block_server *s) {
-    return (struct sc_block_figures){atomic_load(&s->connections), atomic_load(&s->refused), atomic_load(&s->blocks),
-                                     atomic_load(&s->bytes)};
+    return (struct sc_block_figures){atomic_load(&s->connections), atomic_load(&s->accepted), atomic_load(&s->refused),
+                                     atomic_load(&s->blocks), atomic_load(&s->bytes)};
 }

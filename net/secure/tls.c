@@ -13,7 +13,7 @@
 
 /* A key update long before AES-GCM's limit of 2^24.5 records a key (RFC 8446, 5.5). */
 #define RECORDS_PER_KEY 65536u
-#define WAITING_KEPT_BYTES 65536u /* buffers that grew larger are given back when they are empty */
+#define WAITING_KEPT_BYTES 16384u /* buffers that grew larger are given back when they are empty */
 
 struct sc_openssl {
 #define SC_FN(name) __typeof__(&name) name;

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "net/block/block.h"
+#include "net/block/pool.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
 #include "tests/support/skip.h"
@@ -181,6 +182,86 @@ static void many_threads_share_few_connections(void **state) {
     sc_block_server_free(s);
 }
 
+static void fetch_one(struct sc_block_client *c, uint16_t port) {
+    struct sc_buf b = {0};
+    assert_null(sc_block_fetch(c, "127.0.0.1", port, SC_STR("7-1000"), NULL, WAIT_MS, &b));
+    assert_true(b.n == 1000 && b.p[0] == byte_at(7));
+    sc_buf_free(&b);
+}
+
+static void a_client_keeps_a_connection_to_each_of_many_peers(void **state) {
+    (void)state;
+    enum { PEERS = 70 };
+    const struct sc_block_server_options o = {.keys = w.cluster, .resolve = resolve, .threads = 1};
+    struct sc_block_server *s[PEERS];
+    uint16_t ports[PEERS];
+    struct sc_block_client *c = client(w.cluster, 0);
+    for (unsigned i = 0; i < PEERS; i++) assert_null(sc_block_server_new(&o, NULL, 0, &s[i], &ports[i]));
+    for (unsigned i = 0; i < 3 * PEERS; i++) fetch_one(c, ports[i % PEERS]);
+    sc_block_client_free(c);
+    for (unsigned i = 0; i < PEERS; i++) {
+        assert_int_equal(sc_block_server_figures(s[i]).accepted, 1);
+        sc_block_server_free(s[i]);
+    }
+}
+
+struct crowd {
+    struct sc_block_client **clients;
+    unsigned n;
+    uint16_t port;
+    pthread_barrier_t all_there;
+};
+static struct sc_error *hold_connection(void *arg, size_t i, uint64_t total, const void *p, size_t n) {
+    (void)i, (void)total, (void)p, (void)n;
+    pthread_barrier_wait(arg);
+    return NULL;
+}
+static void *crowd_thread(void *arg) {
+    struct crowd *c = arg;
+    for (unsigned i = 0; i < 2 * c->n; i++) {
+        struct sc_error *e = sc_block_fetch_all(c->clients[i % c->n], "127.0.0.1", c->port, &SC_STR("0-1"), 1, NULL, WAIT_MS, hold_connection, &c->all_there);
+        if (e) abort(); /* the others would wait for this thread */
+    }
+    return NULL;
+}
+
+/* A thousand of them under `make scale`, which has the descriptors of the systemd units. */
+static void a_server_keeps_all_connections_that_many_executors_can_open(void **state) {
+    (void)state;
+    struct crowd c = {.n = SC_MIN(sc_block_descriptor_limit() / 64, 1000u)};
+    struct sc_block_server *s = serve(&c.port);
+    pthread_t t[SC_BLOCK_PEER_CONNECTIONS];
+    assert_non_null(c.clients = calloc(c.n, sizeof *c.clients));
+    pthread_barrier_init(&c.all_there, NULL, SC_COUNTOF(t));
+    for (unsigned i = 0; i < c.n; i++) c.clients[i] = client(w.cluster, 0);
+    for (unsigned i = 0; i < SC_COUNTOF(t); i++) pthread_create(&t[i], NULL, crowd_thread, &c);
+    for (unsigned i = 0; i < SC_COUNTOF(t); i++) pthread_join(t[i], NULL);
+    const struct sc_block_figures f = sc_block_server_figures(s);
+    print_message("%u clients have %" PRIu64 " connections\n", c.n, f.connections);
+    assert_true(f.refused == 0 && f.accepted == c.n * SC_COUNTOF(t) && f.connections == f.accepted);
+    for (unsigned i = 0; i < c.n; i++) sc_block_client_free(c.clients[i]);
+    pthread_barrier_destroy(&c.all_there);
+    free(c.clients);
+    sc_block_server_free(s);
+}
+
+static void near_its_limit_a_server_closes_idle_connections_and_refuses_none(void **state) {
+    (void)state;
+    const struct sc_block_server_options o = {.keys = w.cluster, .resolve = resolve, .threads = 1, .connections_max = 4};
+    struct sc_block_server *s;
+    struct sc_block_client *c[5];
+    uint16_t port;
+    assert_null(sc_block_server_new(&o, NULL, 0, &s, &port));
+    for (unsigned i = 0; i < 5; i++) {
+        if (i == 3) usleep(1100000); /* until the first count as idle */
+        fetch_one(c[i] = client(w.cluster, 0), port);
+    }
+    fetch_one(c[0], port);
+    assert_true(sc_block_server_figures(s).refused == 0 && sc_block_server_figures(s).accepted == 6);
+    for (unsigned i = 0; i < 5; i++) sc_block_client_free(c[i]);
+    sc_block_server_free(s);
+}
+
 static void assert_fails(struct sc_block_client *c, uint16_t port, const char *id, enum sc_error_class cls, const char *reason) {
     struct sc_buf b = {0};
     struct sc_error *e = sc_block_fetch(c, "127.0.0.1", port, sc_str_c(id), NULL, WAIT_MS, &b);
@@ -291,6 +372,9 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(blocks_come_whole_and_in_order),
         cmocka_unit_test(many_threads_share_few_connections),
+        cmocka_unit_test(a_client_keeps_a_connection_to_each_of_many_peers),
+        cmocka_unit_test(a_server_keeps_all_connections_that_many_executors_can_open),
+        cmocka_unit_test(near_its_limit_a_server_closes_idle_connections_and_refuses_none),
         cmocka_unit_test(what_cannot_be_had_is_a_failed_fetch_with_the_reason),
         cmocka_unit_test(a_server_that_is_back_answers_and_one_that_is_gone_is_unreachable),
         cmocka_unit_test(waiting_ends_when_cancelled_and_at_the_deadline),
