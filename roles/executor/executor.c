@@ -124,7 +124,7 @@ static struct sc_error *take_map_range(struct task *t, const Sc__TaskDescriptor 
     if (!d->skew_input) return NULL;
     t->skew_input = d->skew_input - 1;
     const struct sc_places *all = t->skew_input < t->n_places ? t->places[t->skew_input] : NULL;
-    if (!all || d->map_from >= d->map_to || d->map_to > all->n) return protocol("a task reads map outputs that do not exist");
+    if (!all || d->map_from >= d->map_to || d->map_to > all->n_maps) return protocol("a task reads map outputs that do not exist");
     SC_TRY_ALLOC(t->skewed = sc_places_slice(&t->mem, all, d->map_from, d->map_to));
     return NULL;
 }
@@ -276,6 +276,8 @@ static void driver_message(struct sc_link *l, uint32_t type, const void *msg, si
         switch (type) {
         case SC_MSG_ExecutorRegistered: e = take_registration(x, (Sc__ExecutorRegistered *)m); break;
         case SC_MSG_RemoveBlocks:
+        case SC_MSG_RemoveOutputs:
+        case SC_MSG_MergeOutputs:
         case SC_MSG_ExportShards:
         case SC_MSG_PullBlocks: e = sc_executor_start_transfer(x, type, msg, n); break;
         case SC_MSG_StagePlan: e = take_plan(x, (Sc__StagePlan *)m); break;

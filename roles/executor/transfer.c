@@ -1,4 +1,4 @@
-/* The driver's requests about whole blocks: removing map output, and the executor's part in decommissioning
+/* The driver's requests about whole blocks: removing and merging map output, and the executor's part in decommissioning
  * (roles/driver/cluster/decommission.h). Each runs on a block thread. */
 #include <errno.h>
 #include <unistd.h>
@@ -7,10 +7,11 @@
 #include "private.h"
 #include "roles/common/proto/messages.h"
 #include "roles/common/shuffle/cipher_stream.h"
+#include "roles/common/shuffle/merge.h"
 #include "roles/executor/dataset/transfer.h"
 
 #define FETCH_BATCH 256u
-#define BLOCK_ID_CHARS 160u
+#define MERGE_MEMORY_SHARE 16u
 
 struct transfer {
     struct sc_executor *x;
@@ -95,7 +96,7 @@ static struct sc_error *take_piece(void *arg, size_t i, uint64_t total, const vo
 static struct sc_error *fetch_partitions(const struct sc_executor *x, const Sc__Address *source, uint32_t partitions,
                                          struct output *o) {
     const struct sc_block_fetch *remote = &x->o.shuffle.remote;
-    char *names = sc_arena_alloc(&o->mem, (size_t)FETCH_BATCH * BLOCK_ID_CHARS);
+    char *names = sc_arena_alloc(&o->mem, (size_t)FETCH_BATCH * SC_SHUFFLE_ID_CHARS);
     SC_TRY_ALLOC(names);
     SC_TRY_ALLOC(o->sizes.v = SC_NEW_N(&o->mem, uint64_t, partitions));
     o->sizes.n = o->sizes.cap = partitions;
@@ -103,9 +104,9 @@ static struct sc_error *fetch_partitions(const struct sc_executor *x, const Sc__
         struct sc_str ids[FETCH_BATCH];
         const uint32_t n = SC_MIN(partitions - o->first, FETCH_BATCH);
         for (uint32_t i = 0; i < n; i++) {
-            char *name = names + (size_t)i * BLOCK_ID_CHARS;
+            char *name = names + (size_t)i * SC_SHUFFLE_ID_CHARS;
             o->id.partition = o->first + i;
-            ids[i] = (struct sc_str){name, (size_t)sc_shuffle_id_print(name, BLOCK_ID_CHARS, &o->id)};
+            ids[i] = (struct sc_str){name, (size_t)sc_shuffle_id_print(name, SC_SHUFFLE_ID_CHARS, &o->id)};
         }
         SC_TRY(remote->fetch(remote->arg, source->host, (uint16_t)source->port, ids, n, &x->transfers, take_piece, o));
     }
@@ -154,6 +155,50 @@ static struct sc_error *pull(const struct sc_executor *x, const Sc__PullBlocks *
     return NULL;
 }
 
+/* ---- merging ---- */
+
+static struct sc_shuffle_id id_of(const struct sc_executor *x, const Sc__MapOutputId *m) {
+    struct sc_shuffle_id id = {
+        .stage = m->stage, .stage_attempt = m->stage_attempt, .map = m->map, .attempt = m->attempt};
+    snprintf(id.app, sizeof id.app, "%s", x->o.shuffle.app_id);
+    return id;
+}
+
+static struct sc_error *merge(struct transfer *t, const Sc__MergeOutputs *m) {
+    const struct sc_executor_options *o = &t->x->o;
+    if (!m->output || !sc_shuffle_is_merged(m->output->attempt) || !m->output->partitions ||
+        m->output->partitions > SC_SHUFFLE_PARTITIONS_MAX || m->n_inputs > SC_MERGE_INPUTS_MAX)
+        return SC_ERR(PROTOCOL, {"peer", "the driver"}, {"reason", "a request to merge map outputs is not valid"});
+    struct sc_shuffle_id *inputs = SC_NEW_N(&t->mem, struct sc_shuffle_id, m->n_inputs);
+    SC_TRY_ALLOC(inputs);
+    for (size_t i = 0; i < m->n_inputs; i++)
+        inputs[i] = id_of(t->x, m->inputs[i]);
+    const struct sc_merge_spec spec = {
+        .roots = o->shuffle.roots,
+        .n_roots = o->shuffle.n_roots,
+        .output = id_of(t->x, m->output),
+        .inputs = inputs,
+        .n_inputs = (uint32_t)m->n_inputs,
+        .n_partitions = m->output->partitions,
+        .buffer_bytes = SC_MIN(SC_MERGE_BUFFER_BYTES, (uint64_t)sc_memory_limit(o->memory) / MERGE_MEMORY_SHARE),
+        .cancel = &t->x->transfers,
+    };
+    struct sc_pool *pool = NULL;
+    SC_TRY(sc_pool_new(o->memory, NULL, spec.cancel, &pool));
+    struct sc_arena merge_arena = {.bank = sc_pool_bank(pool)};
+    struct sc_error *e = sc_shuffle_merge(&merge_arena, &spec);
+    sc_arena_free(&merge_arena);
+    sc_pool_free(pool);
+    return e;
+}
+
+static void remove_outputs(const struct sc_executor *x, const Sc__RemoveOutputs *m) {
+    for (size_t i = 0; i < m->n_outputs; i++) {
+        const struct sc_shuffle_id id = id_of(x, m->outputs[i]);
+        sc_shuffle_remove_output(x->o.shuffle.roots, x->o.shuffle.n_roots, &id);
+    }
+}
+
 /* ---- requests ---- */
 
 static void run(void *arg) {
@@ -163,6 +208,10 @@ static void run(void *arg) {
         const Sc__RemoveBlocks *m = (const Sc__RemoveBlocks *)t->request;
         sc_shuffle_remove(env->roots, env->n_roots, env->app_id,
                           &(struct sc_shuffle_stages){m->stages, m->n_stages, m->below});
+    } else if (t->type == SC_MSG_RemoveOutputs) {
+        remove_outputs(t->x, (const Sc__RemoveOutputs *)t->request);
+    } else if (t->type == SC_MSG_MergeOutputs) {
+        t->error = merge(t, (const Sc__MergeOutputs *)t->request);
     } else if (t->type == SC_MSG_ExportShards) {
         t->error = export_shards(t, (const Sc__ExportShards *)t->request);
     } else {
@@ -177,17 +226,27 @@ static void free_transfer(struct transfer *t) {
 }
 
 /* A reply that cannot be sent ends the link, or else the driver's deadline passes. */
-static void reply(void *arg) {
-    struct transfer *t = arg;
-    Sc__BlocksTransferred m = SC__BLOCKS_TRANSFERRED__INIT;
-    if (t->type != SC_MSG_RemoveBlocks && t->x->driver && !t->x->stopping) {
+static void send_reply(struct transfer *t, Sc__Error *error) {
+    if (t->type == SC_MSG_MergeOutputs) {
+        Sc__OutputsMerged m = SC__OUTPUTS_MERGED__INIT;
+        m.output = ((const Sc__MergeOutputs *)t->request)->output;
+        m.error = error;
+        (void)sc_msg_send(t->x->driver, SC_MSG_OutputsMerged, &m.base);
+    } else if (t->type == SC_MSG_ExportShards || t->type == SC_MSG_PullBlocks) {
+        Sc__BlocksTransferred m = SC__BLOCKS_TRANSFERRED__INIT;
         m.transfer = t->type == SC_MSG_ExportShards ? ((const Sc__ExportShards *)t->request)->transfer
                                                     : ((const Sc__PullBlocks *)t->request)->transfer;
         m.partitions = t->partitions;
-        m.error = t->error ? sc_error_to_proto(&t->mem, t->error) : NULL;
-        if (!t->error || m.error)
-            (void)sc_msg_send(t->x->driver, SC_MSG_BlocksTransferred, &m.base);
+        m.error = error;
+        (void)sc_msg_send(t->x->driver, SC_MSG_BlocksTransferred, &m.base);
     }
+}
+
+static void reply(void *arg) {
+    struct transfer *t = arg;
+    Sc__Error *error = t->error ? sc_error_to_proto(&t->mem, t->error) : NULL;
+    if (t->x->driver && !t->x->stopping && (!t->error || error))
+        send_reply(t, error);
     free_transfer(t);
 }
 

@@ -153,6 +153,10 @@ bench-width: all $(BUILD)/connect-venv/ready $(WIDTH_TPCH)/ready $(BUILD)/bench-
 	set -f; $(BUILD)/connect-venv/bin/python tests/bench/bench_width.py $(BIN) $(ONLY) --where $(or $(WHERE),cluster$(comma)local) \
 	    --rows $(or $(ROWS),1000000) --tpch $(WIDTH_TPCH) --etl $(BUILD)/bench-etl-$(SCALE)
 
+.PHONY: bench-shuffle
+bench-shuffle: $(BIN) ## the CPU time of one shuffle on 16 and 80 executors, and in 200 and 2,000 tasks; ONLY=numbers|strings MEGABYTES= RUNS=
+	python3 tests/bench/bench_shuffle.py $(BIN) $(ONLY) --megabytes $(or $(MEGABYTES),1000) --runs $(RUNS)
+
 .PHONY: bench-locks
 $(BUILD)/bench_locks.so: tests/bench/bench_locks.c
 	$(call say,CC,$@)

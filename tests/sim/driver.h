@@ -25,6 +25,7 @@ struct cluster_driver {
     bool connecting, leaving;
     bool excludes, speculates; /* with the default settings */
     bool is_fair;
+    bool merges; /* all map outputs that it can */
     struct sc_bus bus;
     struct event_check events;
     void (*start)(struct cluster_driver *d); /* it runs, and may submit */

@@ -4,8 +4,9 @@ SIM_BIN := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard tests/sim/test_*.c)))
 sim: $(SIM_BIN) ## simulated clusters: make sim SEEDS=n; without it as many as `make test` runs
 	@for t in $(SIM_BIN); do echo "$$t"; SC_SIM_SEEDS=$(SEEDS) $$t || exit 1; done
 .PHONY: scale
-scale: $(BUILD)/tests/sim/test_scale ## the driver's CPU, memory and messages for 100,000 maps on 1,000 simulated executors
+scale: $(BUILD)/tests/sim/test_scale $(BUILD)/tests/unit/net/block/test_block ## the driver with 1,000 simulated executors, the reads of a shuffle of 10 TB, and a block server with 1,000 clients
 	@SC_SIM_SCALE=full $<
+	@ulimit -n 65536 && $(word 2,$^)
 # The first simulation that fails ends the search, so the slow ones come last.
 SIM_SLOW := $(addprefix $(BUILD)/tests/sim/test_,driver scale gossip streaming)
 .PHONY: mutations

@@ -189,6 +189,7 @@ struct body { /* an executor's process */
     struct sc_executor *e;
     struct sc_link *link;
     const char *roots[1];
+    struct sc_arena requests; /* to merge and remove outputs */
 };
 
 struct run { /* a task at work; in its memory */
@@ -416,6 +417,77 @@ void sc_executor_task_free(struct task *t) {
     free(t);
 }
 
+/* ---- in place of roles/executor/transfer.c ----------------------------------------------------------------------------- */
+
+static uint32_t outputs_merged; /* over all seeds */
+
+struct merge_request {
+    struct body *b;
+    const Sc__MergeOutputs *m;
+};
+
+static struct sc_shuffle_id id_of(const struct body *b, const Sc__MapOutputId *m) {
+    struct sc_shuffle_id id = {.stage = m->stage, .stage_attempt = m->stage_attempt, .map = m->map, .attempt = m->attempt};
+    snprintf(id.app, sizeof id.app, "%s", b->e->o.shuffle.app_id);
+    return id;
+}
+
+static bool merge_outputs(struct body *b, const Sc__MergeOutputs *m) {
+    struct store *s = &world_at(b)->stores[b->x->worker->number];
+    const struct output *inputs[256];
+    size_t n = 0;
+    for (size_t i = 0; i < m->n_inputs; i++) {
+        const struct sc_shuffle_id id = id_of(b, m->inputs[i]);
+        if (!(inputs[i] = find_output(s, &id))) return false;
+        n += inputs[i]->ends[inputs[i]->n_parts - 1];
+    }
+    struct output *o = calloc(1, sizeof *o);
+    if (!o || !(o->ends = calloc(m->output->partitions, sizeof *o->ends)) || !(o->rows = calloc(n + 1, sizeof *o->rows))) abort();
+    o->id = id_of(b, m->output);
+    for (n = 0; o->n_parts < m->output->partitions; o->ends[o->n_parts++] = n)
+        for (size_t i = 0; i < m->n_inputs; i++)
+            for (size_t k = o->n_parts ? inputs[i]->ends[o->n_parts - 1] : 0; k < inputs[i]->ends[o->n_parts]; k++) o->rows[n++] = inputs[i]->rows[k];
+    o->next = s->files;
+    s->files = o;
+    outputs_merged += (uint32_t)m->n_inputs;
+    return true;
+}
+
+static void finish_merge(void *arg) {
+    const struct merge_request *r = arg;
+    Sc__OutputsMerged reply = SC__OUTPUTS_MERGED__INIT;
+    Sc__Error error = SC__ERROR__INIT;
+    reply.output = r->m->output;
+    reply.error = sc_rand_below(sim_rand(world_at(r->b)->s), 20) && merge_outputs(r->b, r->m) ? NULL : &error;
+    if (r->b->e->driver) (void)sc_msg_send(r->b->e->driver, SC_MSG_OutputsMerged, &reply.base);
+}
+
+static void remove_output(struct store *s, const struct sc_shuffle_id *id) {
+    const struct output *found = find_output(s, id);
+    struct output **at = &s->files;
+    while (*at != found) at = &(*at)->next;
+    struct output *o = *at;
+    if (!o) return;
+    *at = o->next;
+    free_output(o);
+}
+
+struct sc_error *sc_executor_start_transfer(struct sc_executor *x, uint32_t type, const void *msg, size_t n) {
+    struct body *b = x->o.arg;
+    struct world *w = world_at(b);
+    struct merge_request *r = SC_NEW(&b->requests, struct merge_request);
+    ProtobufCMessage *m;
+    if (!r || sc_msg_decode(&b->requests, type, msg, n, "the driver", &m)) abort();
+    *r = (struct merge_request){b, (const Sc__MergeOutputs *)m};
+    if (type == SC_MSG_MergeOutputs) /* a few are later than their deadline */
+        sim_after(b->x->node, (sc_ms)sc_rand_below(sim_rand(w->s), !w->calm && !w->quit && !sc_rand_below(sim_rand(w->s), 200) ? 40000 : 50), finish_merge, r);
+    for (size_t i = 0; type == SC_MSG_RemoveOutputs && i < ((Sc__RemoveOutputs *)m)->n_outputs; i++) {
+        const struct sc_shuffle_id id = id_of(b, ((Sc__RemoveOutputs *)m)->outputs[i]);
+        remove_output(&w->stores[b->x->worker->number], &id);
+    }
+    return NULL;
+}
+
 /* ---- an executor's process --------------------------------------------------------------------------------------------- */
 
 static void on_executor_closed(void *arg, struct sc_error *why) {
@@ -472,6 +544,7 @@ static void executor_gone(struct cluster_executor *x) {
     *end = b->e->running; /* it is freed with what is done */
     b->e->running = NULL;
     sc_executor_free(b->e);
+    sc_arena_free(&b->requests);
     free(b);
     x->state = NULL;
 }
@@ -693,7 +766,7 @@ static struct world *set(uint64_t seed, bool excludes, bool speculates) {
     cluster_begin(&w->c, w->s, WORKERS, CORES, 16 * GB);
     for (uint32_t i = 0; i < DRIVERS; i++) {
         w->drivers[i] = (struct cluster_driver){.number = i, .cores_max = WORKERS * CORES / DRIVERS, .executor_cores = (uint32_t)sc_rand_below(sim_rand(w->s), 3),
-                                                .excludes = excludes, .speculates = speculates, .is_fair = seed % 7 == 0, .start = on_start, .gone = on_gone, .done = on_done, .removed = on_removed};
+                                                .excludes = excludes, .speculates = speculates, .is_fair = seed % 7 == 0, .merges = seed % 8 < 3, .start = on_start, .gone = on_gone, .done = on_done, .removed = on_removed};
         cluster_driver_begin(&w->drivers[i], &w->c);
     }
     return w;
@@ -776,6 +849,7 @@ static void every_job_ends_right_or_with_a_reason_whatever_crashes(void **state)
     bool ok = sim_seeds(500, live_through_faults);
     print_message("%" PRIu32 " jobs gave the right rows, %" PRIu32 " failed with a reason\n", jobs_right, jobs_failed);
     assert_true(ok);
+    assert_true(outputs_merged || getenv("SC_SIM_SEED"));
     assert_true(jobs_failed <= 5 + jobs_right / 50); /* a reason is not an excuse */
 }
 

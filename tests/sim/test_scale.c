@@ -3,27 +3,41 @@
 #include <malloc.h>
 #include <time.h>
 
+#include "roles/common/conf/conf.h"
+#include "roles/common/shuffle/merge.h"
 #include "roles/common/shuffle/sizes.h"
 #include "roles/driver/app/core.h"
 #include "roles/driver/cluster/local.h"
+#include "roles/driver/compiler/shuffle.h"
 
 #include <setjmp.h>
 
 #include <cmocka.h>
 
-enum { SLOTS = 4, EXECUTORS_PER_WORKER = 10, TASK_MS = 2000, SPLIT_BYTES = 128 << 20 };
+enum { TASK_MS = 2000, SPLIT_BYTES = 128 << 20, MERGED_BYTES_PER_MS = 1000000 };
 
 struct size {
-    uint32_t executors, maps, reducers;
+    uint32_t executors, maps, partitions;
+    uint32_t slots, executors_per_worker;
+    bool has_defaults; /* otherwise neither partitions are coalesced nor outputs merged */
 };
 
 struct cost {
     uint64_t cpu_ns, memory_bytes, messages_in, bytes_in, messages_out, bytes_out, location_bytes;
+    uint64_t reducers, fetches; /* a fetch is one range of one file */
+    uint64_t merge_reads, merged_bytes;
 };
 
 struct running {
     uint64_t peer;
     uint32_t stage, task, size_entries;
+    sc_ms ends;
+};
+
+struct merging {
+    struct merging *next;
+    uint64_t peer;
+    Sc__MapOutputId output;
     sc_ms ends;
 };
 
@@ -34,6 +48,8 @@ struct world {
     struct sc_when now;
     struct running *tasks; /* in the order of their launch */
     uint32_t n_launched, n_finished, n_partitions_read;
+    struct merging *merges; /* the first to end first */
+    uint32_t n_outputs;     /* as the last locations have them */
     uint64_t *sizes;
     uint64_t memory_before;
     bool is_done;
@@ -50,18 +66,41 @@ static uint64_t allocated_bytes(void) {
     return m.uordblks + m.hblkhd;
 }
 
-static void take_launch(struct world *w, const struct sc_out *out) {
-    struct sc_arena a = {0};
-    ProtobufCMessage *decoded;
-    assert_null(sc_msg_decode(&a, out->type, out->msg, out->n, "the driver", &decoded));
-    const Sc__LaunchTasks *m = (const Sc__LaunchTasks *)decoded;
+static void take_launch(struct world *w, uint64_t peer, const Sc__LaunchTasks *m) {
     for (size_t i = 0; i < m->n_tasks; i++) {
         const Sc__TaskDescriptor *d = m->tasks[i];
-        assert_true(w->n_launched < w->size.maps + w->size.reducers);
-        w->tasks[w->n_launched++] =
-            (struct running){out->peer, d->stage, d->task, d->size_entries, w->now.ms + TASK_MS};
+        assert_true(w->n_launched < w->size.maps + w->size.partitions);
+        w->tasks[w->n_launched++] = (struct running){peer, d->stage, d->task, d->size_entries, w->now.ms + TASK_MS};
         w->n_partitions_read += (uint32_t)d->n_partitions;
+        w->cost.reducers += d->stage;
+        w->cost.fetches += (uint64_t)d->stage * w->n_outputs;
     }
+}
+
+/* Each input's index is read once, and its data once for each buffer. */
+static void take_merge(struct world *w, uint64_t peer, const Sc__MergeOutputs *m) {
+    const uint64_t bytes = (uint64_t)m->n_inputs * SPLIT_BYTES;
+    struct merging **at = &w->merges, *merge = malloc(sizeof *merge);
+    assert_non_null(merge);
+    *merge = (struct merging){NULL, peer, *m->output, w->now.ms + (sc_ms)(bytes / MERGED_BYTES_PER_MS)};
+    while (*at && (*at)->ends <= merge->ends)
+        at = &(*at)->next;
+    merge->next = *at;
+    *at = merge;
+    w->cost.merge_reads += m->n_inputs * (1 + (bytes + SC_MERGE_BUFFER_BYTES - 1) / SC_MERGE_BUFFER_BYTES);
+    w->cost.merged_bytes += bytes;
+}
+
+static void take(struct world *w, const struct sc_out *out) {
+    struct sc_arena a = {0};
+    ProtobufCMessage *m;
+    assert_null(sc_msg_decode(&a, out->type, out->msg, out->n, "the driver", &m));
+    if (out->type == SC_MSG_LaunchTasks)
+        take_launch(w, out->peer, (const Sc__LaunchTasks *)m);
+    else if (out->type == SC_MSG_MergeOutputs)
+        take_merge(w, out->peer, (const Sc__MergeOutputs *)m);
+    else
+        w->n_outputs = ((const Sc__MapOutputs *)m)->n_outputs;
     sc_arena_free(&a);
 }
 
@@ -75,8 +114,8 @@ static void settle(struct world *w, uint64_t began_ns) {
         w->cost.messages_out++;
         w->cost.bytes_out += out->n;
         w->cost.location_bytes += out->type == SC_MSG_MapOutputs ? out->n : 0;
-        if (out->type == SC_MSG_LaunchTasks)
-            take_launch(w, out);
+        if (out->type == SC_MSG_LaunchTasks || out->type == SC_MSG_MergeOutputs || out->type == SC_MSG_MapOutputs)
+            take(w, out);
     }
     sc_outbox_free(outbox);
 }
@@ -101,18 +140,37 @@ static void register_executor(struct world *w, uint32_t id) {
     Sc__RegisterExecutor m = SC__REGISTER_EXECUTOR__INIT;
     m.release = (char *)SC_VERSION;
     Sc__Address blocks = SC__ADDRESS__INIT;
-    snprintf(storage, sizeof storage, "%032x", id / EXECUTORS_PER_WORKER);
-    snprintf(host, sizeof host, "worker-%u.example", id / EXECUTORS_PER_WORKER);
+    snprintf(storage, sizeof storage, "%032x", id / w->size.executors_per_worker);
+    snprintf(host, sizeof host, "worker-%u.example", id / w->size.executors_per_worker);
     blocks.host = m.host = host;
     blocks.port = 40000;
     m.app_id = (char *)"app";
     m.executor_id = id;
-    m.slots = SLOTS;
+    m.slots = w->size.slots;
     m.storage_id = storage;
     m.blocks = &blocks;
     m.shuffle_roots = &root;
     m.n_shuffle_roots = 1;
     say(w, id + 1, SC_MSG_RegisterExecutor, &m.base);
+}
+
+static void wait_until(struct world *w, sc_ms until) {
+    while (w->now.ms + 1000 <= until) {
+        w->now.ms += 1000;
+        const uint64_t began_ns = cpu_ns();
+        sc_core_tick(w->core, w->now);
+        settle(w, began_ns);
+    }
+}
+
+static void finish_merge(struct world *w) {
+    struct merging *merge = w->merges;
+    Sc__OutputsMerged m = SC__OUTPUTS_MERGED__INIT;
+    w->merges = merge->next;
+    wait_until(w, merge->ends);
+    m.output = &merge->output;
+    say(w, merge->peer, SC_MSG_OutputsMerged, &m.base);
+    free(merge);
 }
 
 /* As roles/executor/task_run.c reports sizes. */
@@ -121,22 +179,17 @@ static void finish_task(struct world *w) {
     Sc__TaskStatus status = SC__TASK_STATUS__INIT, *list = &status;
     Sc__StatusUpdate m = SC__STATUS_UPDATE__INIT;
     struct sc_buf sample = {0};
-    while (w->now.ms + 1000 <= t->ends) {
-        w->now.ms += 1000;
-        const uint64_t began_ns = cpu_ns();
-        sc_core_tick(w->core, w->now);
-        settle(w, began_ns);
-    }
+    wait_until(w, t->ends);
     status.stage = t->stage;
     status.task = t->task;
     status.state = SC__TASK_STATE__TASK_FINISHED;
     status.run_ms = TASK_MS;
-    if (t->stage == 0 && w->size.reducers > t->size_entries) {
-        sc_sizes_encode(&sample, w->sizes, w->size.reducers, t->size_entries, t->task);
+    if (t->stage == 0 && w->size.partitions > t->size_entries) {
+        sc_sizes_encode(&sample, w->sizes, w->size.partitions, t->size_entries, t->task);
         status.size_sample = (ProtobufCBinaryData){sample.n, sample.p};
     } else if (t->stage == 0) {
         status.partition_bytes = w->sizes;
-        status.n_partition_bytes = w->size.reducers;
+        status.n_partition_bytes = w->size.partitions;
     }
     m.tasks = &list;
     m.n_tasks = 1;
@@ -167,7 +220,7 @@ static const struct sc_query *make_query(struct sc_arena *a, struct size size) {
     plans[0].scan.n_splits = size.maps;
     plans[0].scan.columns = SC_NEW(a, uint32_t);
     plans[1] = (struct sc_plan){.op = SC_OP_READ, .id = 2, .out = {1, field}};
-    stages[0] = (struct sc_stage){.root = &plans[0], .output = SC_OUT_ROUND_ROBIN, .n_partitions = size.reducers};
+    stages[0] = (struct sc_stage){.root = &plans[0], .output = SC_OUT_ROUND_ROBIN, .n_partitions = size.partitions};
     stages[1] = (struct sc_stage){.id = 1, .root = &plans[1], .output = SC_OUT_RESULT, .n_partitions = 1};
     *q = (struct sc_query){2, stages, {1, field}};
     return q;
@@ -180,11 +233,15 @@ static void run_job(struct world *w, const struct sc_query *query) {
     const uint64_t began_ns = cpu_ns();
     assert_null(sc_sched_submit(sc_core_sched(w->core), w->now.ms, &(struct sc_sched_job){.query = query}, &job));
     settle(w, began_ns);
-    while (w->n_finished < w->n_launched)
-        finish_task(w);
+    while (w->n_finished < w->n_launched || w->merges) {
+        if (w->merges && (w->n_finished == w->n_launched || w->merges->ends <= w->tasks[w->n_finished].ends))
+            finish_merge(w);
+        else
+            finish_task(w);
+    }
     assert_true(w->is_done);
-    assert_int_equal(w->n_finished, w->size.maps + w->size.reducers);
-    assert_int_equal(w->n_partitions_read, w->size.reducers);
+    assert_int_equal(w->n_finished, w->size.maps + (w->size.has_defaults ? w->cost.reducers : w->size.partitions));
+    assert_int_equal(w->n_partitions_read, w->size.partitions);
 }
 
 static struct cost measure(struct size size) {
@@ -192,34 +249,43 @@ static struct cost measure(struct size size) {
     struct world w = {.size = size};
     struct sc_core_options o = {.done = on_done, .arg = &w};
     o.limits = (struct sc_sched_limits){1, 4, 4, SPLIT_BYTES, 1, {300000, 2, 2}, {true, 3, 0.9, 100, 0}};
+    const struct sc_conf defaults = {0};
+    if (size.has_defaults) {
+        o.limits.merge = (struct sc_merge_limits){(uint64_t)sc_conf_int(&defaults, SC_K_SHUFFLE_MERGE_THRESHOLD), 1024};
+        o.limits.coalesce_bytes = (uint64_t)sc_conf_int(&defaults, SC_K_ADVISORY_PARTITION_BYTES);
+    }
     const struct sc_query *query = make_query(&a, size);
-    w.tasks = SC_NEW_N(&a, struct running, size.maps + size.reducers);
-    w.sizes = SC_NEW_N(&a, uint64_t, size.reducers);
+    w.tasks = SC_NEW_N(&a, struct running, size.maps + size.partitions);
+    w.sizes = SC_NEW_N(&a, uint64_t, size.partitions);
     assert_true(w.tasks && w.sizes);
-    for (uint32_t p = 0; p < size.reducers; p++)
-        w.sizes[p] = SPLIT_BYTES / size.reducers + p % 100;
+    for (uint32_t p = 0; p < size.partitions; p++)
+        w.sizes[p] = SPLIT_BYTES / size.partitions + p % 100;
     w.memory_before = allocated_bytes();
     assert_null(sc_core_new(&o, &w.core));
     assert_null(sc_local_backend_new(sc_core_roster(w.core), "app", NULL, NULL));
     run_job(&w, query);
     sc_core_free(w.core);
     sc_arena_free(&a);
-    print_message("%u executors, %u maps, %u reducers: %.2f s of CPU, %.1f MB of memory; received %" PRIu64
+    print_message("%u executors, %u maps, %u partitions: %.2f s of CPU, %.1f MB of memory; received %" PRIu64
                   " messages, %.1f MB; sent %" PRIu64 " messages, %.1f MB, of which map locations %.1f MB\n",
-                  size.executors, size.maps, size.reducers, (double)w.cost.cpu_ns / 1e9,
+                  size.executors, size.maps, size.partitions, (double)w.cost.cpu_ns / 1e9,
                   (double)w.cost.memory_bytes / 1e6, w.cost.messages_in, (double)w.cost.bytes_in / 1e6,
                   w.cost.messages_out, (double)w.cost.bytes_out / 1e6, (double)w.cost.location_bytes / 1e6);
     return w.cost;
+}
+
+static bool is_full(void) {
+    const char *scale = getenv("SC_SIM_SCALE");
+    return scale && !strcmp(scale, "full");
 }
 
 /* Four times the maps and four times the reducers are sixteen times their product. Statuses grow a little
  * faster than their number, since the gaps between sampled partitions take more bytes. */
 static void cost_follows_maps_plus_reducers(void **state) {
     (void)state;
-    const char *scale = getenv("SC_SIM_SCALE");
     const struct size size =
-        scale && !strcmp(scale, "full") ? (struct size){1000, 100000, 10000} : (struct size){100, 10000, 2000};
-    const struct cost small = measure((struct size){size.executors, size.maps / 4, size.reducers / 4});
+        is_full() ? (struct size){1000, 100000, 10000, 4, 10} : (struct size){100, 10000, 2000, 4, 10};
+    const struct cost small = measure((struct size){size.executors, size.maps / 4, size.partitions / 4, 4, 10});
     const struct cost large = measure(size);
     assert_in_range(large.memory_bytes, small.memory_bytes, 5 * small.memory_bytes);
     assert_in_range(large.messages_in, small.messages_in, 5 * small.messages_in);
@@ -228,7 +294,24 @@ static void cost_follows_maps_plus_reducers(void **state) {
     assert_in_range(large.bytes_out, small.bytes_out, 5 * small.bytes_out);
 }
 
+/* Each machine has 16 slots, and shuffles 100 GB. */
+static void reads_are_large_with_the_default_settings(void **state) {
+    (void)state;
+    const struct sc_conf defaults = {0};
+    const uint32_t machines = is_full() ? 100 : 2;
+    const uint64_t bytes = machines * 100000000000ULL;
+    const uint32_t partitions = sc_plan_shuffle_partitions(&defaults, (double)bytes);
+    assert_int_equal(sc_conf_int(&defaults, SC_K_MAX_PARTITION_BYTES), SPLIT_BYTES);
+    const struct cost c = measure((struct size){machines, (uint32_t)(bytes / SPLIT_BYTES), partitions, 16, 1, true});
+    const uint64_t mean = (bytes + c.merged_bytes) / (c.fetches + c.merge_reads);
+    print_message("%" PRIu64 " reducers fetch %" PRIu64 " times %" PRIu64 " bytes; merges read %" PRIu64
+                  " times; the mean of all reads is %" PRIu64 " bytes\n",
+                  c.reducers, c.fetches, bytes / c.fetches, c.merge_reads, mean);
+    assert_true(bytes / c.fetches >= 256 << 10 && mean >= 256 << 10);
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(cost_follows_maps_plus_reducers)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(cost_follows_maps_plus_reducers),
+                                       cmocka_unit_test(reads_are_large_with_the_default_settings)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/compat/old_glibc.h"
 #include "metrics/account/wait.h"
 
 /* The kernel still knows the path that a removed file had. */
@@ -31,6 +32,16 @@ struct sc_error *sc_file_append(int fd, const char *path, const void *p, size_t 
         if (put <= 0) return write_error(fd, path, put ? errno : EIO);
         at += put;
         n -= (size_t)put;
+    }
+    return NULL;
+}
+
+const char *sc_file_read(int fd, void *to, size_t n, uint64_t offset) {
+    for (size_t done = 0; done < n;) {
+        ssize_t got = SC_WAIT(DISK, pread(fd, (char *)to + done, n - done, (off_t)(offset + done)));
+        if (got < 0 && errno == EINTR) continue;
+        if (got <= 0) return got ? strerrordesc_np(errno) : "the file is truncated";
+        done += (size_t)got;
     }
     return NULL;
 }

@@ -6,6 +6,8 @@
 
 /* Writes all of it; DISK_FULL and IO name the path. NULL stands for a file of sc_file_temporary: they name its directory. */
 struct sc_error *sc_file_append(int fd, const char *path, const void *p, size_t n);
+/* Reads exactly n bytes. NULL, or in a few constant words why not. */
+const char *sc_file_read(int fd, void *to, size_t n, uint64_t offset);
 /* Copies [off, off + len) of one file to the end of another. */
 struct sc_error *sc_file_copy(int from, uint64_t off, uint64_t len, int to, const char *path);
 /* A file that has no name: gone with its last descriptor. In the first of `dirs` that can hold one. */

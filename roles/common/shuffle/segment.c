@@ -33,6 +33,8 @@ static struct sc_error *damaged(const char *reason) {
     return SC_ERR(FETCH_FAILED, {"block", "(map output)"}, {"peer", "its worker"}, {"reason", reason});
 }
 
+struct sc_error *sc_segment_corrupt(const char *reason) { return damaged(reason); }
+
 /* While fetching, `off` to `end` are the bytes of the file, `have` those of the memory. */
 static struct sc_error *take_piece(void *arg, size_t i, uint64_t total, const void *p, size_t n) {
     struct sc_segment *s = arg;

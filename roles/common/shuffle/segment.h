@@ -53,6 +53,8 @@ struct sc_error *sc_segment_open_local(struct sc_segment *s, const struct sc_shu
 /* Begins an output that the caller has fetched; memory and file stay the caller's. */
 void sc_segment_borrow(struct sc_segment *s, const void *p, size_t n);
 void sc_segment_borrow_file(struct sc_segment *s, int fd, uint64_t offset, uint64_t length);
+/* The FETCH_FAILED of an output whose bytes make no sense. */
+struct sc_error *sc_segment_corrupt(const char *reason);
 /* The error of a fetch as sc_segment_open gives it. Owns e, which may be NULL. */
 struct sc_error *sc_segment_failure(struct sc_error *e);
 /* The next whole block (column/block.h), valid until the next call; *ret_n = 0 at the end. */

@@ -8,6 +8,8 @@
 
 #include "base/buf.h"
 #include "base/compat/old_glibc.h"
+#include "files.h"
+#include "frames.h"
 #include "metrics/account/wait.h"
 
 enum { ENTRY = 16, HEADER_NUMBER = -1 };
@@ -41,6 +43,8 @@ static bool take_number(struct sc_str *s, char end, uint32_t *ret) {
 static bool take_partitions(struct sc_str s, struct sc_shuffle_id *id) {
     uint32_t last;
     if (take_number(&s, 0, &id->partition)) return true;
+    if (take_number(&s, ':', &id->partition))
+        return sc_shuffle_is_merged(id->attempt) && take_number(&s, '-', &id->map_from) && take_number(&s, 0, &id->map_to) && id->map_from < id->map_to;
     if (!take_number(&s, '-', &id->partition) || !take_number(&s, 0, &last) || last <= id->partition) return false;
     id->more = last - id->partition;
     return true;
@@ -60,7 +64,8 @@ bool sc_shuffle_id_parse(struct sc_str text, struct sc_shuffle_id *ret) {
 
 int sc_shuffle_id_print(char *buf, size_t cap, const struct sc_shuffle_id *id) {
     return snprintf(buf, cap, "%s/%" PRIu32 "-%" PRIu32 "/%" PRIu32 "-%" PRIu32 "/%" PRIu32 "%s", id->app, id->stage, id->stage_attempt, id->map,
-                    id->attempt, id->partition, id->more ? SC_F("-%" PRIu32, id->partition + id->more) : "");
+                    id->attempt, id->partition, id->more ? SC_F("-%" PRIu32, id->partition + id->more)
+                                                : id->map_to ? SC_F(":%" PRIu32 "-%" PRIu32, id->map_from, id->map_to) : "");
 }
 
 static char *data_path(struct sc_arena *a, const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id) {
@@ -147,6 +152,11 @@ struct sc_error *sc_shuffle_commit(const char *data, const uint64_t *sizes, uint
 
 /* ---- reading -------------------------------------------------------------------------------------------------------- */
 
+static const char *check_entry(const unsigned char entry[ENTRY], uint64_t number) {
+    struct sc_reader r = sc_reader(entry + 12, 4);
+    return sc_get_u32(&r) == (uint32_t)XXH3_64bits_withSeed(entry, 12, number & UINT32_MAX) ? NULL : "its index file is corrupt";
+}
+
 /* Reads the entry at its place and checks it. */
 static const char *read_entry(int fd, off_t at, uint64_t number, unsigned char ret[ENTRY]) {
     ssize_t n;
@@ -154,8 +164,7 @@ static const char *read_entry(int fd, off_t at, uint64_t number, unsigned char r
     while (n < 0 && errno == EINTR);
     if (n < 0) return strerrordesc_np(errno);
     if (n < ENTRY) return "its index file is truncated";
-    struct sc_reader r = sc_reader(ret + 12, 4);
-    return sc_get_u32(&r) == (uint32_t)XXH3_64bits_withSeed(ret, 12, number & UINT32_MAX) ? NULL : "its index file is corrupt";
+    return check_entry(ret, number);
 }
 
 static const char *find_range(int fd, uint32_t partition, uint32_t last, uint64_t *ret_offset, uint64_t *ret_length) {
@@ -187,6 +196,7 @@ const char *sc_shuffle_find(const char *const *roots, size_t n_roots, const stru
              ((data_fd = open(data, O_RDONLY | O_CLOEXEC)) < 0 || fstat(data_fd, &st) != 0))
         bad = strerrordesc_np(errno);
     if (!bad && !sc_range_ok(*ret_offset, *ret_length, (uint64_t)st.st_size)) bad = "its data file is truncated";
+    if (!bad && id->map_to) bad = sc_frames_narrow(data_fd, id->map_from, id->map_to, ret_offset, ret_length);
     if (fd >= 0) close(fd);
     if (bad && data_fd >= 0) close(data_fd);
     sc_arena_free(&arena);
@@ -194,11 +204,49 @@ const char *sc_shuffle_find(const char *const *roots, size_t n_roots, const stru
     return bad;
 }
 
+static struct sc_error *unreadable(const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id, const char *bad) {
+    char name[SC_SHUFFLE_ID_CHARS];
+    sc_shuffle_id_print(name, sizeof name, id);
+    return SC_ERR(FETCH_FAILED, {"block", name}, {"peer", "this worker"}, {"reason", SC_F("%s (in %s)", bad, roots[id->map % n_roots])});
+}
+
 struct sc_error *sc_shuffle_open(const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id, int *ret_fd, uint64_t *ret_offset,
                                  uint64_t *ret_length) {
     const char *bad = sc_shuffle_find(roots, n_roots, id, ret_fd, ret_offset, ret_length);
-    if (!bad) return NULL;
-    char name[160];
-    sc_shuffle_id_print(name, sizeof name, id);
-    return SC_ERR(FETCH_FAILED, {"block", name}, {"peer", "this worker"}, {"reason", SC_F("%s (in %s)", bad, roots[id->map % n_roots])});
+    return bad ? unreadable(roots, n_roots, id, bad) : NULL;
+}
+
+static const char *read_sizes(int fd, uint64_t *sizes, uint32_t n) {
+    unsigned char entries[2048][ENTRY];
+    uint64_t offset, length;
+    const char *bad = find_range(fd, 0, n - 1, &offset, &length);
+    for (uint32_t i = 0; !bad && i < n; offset += sizes[i++]) {
+        const unsigned char *x = entries[i % SC_COUNTOF(entries)];
+        if (x == entries[0]) bad = sc_file_read(fd, entries, SC_MIN((size_t)(n - i) * ENTRY, sizeof entries), ENTRY * ((uint64_t)i + 1));
+        if (!bad) bad = check_entry(x, i);
+        if (!bad && get_u48(x) != offset) bad = "its index file is corrupt";
+        sizes[i] = bad ? 0 : get_u48(x + 6);
+    }
+    return bad;
+}
+
+struct sc_error *sc_shuffle_read_index(struct sc_arena *a, const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id,
+                                       uint64_t *sizes, uint32_t n_partitions, const char **ret_path) {
+    SC_TRY_ALLOC(*ret_path = data_path(a, roots, n_roots, id));
+    const char *index = index_path(a, *ret_path, ".index");
+    SC_TRY_ALLOC(index);
+    const int fd = open(index, O_RDONLY | O_CLOEXEC);
+    const char *bad = fd < 0 ? strerrordesc_np(errno) : read_sizes(fd, sizes, n_partitions);
+    if (fd >= 0) close(fd);
+    return bad ? unreadable(roots, n_roots, id, bad) : NULL;
+}
+
+void sc_shuffle_remove_output(const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id) {
+    struct sc_arena arena = {0};
+    const char *data = data_path(&arena, roots, n_roots, id), *index = data ? index_path(&arena, data, ".index") : NULL;
+    if (index) {
+        unlink(index);
+        unlink(data);
+    }
+    sc_arena_free(&arena);
 }

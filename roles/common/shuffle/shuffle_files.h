@@ -1,7 +1,7 @@
 /* Map output on disk: what an executor writes and its worker's block server reads.
  *
  * A block is named APP/STAGE-ATTEMPT/MAP-ATTEMPT/PARTITION, as in app-20250131120000-0003/12-0/7-1/33, or ends in FIRST-LAST
- * for a range of partitions. The output of one map
+ * for a range of partitions, or in PARTITION:FROM-TO for the maps [FROM, TO) of a merged output (merge.h). The output of one map
  * task is two files below one of the worker's shuffle roots (the map's number modulo the number of roots):
  *
  *     ROOT/APP/STAGE-ATTEMPT/MAP-ATTEMPT.data     column/block.h blocks, sorted by partition; each has magic, length and checksum
@@ -21,11 +21,16 @@
 #include "base/error.h"
 
 #define SC_SHUFFLE_PARTITIONS_MAX ((uint32_t)1 << 20)
+#define SC_SHUFFLE_ID_CHARS 160u
+#define SC_MERGED_ATTEMPT ((uint32_t)1 << 31)
+
+static inline bool sc_shuffle_is_merged(uint32_t attempt) { return attempt >= SC_MERGED_ATTEMPT; }
 
 struct sc_shuffle_id {
     char app[64];
     uint32_t stage, stage_attempt, map, attempt, partition;
     uint32_t more; /* partitions that follow that one */
+    uint32_t map_from, map_to; /* map_to 0: all maps. Otherwise it is one partition of a merged output */
 };
 
 /* An application's id as a file name: letters, digits, '-', '_' and '.', not first; at most 63 of them. */
@@ -46,6 +51,11 @@ const char *sc_shuffle_find(const char *const *roots, size_t n_roots, const stru
 
 /* The data file (the caller closes it) and the range of the partitions in it. FETCH_FAILED says what is missing or damaged. */
 struct sc_error *sc_shuffle_open(const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id, int *ret_fd, uint64_t *ret_offset, uint64_t *ret_length);
+
+/* The sizes of all partitions, of which it must have so many, and its data file's path in `a`. Errors as sc_shuffle_open. */
+struct sc_error *sc_shuffle_read_index(struct sc_arena *a, const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id,
+                                       uint64_t *sizes, uint32_t n_partitions, const char **ret_path);
+void sc_shuffle_remove_output(const char *const *roots, size_t n_roots, const struct sc_shuffle_id *id); /* if it can */
 
 /* Some stages of an application: those named, and all below `below`. */
 struct sc_shuffle_stages {

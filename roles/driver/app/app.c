@@ -1,6 +1,7 @@
 #include "base/condition.h"
 #include "net/loop/post.h"
 #include "private.h"
+#include "roles/common/column/sizes.h"
 #include "roles/common/conf/java.h"
 
 #include <unistd.h>
@@ -136,6 +137,7 @@ static struct sc_error *make_core(struct sc_app *a) {
                    .fails_fast = a->o.fails_fast, .barrier = read_barrier_limits(a), .task_cpus = (uint32_t)sc_conf_int(c, SC_K_TASK_CPUS),
                    .max_partition_bytes = (uint64_t)sc_conf_int(c, SC_K_MAX_PARTITION_BYTES), .coalesce_bytes = (uint64_t)sc_conf_int(c, SC_K_ADVISORY_PARTITION_BYTES)},
         .bus = &a->bus, .warner = a->o.warner, .done = on_done, .removed = on_removed, .arg = a};
+    o.limits.merge = (struct sc_merge_limits){(uint64_t)SC_MAX(sc_conf_int(c, SC_K_SHUFFLE_MERGE_THRESHOLD), 0), (uint32_t)SC_SIZE(MERGE_SAVED_READS, 0)};
     SC_TRY(read_fault_settings(c, &o.limits));
     SC_TRY(sc_app_read_scaling(a, &o));
     o.heartbeat_timeout_ms = a->o.master ? sc_conf_int(c, SC_K_HEARTBEAT_TIMEOUT) : 0;

@@ -86,6 +86,9 @@ static bool on_executor_message(struct sc_roster *r, uint64_t peer, uint32_t typ
         if (x) show_warnings(r, (const Sc__StatusUpdate *)m);
         if (x) sc_sched_status(r->sched, r->now.ms, x->id, (const Sc__StatusUpdate *)m);
         return true;
+    case SC_MSG_OutputsMerged:
+        if (x) sc_sched_merged(r->sched, r->now.ms, x->id, (const Sc__OutputsMerged *)m);
+        return true;
     case SC_MSG_BarrierCall:
         if (x) sc_sched_barrier_call(r->sched, r->now.ms, x->id, (const Sc__BarrierCall *)m);
         return true;

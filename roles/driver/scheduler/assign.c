@@ -315,9 +315,10 @@ static bool inputs_done(const struct job *j, const struct stage *st) {
     return true;
 }
 
-/* Cuts the stage and lets its tasks run. */
+/* Cuts the stage and lets its tasks run, unless its input is still being merged. */
 static struct sc_error *start_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st) {
     if (!st->tasks) SC_TRY(sc_sched_cut(s, j, st));
+    if (sc_sched_awaits_merges(s, j, st)) return NULL;
     s->forbids_queues |= sc_sched_needs_free_slots(st);
     st->state = STAGE_RUNNING;
     st->scan_from = 0;
@@ -452,7 +453,9 @@ static void recall(struct sc_sched *s, sc_ms now, struct job *j, struct stage *s
 
 void sc_sched_tick(struct sc_sched *s, sc_ms now) {
     uint32_t idle = 0;
+    s->now = now;
     sc_sched_expire_exclusions(s, now);
+    for (struct job *j = s->jobs; j; j = j->next) sc_sched_drop_merges(s, j);
     for (const struct executor *e = s->execs.v; e && e < s->execs.v + s->execs.n; e++) idle += usable(s, e, 1) ? e->slots - e->busy : 0;
     for (struct job *j = s->jobs; j && idle; j = j->next)
         for (uint32_t i = 0; i < j->n_stages && !j->ended; i++) recall(s, now, j, &j->stages[i], idle);

@@ -17,7 +17,7 @@ struct sc_executor_use sc_sched_executor_use(const struct sc_sched *s, uint32_t 
     if (index == SC_NO_EXECUTOR)
         return (struct sc_executor_use){0};
     const struct executor *e = &s->execs.v[index];
-    return (struct sc_executor_use){e->launches, e->busy || e->express, e->shard_stages.n > 0,
+    return (struct sc_executor_use){e->launches, e->busy || e->express || e->merges, e->shard_stages.n > 0,
                                     s->places.v[e->place].has_output};
 }
 
@@ -146,8 +146,9 @@ uint32_t sc_sched_list_output(const struct sc_sched *s, const char *storage_id, 
         for (const struct stage *st = j->stages + first_needed_stage(j); st < j->stages + j->n_stages; st++) {
             const uint32_t partitions = st->plan->output == SC_OUT_RESULT ? 1 : SC_MAX(st->plan->n_partitions, 1u);
             for (uint32_t i = 0; i < st->n_tasks && n < capacity; i++)
-                if (st->tasks[i].state == TASK_DONE && st->tasks[i].place == place)
-                    ret[n++] = (struct sc_map_output){st->wire, st->attempt, i, st->tasks[i].attempt, partitions};
+                if (st->tasks[i].place == place && sc_sched_names_output(st, &st->tasks[i]))
+                    ret[n++] = (struct sc_map_output){st->wire, st->attempt, i, sc_sched_output_attempt(&st->tasks[i]),
+                                                      partitions};
         }
     return n;
 }
@@ -172,9 +173,13 @@ void sc_sched_move_output(struct sc_sched *s, sc_ms now, const char *storage_id,
             continue;
         }
         struct task *t = &st->tasks[o->map];
-        if (st->attempt != o->stage_attempt || t->state != TASK_DONE || t->attempt != o->attempt || t->place != from)
+        if (st->attempt != o->stage_attempt || t->state != TASK_DONE || sc_sched_output_attempt(t) != o->attempt ||
+            t->place != from)
             continue;
         t->place = s->execs.v[to].place;
+        for (uint32_t i = o->map; t->merged.attempt && i <= t->merged.last_map; i++)
+            if (st->tasks[i].merged.attempt == o->attempt)
+                st->tasks[i].place = t->place;
         st->generation++;
     }
 }

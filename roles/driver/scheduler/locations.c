@@ -1,6 +1,7 @@
-/* Telling an executor where the output of a stage lies. Each storage is named once, and a map takes about two bytes.
- * That part is encoded once for all executors. */
+/* Telling an executor where the output of a stage lies. Each storage is named once, and an output takes about two
+ * bytes. That part is encoded once for all executors. */
 #include "roles/common/proto/messages.h"
+#include "roles/common/shuffle/locations.h"
 #include "state.h"
 
 static bool encode(struct sc_sched *s, struct job *j, struct stage *st) {
@@ -8,15 +9,20 @@ static bool encode(struct sc_sched *s, struct job *j, struct stage *st) {
     struct sc_buf b = {0};
     uint32_t *numbers = calloc(s->places.n + 1, sizeof *numbers); /* by place: 1 + its index in l->places */
     bool ok = numbers != NULL;
-    l->places.n = 0;
+    uint32_t next_map = 0;
+    l->places.n = l->n_outputs = 0;
     for (const struct task *t = st->tasks; ok && t < st->tasks + st->n_tasks; t++) {
+        if (!sc_sched_names_output(st, t))
+            continue;
         if (!numbers[t->place]) {
             ok = sc_vec_push(&j->mem, &l->places, t->place) != NULL;
             numbers[t->place] = (uint32_t)l->places.n;
         }
-        sc_put_varint(&b, (uint64_t)(numbers[t->place] - 1) * 2 + (t->attempt > 0));
-        if (t->attempt)
-            sc_put_varint(&b, t->attempt);
+        const uint32_t map = (uint32_t)(t - st->tasks);
+        sc_location_put(
+            &b, &next_map,
+            (struct sc_location){map, t->merged.last_map, sc_sched_output_attempt(t), numbers[t->place] - 1});
+        l->n_outputs++;
     }
     l->maps = ok && !b.failed ? sc_arena_str(&j->mem, (struct sc_str){(char *)b.p, b.n}) : (struct sc_str){0};
     l->generation = st->generation;
@@ -57,6 +63,7 @@ bool sc_sched_send_locations(struct sc_sched *s, struct job *j, struct stage *st
     m.partitions = st->plan->n_partitions;
     m.broadcast = st->plan->output == SC_OUT_BROADCAST;
     m.n_maps = st->n_tasks;
+    m.n_outputs = l->n_outputs;
     m.maps = (ProtobufCBinaryData){l->maps.n, (uint8_t *)(uintptr_t)l->maps.p};
     m.n_storages = l->places.n;
     m.storages = SC_NEW_N(&scratch, Sc__MapStorage *, m.n_storages);

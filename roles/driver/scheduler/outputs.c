@@ -2,7 +2,7 @@
  * stage is not determinate and a checksum shows that rows now fall elsewhere, everything downstream starts over. */
 #include "state.h"
 
-static bool reads(const struct stage *st, uint32_t input) {
+bool sc_sched_reads(const struct stage *st, uint32_t input) {
     for (uint32_t i = 0; i < st->n_inputs; i++)
         if (st->inputs[i] == input) return true;
     return false;
@@ -11,6 +11,8 @@ static bool reads(const struct stage *st, uint32_t input) {
 static void undo(struct stage *st, struct task *t) {
     if (t->state != TASK_DONE) return;
     t->state = TASK_PENDING;
+    t->merged = (struct merged_output){0};
+    t->merging = 0;
     st->n_done--;
     st->scan_from = SC_MIN(st->scan_from, (uint32_t)(t - st->tasks));
     sc_sched_remove_sizes(st, t);
@@ -68,15 +70,18 @@ static void make_again(struct job *j, struct stage *st, const uint32_t *maps, ui
     st->generation++;
     st->state = STAGE_WAITING;
     for (uint32_t i = index + 1; i < j->n_stages; i++)
-        if (reads(&j->stages[i], index) && j->stages[i].state == STAGE_RUNNING) j->stages[i].state = STAGE_WAITING;
+        if (sc_sched_reads(&j->stages[i], index) && j->stages[i].state == STAGE_RUNNING) j->stages[i].state = STAGE_WAITING;
 }
 
-/* What tasks of the stage left at a place; `only`: one of them, or all of them with SC_NO_PLACE. */
+/* What tasks of the stage left at a place; `only`: one of them with those that it is merged with, or all of them with SC_NO_PLACE. */
 static void lose(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, uint32_t place, uint32_t only) {
     struct sc_arena scratch = {0};
     uint32_t n = 0, *maps = SC_NEW_N(&scratch, uint32_t, st->n_done);
-    for (uint32_t k = 0; k < st->n_tasks && maps; k++)
-        if (st->tasks[k].state == TASK_DONE && st->tasks[k].place == place && (only == SC_NO_PLACE || only == k)) maps[n++] = k;
+    const uint32_t merged = only == SC_NO_PLACE ? 0 : st->tasks[only].merged.attempt;
+    for (uint32_t k = 0; k < st->n_tasks && maps; k++) {
+        const struct task *t = &st->tasks[k];
+        if (t->state == TASK_DONE && t->place == place && (only == SC_NO_PLACE || only == k || (merged && t->merged.attempt == merged))) maps[n++] = k;
+    }
     const struct place *p = &s->places.v[place];
     const char *where = p->id;
     if (n) {
@@ -104,7 +109,7 @@ void sc_sched_lose_map(struct sc_sched *s, sc_ms now, struct job *j, struct stag
 /* Whether anything still to run reads the stage: output that nobody needs is not made again. */
 static bool needed(const struct job *j, uint32_t index) {
     bool is = index == j->n_stages - 1;
-    for (uint32_t i = index + 1; i < j->n_stages; i++) is |= reads(&j->stages[i], index) && j->stages[i].state != STAGE_DONE;
+    for (uint32_t i = index + 1; i < j->n_stages; i++) is |= sc_sched_reads(&j->stages[i], index) && j->stages[i].state != STAGE_DONE;
     return is;
 }
 
@@ -117,7 +122,7 @@ void sc_sched_lose_place(struct sc_sched *s, sc_ms now, uint32_t place) {
             if (st->state != STAGE_DONE || needed(j, i)) lose(s, now, j, st, place, SC_NO_PLACE);
             if (st->generation == was) continue;
             for (uint32_t r = i + 1; r < j->n_stages; r++) /* they would wait for a place that says nothing */
-                if (reads(&j->stages[r], i)) sc_sched_stop_fetches(s, j, &j->stages[r], "its shuffle input was lost");
+                if (sc_sched_reads(&j->stages[r], i)) sc_sched_stop_fetches(s, j, &j->stages[r], "its shuffle input was lost");
         }
     }
 }

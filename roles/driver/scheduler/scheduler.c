@@ -282,6 +282,7 @@ void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error 
     if (!why) why = give_result(s, j);
     for (uint32_t i = 0; i < j->n_stages; i++) sc_sched_stop_stage(s, now, j, &j->stages[i], "the job has ended"); /* maps that nobody waits for any more too */
     j->ended = true;
+    sc_sched_drop_merges(s, j);
     sc_sched_emit_job_end(s, now, j, why);
     s->act.done(s->act.arg, j->id, why ? NULL : &j->result, why);
 }
@@ -331,6 +332,8 @@ void sc_sched_release(struct sc_sched *s, uint32_t job) {
     for (uint32_t i = 0; i < j->n_stages; i++) sc_sched_stop_stage(s, s->now, j, &j->stages[i], "the job was released");
     if (!j->ended) {
         struct sc_error *why = SC_ERR(CANCELLED, {"reason", "the job was released"});
+        j->ended = true;
+        sc_sched_drop_merges(s, j);
         sc_sched_emit_job_end(s, s->now, j, why);
         sc_error_free(why);
     }
@@ -454,6 +457,7 @@ void sc_sched_executor_down(struct sc_sched *s, sc_ms now, uint32_t id, const ch
         sc_bus_emit(s->bus, &(struct sc_event){.type = SC_EV_EXECUTOR_REMOVED, .at = now, .executor = id, .text = reason});
         for (struct job *j = s->jobs, *next; j; j = next) {
             next = j->next;
+            sc_sched_drop_merges(s, j);
             requeue(s, now, j, x, reason, at_fault);
         }
     }

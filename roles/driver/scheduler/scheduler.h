@@ -39,6 +39,11 @@ struct sc_barrier_limits {
     uint32_t max_executors; /* with so many there is nothing to wait for; 0: not known */
 };
 
+struct sc_merge_limits { /* of map outputs (merges.c) */
+    uint64_t read_bytes;  /* they are merged if a reducer's read of each is smaller; 0: never */
+    uint32_t saved_reads; /* and if a merge saves so many reads */
+};
+
 #define SC_DEFAULT_POOL "default"
 
 struct sc_fair_pool {
@@ -68,6 +73,7 @@ struct sc_sched_limits {
     struct sc_barrier_limits barrier;
     uint32_t task_cpus;          /* spark.task.cpus; 0 is 1 */
     bool fails_fast;             /* an exception of a user's function ends the job at once */
+    struct sc_merge_limits merge;
 };
 
 /* What one task of the result stage gave, in the order of tasks. Either inline blocks or the place of its stored output. */
@@ -182,6 +188,7 @@ void sc_sched_epoch(struct sc_sched *s, uint64_t epoch);
 void sc_sched_tick(struct sc_sched *s, sc_ms now);
 
 void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__StatusUpdate *u);
+void sc_sched_merged(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__OutputsMerged *reply);
 void sc_sched_barrier_call(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__BarrierCall *call);
 
 /* Files of stages with a lower number than this one are needed by nobody. */

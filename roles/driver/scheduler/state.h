@@ -51,6 +51,11 @@ struct skew_piece { /* of a task's partitions, where skew is divided (skew.h); z
     uint32_t map_from, map_to; /* … these map outputs */
 };
 
+struct merged_output { /* that has a task's output, in place of its own files */
+    uint32_t attempt;  /* 0: there is none */
+    uint32_t map, last_map;
+};
+
 struct task {
     struct pin pin;
     struct task_affinity affinity;
@@ -70,7 +75,9 @@ struct task {
     uint32_t part_from, part_to;
     struct skew_piece piece;
     sc_ms started;
-    uint32_t place;    /* TASK_DONE: index of the storage that has its output; SC_NO_PLACE: it came with the status */
+    uint32_t place;    /* TASK_DONE: index of the storage that has its output; SC_NO_PLACE: it came with the status, or is empty */
+    struct merged_output merged;
+    uint32_t merging;  /* the attempt of the last merge that it was given to; 0: none */
     struct sc_job_part result;
     struct sc_str sizes;  /* TASK_DONE: of its partitions (shuffle/sizes.h) */
     uint64_t bytes;       /* their sum */
@@ -89,7 +96,28 @@ enum stage_state { STAGE_WAITING, STAGE_RUNNING, STAGE_DONE };
 struct locations { /* of a stage's output, as MapOutputs has them */
     uint32_t generation;
     struct sc_str maps; /* p NULL: not encoded yet */
+    uint32_t n_outputs;
     SC_VEC(uint32_t) places;
+};
+
+struct merge { /* that an executor was asked for */
+    struct merge *next;
+    uint32_t attempt, executor, place;
+    uint32_t n, *maps; /* rising */
+    sc_ms deadline;
+};
+
+struct merge_candidates { /* at one place */
+    SC_VEC(uint32_t) maps; /* in the order in which they finished */
+    size_t first;          /* those before it have been dealt with */
+    bool has_failed;       /* no other merge is tried there */
+};
+
+struct merging { /* of a stage's outputs (merges.c) */
+    SC_VEC(struct merge_candidates) by_place;
+    struct merge *running;
+    uint32_t n_started, n_places;
+    uint64_t n_outputs, bytes; /* of all that were ever candidates */
 };
 
 struct barrier { /* of one attempt of a barrier stage (barrier.c) */
@@ -143,6 +171,7 @@ struct stage {
     sc_ms lacking_since;
     struct barrier barrier;
     struct locations locations;
+    struct merging merging;
     SC_VEC(uint32_t) plan_sent;   /* by executor: 1 when it has the plan */
     SC_VEC(uint32_t) places_sent; /* by executor: generation + 1 that it knows */
 };
@@ -196,6 +225,7 @@ struct id_set { /* from malloc */
 struct executor { /* an entry that is not up is used again */
     uint32_t id, slots, busy;
     uint32_t express; /* tasks that run beyond the slots */
+    uint32_t merges;  /* that it is asked for */
     bool up;
     uint32_t place; /* storage */
     struct launch *launch; /* what it gets in this round of assign.c; else NULL */
@@ -254,6 +284,19 @@ struct sc_sched {
 };
 
 static inline bool sc_sched_has_lost_output(const struct place *p) { return p->state == SC_STORAGE_LOST || p->is_isolated; }
+
+/* Of a finished task: the attempt in the name of its output. */
+static inline uint32_t sc_sched_output_attempt(const struct task *t) { return t->merged.attempt ? t->merged.attempt : t->attempt; }
+/* Is there an output with the number of this task? */
+static inline bool sc_sched_names_output(const struct stage *st, const struct task *t) {
+    return t->state == TASK_DONE && t->place != SC_NO_PLACE && (!t->merged.attempt || st->tasks + t->merged.map == t);
+}
+
+/* merges.c */
+void sc_sched_offer_for_merging(struct sc_sched *s, struct job *j, struct stage *st, const struct task *t); /* it has finished */
+/* Of a stage that is cut, and whose inputs are complete: starts merges of them. False: it need not wait for any. */
+bool sc_sched_awaits_merges(struct sc_sched *s, struct job *j, const struct stage *reader);
+void sc_sched_drop_merges(struct sc_sched *s, struct job *j); /* that are late at s->now, or whose executor or job has ended */
 
 /* tasks.c: cuts a stage whose inputs are complete into tasks. */
 struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *st);
@@ -396,6 +439,7 @@ void sc_sched_stop_rival(struct sc_sched *s, sc_ms now, struct job *j, struct st
 bool sc_sched_send_locations(struct sc_sched *s, struct job *j, struct stage *st, uint32_t executor);
 
 /* outputs.c */
+bool sc_sched_reads(const struct stage *st, uint32_t input);
 /* Every task of the stage again, under a new attempt, so that what the old ones still say is not heard. */
 void sc_sched_restart(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const char *reason);
 /* A task has finished. If its output differs from what has been read, all that rests on it starts over, or the job ends. */

@@ -90,6 +90,7 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     if (!e) e = keep_accumulator_updates(j, t, u);
     if (!e && st->plan->output == SC_OUT_RESULT && (j->retention.level == SC_RETAIN_MEMORY || j->retention.level == SC_RETAIN_DISK))
         e = sc_sched_add_shard(&s->execs.v[t->executor], st->wire);
+    if (st->plan->output != SC_OUT_RESULT && !t->bytes && !u->result_rows) t->place = SC_NO_PLACE; /* nobody needs to read it */
     if (e) {
         sc_sched_emit_task_end(s, now, j, st, t, u, e);
         sc_sched_end(s, now, j, e);
@@ -108,7 +109,9 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     add_figures(j, u);
     sc_sched_emit_task_end(s, now, j, st, t, u, NULL);
     sc_sched_compare_output(s, now, j, st, t, u->output_checksum);
-    if (st->n_done == st->n_tasks && !j->ended) finish_stage(s, now, j, st);
+    if (j->ended) return;
+    sc_sched_offer_for_merging(s, j, st, t);
+    if (st->n_done == st->n_tasks) finish_stage(s, now, j, st);
 }
 
 /* A block that the task needed is gone: not the task's fault. What was made again in the meantime, or is served at another address
@@ -119,7 +122,7 @@ static bool fetch_failed(struct sc_sched *s, sc_ms now, struct job *j, sc_ms beg
     uint32_t map = u->lost_maps[0], place = sc_sched_find_place(s, u->lost_storage);
     if (!in || owner != j || map >= in->n_tasks || place == SC_NO_PLACE || !u->n_lost_attempts) return false;
     const struct task *t = &in->tasks[map];
-    if (t->state != TASK_DONE || t->attempt != u->lost_attempts[0] || s->places.v[place].moved > began) return true;
+    if (t->state != TASK_DONE || sc_sched_output_attempt(t) != u->lost_attempts[0] || s->places.v[place].moved > began) return true;
     if (s->places.v[place].vacated && t->place != place) return true; /* it was handed over */
     if (!u->lost_place || sc_sched_judge_link(s, now, from, place, e)) sc_sched_lose_map(s, now, j, in, map, u->lost_place);
     return true;
@@ -185,6 +188,7 @@ static void cancelled(struct sc_sched *s, sc_ms now, struct job *j, struct stage
 }
 
 void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__StatusUpdate *m) {
+    s->now = now;
     sc_sched_note_status(s, executor);
     for (size_t i = 0; i < m->n_tasks; i++) {
         const Sc__TaskStatus *u = m->tasks[i];

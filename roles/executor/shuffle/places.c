@@ -1,5 +1,5 @@
 /* Where the output of a stage lies: the driver's message, kept for as long as tasks read it. */
-#include "base/buf.h"
+#include "roles/common/shuffle/locations.h"
 #include "shuffle.h"
 
 static struct sc_error *invalid(void) {
@@ -21,19 +21,20 @@ static struct sc_error *take_storage(struct sc_arena *a, const Sc__MapStorage *m
 
 static struct sc_error *take_maps(struct sc_arena *a, const Sc__MapOutputs *m, struct sc_places *p) {
     struct sc_reader r = sc_reader(m->maps.data, m->maps.len);
-    if (m->n_maps > m->maps.len) return invalid();
+    if (m->n_outputs > m->maps.len) return invalid();
     struct sc_place *storages = SC_NEW_N(a, struct sc_place, m->n_storages);
     SC_TRY_ALLOC(storages);
-    SC_TRY_ALLOC(p->v = SC_NEW_N(a, struct sc_place, m->n_maps));
+    SC_TRY_ALLOC(p->v = SC_NEW_N(a, struct sc_place, m->n_outputs));
     for (; p->n_storages < m->n_storages; p->n_storages++) SC_TRY(take_storage(a, m->storages[p->n_storages], &storages[p->n_storages]));
-    for (; p->n < m->n_maps; p->n++) {
-        uint64_t head = sc_get_varint(&r), attempt = head & 1 ? sc_get_varint(&r) : 0;
-        if (r.failed || head / 2 >= m->n_storages || attempt > UINT32_MAX) return invalid();
+    for (uint32_t next_map = 0; p->n < m->n_outputs; p->n++) {
+        struct sc_location l;
+        if (!sc_location_get(&r, &next_map, m->n_maps, p->n_storages, &l)) return invalid();
         struct sc_place *place = &p->v[p->n];
-        *place = storages[head / 2];
-        place->storage = (uint32_t)(head / 2);
-        place->map = p->n;
-        place->attempt = (uint32_t)attempt;
+        *place = storages[l.storage];
+        place->storage = l.storage;
+        place->map = l.map;
+        place->last_map = l.last_map;
+        place->attempt = l.attempt;
     }
     return NULL;
 }
@@ -48,6 +49,7 @@ struct sc_error *sc_places_of(const Sc__MapOutputs *m, struct sc_places **ret) {
     p->generation = m->generation;
     p->partitions = m->partitions;
     p->broadcast = m->broadcast;
+    p->n_maps = m->n_maps;
     struct sc_error *e = take_maps(&mem, m, p);
     p->mem = mem;
     if (e)
@@ -57,11 +59,18 @@ struct sc_error *sc_places_of(const Sc__MapOutputs *m, struct sc_places **ret) {
     return e;
 }
 
+static bool overlaps(const struct sc_place *place, uint32_t from, uint32_t to) { return place->map < to && place->last_map >= from; }
+
 struct sc_places *sc_places_slice(struct sc_arena *a, const struct sc_places *p, uint32_t from, uint32_t to) {
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < p->n; i++) n += overlaps(&p->v[i], from, to);
     struct sc_places *slice = SC_NEW(a, struct sc_places);
-    if (slice)
-        *slice = (struct sc_places){.stage = p->stage, .stage_attempt = p->stage_attempt, .generation = p->generation,
-                                    .partitions = p->partitions, .n = to - from, .n_storages = p->n_storages, .v = p->v + from};
+    struct sc_place *v = SC_NEW_N(a, struct sc_place, n);
+    if (!slice || !v) return NULL;
+    *slice = (struct sc_places){.stage = p->stage, .stage_attempt = p->stage_attempt, .generation = p->generation, .partitions = p->partitions,
+                                .n_storages = p->n_storages, .n_maps = p->n_maps, .map_from = from, .map_to = to, .v = v};
+    for (uint32_t i = 0; i < p->n; i++)
+        if (overlaps(&p->v[i], from, to)) v[slice->n++] = p->v[i];
     return slice;
 }
 

@@ -12,13 +12,14 @@
 #include "metrics/account/wait.h"
 #include "roles/common/shuffle/files.h"
 
-enum { BATCH_MAX = 256, NAME_CHARS = 144, FIRST_GUESS_SHARE = 16 };
+enum { BATCH_MAX = 256, READ_BYTES = 64 << 10, FIRST_GUESS_SHARE = 16 };
 #define NONE UINT32_MAX
 
 enum item_state { ITEM_LOCAL, ITEM_WAITING, ITEM_REQUESTED, ITEM_ARRIVING, ITEM_READY };
 
-struct item { /* one map's segment */
+struct item { /* one output's segment */
     uint8_t state;
+    bool is_remote;
     uint32_t next_of_storage;
     uint64_t bytes; /* a guess while ITEM_REQUESTED */
     unsigned char *mem;
@@ -62,8 +63,25 @@ struct sc_shuffle_id sc_prefetch_id(const struct sc_shuffle_prefetch *p, uint32_
                                .attempt = places->v[at].attempt,
                                .partition = p->spec.first,
                                .more = p->spec.count - 1};
+    if (sc_shuffle_is_merged(id.attempt) && !id.more) {
+        id.map_from = places->map_from;
+        id.map_to = places->map_to;
+    }
     snprintf(id.app, sizeof id.app, "%s", p->spec.env->app_id);
     return id;
+}
+
+static bool is_own(const struct sc_shuffle_env *env, const struct sc_place *place) {
+    return !env->remote.fetch || (env->storage_id && !strcmp(place->storage_id, env->storage_id));
+}
+
+static struct sc_error *open_local(const struct sc_shuffle_prefetch *p, uint32_t at, struct sc_segment *segment) {
+    const struct sc_shuffle_env *env = p->spec.env;
+    const struct sc_place *place = &p->spec.places->v[at];
+    const struct sc_shuffle_id id = sc_prefetch_id(p, at);
+    if (is_own(env, place))
+        return sc_segment_open_local(segment, &id, env->roots, env->n_roots);
+    return sc_segment_open_local(segment, &id, place->roots, place->n_roots);
 }
 
 /* ---- fetchers ---- */
@@ -158,7 +176,7 @@ static struct sc_error *take_piece(void *arg, size_t i, uint64_t total, const vo
 static struct sc_error *send_request(struct sc_shuffle_prefetch *p, struct fetcher *f) {
     const struct sc_block_fetch *remote = &p->spec.env->remote;
     const struct sc_place *place = &p->spec.places->v[f->items[0]];
-    char text[BATCH_MAX][NAME_CHARS];
+    char text[BATCH_MAX][SC_SHUFFLE_ID_CHARS];
     struct sc_str names[BATCH_MAX];
     for (uint32_t i = 0; i < f->n; i++) {
         const struct sc_shuffle_id id = sc_prefetch_id(p, f->items[i]);
@@ -166,6 +184,31 @@ static struct sc_error *send_request(struct sc_shuffle_prefetch *p, struct fetch
         names[i] = sc_str_c(text[i]);
     }
     return remote->fetch(remote->arg, place->host, place->port, names, f->n, &p->cancel, take_piece, f);
+}
+
+/* A reader may hold hundreds of merged outputs at once, which must not be as many descriptors. */
+static struct sc_error *copy_local(struct sc_shuffle_prefetch *p, struct fetcher *f, uint32_t i) {
+    unsigned char piece[READ_BYTES];
+    struct sc_segment file;
+    sc_segment_init(&file, p->spec.env, &p->cancel);
+    struct sc_error *e = open_local(p, f->items[i], &file);
+    for (uint64_t at = file.off; !e && f->n_whole == i; at += sizeof piece) {
+        const size_t n = (size_t)SC_MIN(file.end - at, (uint64_t)sizeof piece);
+        const char *bad = sc_file_read(file.fd, piece, n, at);
+        e = bad ? sc_segment_corrupt(bad) : sc_cancel_check(&p->cancel);
+        if (!e)
+            e = take_piece(f, i, file.end - file.off, piece, n);
+    }
+    sc_segment_free(&file);
+    return e;
+}
+
+static struct sc_error *fetch(struct sc_shuffle_prefetch *p, struct fetcher *f) {
+    if (p->items[f->items[0]].is_remote)
+        return send_request(p, f);
+    for (uint32_t i = 0; i < f->n; i++)
+        SC_TRY(copy_local(p, f, i));
+    return NULL;
 }
 
 /* Stops all fetchers and wakes the reader. Owns e, which may be NULL. */
@@ -186,7 +229,7 @@ static void stop(struct sc_shuffle_prefetch *p, uint32_t item, struct sc_error *
 static void *run_fetcher(void *arg) {
     struct fetcher *f = arg;
     while (await_request(f->owner, f)) {
-        struct sc_error *e = send_request(f->owner, f);
+        struct sc_error *e = fetch(f->owner, f);
         if (e)
             stop(f->owner, f->items[SC_MIN(f->n_whole, f->n - 1)], sc_segment_failure(e));
     }
@@ -194,19 +237,6 @@ static void *run_fetcher(void *arg) {
 }
 
 /* ---- the reader ---- */
-
-static bool is_own(const struct sc_shuffle_env *env, const struct sc_place *place) {
-    return !env->remote.fetch || (env->storage_id && !strcmp(place->storage_id, env->storage_id));
-}
-
-static struct sc_error *open_local(const struct sc_shuffle_prefetch *p, uint32_t at, struct sc_segment *segment) {
-    const struct sc_shuffle_env *env = p->spec.env;
-    const struct sc_place *place = &p->spec.places->v[at];
-    const struct sc_shuffle_id id = sc_prefetch_id(p, at);
-    if (is_own(env, place))
-        return sc_segment_open_local(segment, &id, env->roots, env->n_roots);
-    return sc_segment_open_local(segment, &id, place->roots, place->n_roots);
-}
 
 static void release(struct sc_shuffle_prefetch *p, struct item *item) {
     if (item->file_of) /* where this fails, the space is freed with the file */
@@ -216,15 +246,23 @@ static void release(struct sc_shuffle_prefetch *p, struct item *item) {
         p->memory_bytes -= item->bytes;
     free(item->mem);
     item->mem = NULL;
-    p->ahead_bytes -= item->bytes;
-    p->n_ahead--;
+}
+
+void sc_prefetch_release(struct sc_shuffle_prefetch *p, uint32_t at) {
+    pthread_mutex_lock(&p->lock);
+    release(p, &p->items[at]);
+    pthread_mutex_unlock(&p->lock);
 }
 
 struct sc_error *sc_prefetch_next(struct sc_shuffle_prefetch *p, struct sc_segment *segment, uint32_t *ret_at) {
     struct item *item = &p->items[p->n_given];
     pthread_mutex_lock(&p->lock);
-    if (p->n_given && item[-1].state == ITEM_READY)
-        release(p, item - 1);
+    if (p->n_given && item[-1].state == ITEM_READY) {
+        p->ahead_bytes -= item[-1].bytes; /* what the reader holds on to must not stop the fetching */
+        p->n_ahead--;
+        if (!sc_shuffle_is_merged(p->spec.places->v[p->n_given - 1].attempt))
+            release(p, item - 1);
+    }
     *ret_at = p->n_given++;
     pthread_cond_broadcast(&p->consumed);
     while (p->failed == NONE && item->state != ITEM_LOCAL && item->state != ITEM_READY)
@@ -245,7 +283,7 @@ struct sc_error *sc_prefetch_next(struct sc_shuffle_prefetch *p, struct sc_segme
 }
 
 bool sc_prefetch_is_remote(const struct sc_shuffle_prefetch *p, uint32_t at) {
-    return p->items[at].state != ITEM_LOCAL;
+    return p->items[at].is_remote;
 }
 
 /* ---- beginning and end ---- */
@@ -266,32 +304,40 @@ static bool is_readable(const struct sc_shuffle_prefetch *p, uint32_t at) {
     return true;
 }
 
-/* Links the items of each remote storage; *ret_remote is the number of those storages. */
-static struct sc_error *link_items(struct sc_shuffle_prefetch *p, uint32_t *ret_remote) {
+struct chain { /* of one storage */
+    bool is_known, is_remote;
+    struct item *last;
+};
+
+/* Links the items of each storage that are fetched; *ret_chains is the number of storages that have some. */
+static struct sc_error *link_items(struct sc_shuffle_prefetch *p, uint32_t *ret_chains) {
     const struct sc_places *places = p->spec.places;
-    struct item **last = calloc(places->n_storages + (size_t)1, sizeof(struct item *));
-    SC_TRY_ALLOC(last);
+    struct chain *chains = calloc(places->n_storages + (size_t)1, sizeof *chains);
+    SC_TRY_ALLOC(chains);
     for (uint32_t at = 0; at < places->n; at++) {
         struct item *item = &p->items[at];
-        struct item **before = &last[places->v[at].storage];
+        struct chain *chain = &chains[places->v[at].storage];
+        if (!chain->is_known)
+            *chain = (struct chain){.is_known = true, .is_remote = !is_readable(p, at)};
+        item->is_remote = chain->is_remote;
         item->next_of_storage = NONE;
-        if (*before) {
-            item->state = (*before)->state;
-            (*before)->next_of_storage = at;
-        } else if (!is_readable(p, at)) {
-            item->state = ITEM_WAITING;
-            ++*ret_remote;
-        }
-        *before = item;
+        if (!item->is_remote && !sc_shuffle_is_merged(places->v[at].attempt))
+            continue;
+        item->state = ITEM_WAITING;
+        if (chain->last)
+            chain->last->next_of_storage = at;
+        else
+            ++*ret_chains;
+        chain->last = item;
     }
-    free(last);
+    free(chains);
     return NULL;
 }
 
 static struct sc_error *start_fetchers(struct sc_shuffle_prefetch *p) {
-    uint32_t n_remote = 0;
-    SC_TRY(link_items(p, &n_remote));
-    while (p->n_fetchers < SC_MIN(n_remote, SC_PREFETCH_THREADS)) {
+    uint32_t n_chains = 0;
+    SC_TRY(link_items(p, &n_chains));
+    while (p->n_fetchers < SC_MIN(n_chains, SC_PREFETCH_THREADS)) {
         struct fetcher *f = &p->fetchers[p->n_fetchers];
         f->owner = p;
         f->fd = -1;
@@ -299,7 +345,7 @@ static struct sc_error *start_fetchers(struct sc_shuffle_prefetch *p) {
             break;
         p->n_fetchers++;
     }
-    return n_remote && !p->n_fetchers ? SC_ERR(OUT_OF_MEMORY, {"what", "no thread could be started"}) : NULL;
+    return n_chains && !p->n_fetchers ? SC_ERR(OUT_OF_MEMORY, {"what", "no thread could be started"}) : NULL;
 }
 
 struct sc_error *sc_prefetch_new(const struct sc_prefetch_spec *spec, struct sc_shuffle_prefetch **ret) {

@@ -1,7 +1,7 @@
 /* A task's inputs: a range of partitions of every map output of a stage, one map after the other. */
 #include <pthread.h>
 
-#include "prefetch.h"
+#include "interleave.h"
 
 struct sc_shuffle_source {
     struct sc_block_source blocks; /* first: what tasks see */
@@ -18,7 +18,7 @@ struct sc_block_reader {
     struct sc_shuffle_source *source;
     const struct sc_places *places;
     struct sc_shuffle_prefetch *prefetch;
-    uint32_t left;             /* maps that have not been begun */
+    struct sc_interleaver *order; /* NULL: nothing is left */
     const struct sc_place *at; /* whose output is being read; NULL before the first */
     bool is_remote;            /* it was fetched */
     struct sc_segment segment;
@@ -35,7 +35,7 @@ static struct sc_error *lost(struct sc_block_reader *r, struct sc_error *why) {
         snprintf(s->lost.storage_id, sizeof s->lost.storage_id, "%s", r->at->storage_id);
     }
     pthread_mutex_unlock(&s->lock);
-    char name[160];
+    char name[SC_SHUFFLE_ID_CHARS];
     const struct sc_shuffle_id id = sc_prefetch_id(r->prefetch, (uint32_t)(r->at - r->places->v));
     sc_shuffle_id_print(name, sizeof name, &id);
     struct sc_error *e = SC_ERR(FETCH_FAILED, {"block", name},
@@ -59,8 +59,7 @@ static struct sc_error *reader_open(struct sc_block_source *b, uint32_t stage, u
     if (first >= r->places->partitions || !count) return NULL; /* another input has more partitions */
     const struct sc_prefetch_spec spec = {s->env, r->places, first, SC_MIN(count, r->places->partitions - first), s->limits, cancel};
     SC_TRY(sc_prefetch_new(&spec, &r->prefetch));
-    r->left = r->places->n;
-    return NULL;
+    return sc_interleaver_new(r->places, r->prefetch, &r->order);
 }
 
 static struct sc_error *reader_next(struct sc_block_reader *r, const void **ret, size_t *ret_n) {
@@ -72,13 +71,16 @@ static struct sc_error *reader_next(struct sc_block_reader *r, const void **ret,
             if (*ret_n) return NULL;
         }
         *ret_n = 0;
-        if (!r->left) return NULL;
-        uint32_t at;
-        struct sc_error *e = sc_prefetch_next(r->prefetch, &r->segment, &at);
-        r->at = &r->places->v[at];
-        r->left = e ? 0 : r->left - 1;
-        if (e) return lost(r, e);
-        if (r->source->env->cipher) r->segment.output = sc_prefetch_id(r->prefetch, at);
+        if (!r->order) return NULL;
+        uint32_t at = 0;
+        bool has_ended;
+        struct sc_error *e = sc_interleaver_next(r->order, &r->segment, &at, &has_ended);
+        if (e || has_ended) {
+            sc_interleaver_free(r->order);
+            r->order = NULL;
+        }
+        r->at = has_ended ? NULL : &r->places->v[at];
+        if (e || has_ended) return e ? lost(r, e) : NULL;
         r->is_remote = sc_prefetch_is_remote(r->prefetch, at);
     }
 }
@@ -86,6 +88,7 @@ static struct sc_error *reader_next(struct sc_block_reader *r, const void **ret,
 static void reader_close(struct sc_block_reader *r) {
     if (!r) return;
     sc_segment_free(&r->segment);
+    sc_interleaver_free(r->order);
     sc_prefetch_free(r->prefetch);
     free(r);
 }

@@ -60,9 +60,10 @@ struct sc_places {
     struct sc_arena mem;
     uint32_t stage, stage_attempt, generation, partitions;
     bool broadcast;
-    uint32_t n, n_storages;
-    struct sc_place {
-        uint32_t map, attempt;
+    uint32_t n, n_storages, n_maps;
+    uint32_t map_from, map_to; /* of a slice; else 0 */
+    struct sc_place {          /* an output (locations.h) */
+        uint32_t map, attempt, last_map;
         const char *storage_id, *host;
         uint16_t port;
         uint16_t n_roots;         /* 0: it is not another worker's on this host */
@@ -72,7 +73,7 @@ struct sc_places {
 };
 /* PROTOCOL: the message is inconsistent. */
 struct sc_error *sc_places_of(const Sc__MapOutputs *m, struct sc_places **ret);
-/* A view of the map outputs [from, to) of p, which must outlive it. In `a`, and not counted. NULL: out of memory. */
+/* A view of the maps [from, to) of p, which must outlive it. In `a`, and not counted. NULL: out of memory. */
 struct sc_places *sc_places_slice(struct sc_arena *a, const struct sc_places *p, uint32_t from, uint32_t to);
 struct sc_places *sc_places_ref(struct sc_places *p);
 void sc_places_unref(struct sc_places *p);

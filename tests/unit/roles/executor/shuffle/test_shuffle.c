@@ -90,7 +90,7 @@ static struct sc_places *places(void) {
     struct sc_places *p = NULL;
     here.id = (char *)"here", here.blocks = &address;
     m.partitions = stage.n_partitions, m.storages = &list, m.n_storages = 1;
-    m.n_maps = MAPS, m.maps = (ProtobufCBinaryData){MAPS, maps};
+    m.n_outputs = m.n_maps = MAPS, m.maps = (ProtobufCBinaryData){MAPS, maps};
     ok(sc_places_of(&m, &p));
     return p;
 }
