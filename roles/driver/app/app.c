@@ -69,8 +69,21 @@ static void on_tick(void *arg) {
     sc_app_flush(a);
 }
 
+/* Whether the statement runs the job again depends on how far it came (sc_dataset_should_retry). */
+static struct sc_error *add_progress(struct sc_app *a, uint32_t job, struct sc_error *loss) {
+    struct sc_job_progress progress;
+    uint64_t n_done = 0;
+    sc_sched_progress(sc_core_sched(a->core), job, &progress);
+    for (uint32_t i = 0; i < progress.n_stages; i++) n_done += progress.stages[i].n_done;
+    struct sc_error *e = SC_ERR(DATASET_LOST, {"name", sc_error_param(loss, SC_STR("name"))}, {"partition", sc_error_param(loss, SC_STR("partition"))},
+                                {"executor", sc_error_param(loss, SC_STR("executor"))}, {"finishedTasks", SC_F("%" PRIu64, n_done)});
+    sc_error_free(loss);
+    return e;
+}
+
 static void on_done(void *arg, uint32_t job, const struct sc_job_result *result, struct sc_error *why) {
     struct sc_app *a = arg;
+    if (why && why->cls == SC_E_DATASET_LOST) why = add_progress(a, job, why);
     pthread_mutex_lock(&a->lock);
     struct wait *w = a->waits;
     while (w && !(w->submitted && w->job == job)) w = w->next;

@@ -7,7 +7,7 @@
 #include "roles/driver/tables/provider.h"
 #include "snapshot.h"
 
-#define ATTEMPTS_MAX 8u /* of a job whose datasets are lost again and again */
+#define ATTEMPTS_MAX 8u /* in a row that lose datasets and get no further */
 #define WAIT_MS 20      /* cancel tokens wake nobody */
 #define IDENTITY "identity"
 
@@ -73,8 +73,17 @@ struct sc_dataset *sc_dataset_of_leaf(const struct sc_relation *r) {
     return SC_CONTAINER_OF(r->options, struct sc_dataset, identity);
 }
 
-bool sc_dataset_should_retry(struct sc_error **e, unsigned *attempts) {
-    if (!*e || (*e)->cls != SC_E_DATASET_LOST || ++*attempts >= ATTEMPTS_MAX)
+static bool is_hopeless(struct sc_losses *l, uint64_t progress) {
+    if (progress > l->furthest)
+        *l = (struct sc_losses){progress};
+    return ++l->n_in_vain >= ATTEMPTS_MAX;
+}
+
+bool sc_dataset_should_retry(struct sc_error **e, struct sc_losses *losses) {
+    if (!*e || (*e)->cls != SC_E_DATASET_LOST)
+        return false;
+    const char *finished = sc_error_param(*e, SC_STR("finishedTasks"));
+    if (is_hopeless(losses, finished ? strtoull(finished, NULL, 10) : 0))
         return false;
     sc_error_free(*e);
     *e = NULL;
@@ -385,13 +394,13 @@ static struct sc_error *complete(struct sc_run *x, struct sc_dataset *d, const s
         if (!plan && !is_complete(s))
             return loss_error(d, s, false);
     }
-    for (unsigned attempts = 0; !is_complete(s);) {
+    for (struct sc_losses of_inputs = {0}, of_own = {0}; !is_complete(s);) {
         const bool is_reader = d->lineage == SC_LINEAGE_OWNER && !plan;
         struct sc_error *e = is_reader ? sc_dataset_ask_owner(x, d) : compute(x, d, plan, s);
-        if (e && (d->lineage == SC_LINEAGE_SUBPLAN || !sc_dataset_should_retry(&e, &attempts)))
+        if (e && (d->lineage == SC_LINEAGE_SUBPLAN || !sc_dataset_should_retry(&e, &of_inputs)))
             return e;
         SC_TRY(look(x, d, s));
-        if (s->n_lost && ++attempts >= ATTEMPTS_MAX)
+        if (s->n_lost && is_hopeless(&of_own, s->snapshot->n_shards - s->n_lost))
             return loss_error(d, s, true);
     }
     if (!d->keeps_source)

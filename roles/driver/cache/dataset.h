@@ -73,8 +73,16 @@ struct sc_error *sc_dataset_read(struct sc_run *x, struct sc_dataset *d, const s
                                  enum sc_read_mode mode, const struct sc_relation **ret);
 /* For EXPLAIN: the job that would fill a dataset from an optimized plan. */
 struct sc_error *sc_dataset_plan_as_is(struct sc_run *x, const struct sc_logical *optimized, struct sc_query *ret);
-/* After a job has failed with *e: should it be planned and run again? Then *e is freed. Start with *attempts = 0. */
-bool sc_dataset_should_retry(struct sc_error **e, unsigned *attempts);
+
+struct sc_losses {      /* of one job's attempts; zero at first */
+    uint64_t furthest;  /* the most tasks that one has finished */
+    unsigned n_in_vain; /* since that one */
+};
+
+/* After a job has failed with *e: should it be planned and run again? Then *e is freed. An attempt that has finished
+ * more tasks than any before is progress, and only those since then count. So a job outlives any number of losses while
+ * it gets further, and ends all the same, since it has only so many tasks. */
+bool sc_dataset_should_retry(struct sc_error **e, struct sc_losses *losses);
 
 /* ---- bind.c ---- */
 

@@ -71,7 +71,7 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analy
     char *description = sc_arena_strndup(x->a, x->text.p, x->text.n);
     const struct sc_logical *optimized;
     struct sc_error *e;
-    unsigned attempts = 0;
+    struct sc_losses losses = {0};
     SC_TRY_ALLOC(description);
     hide_secrets(description, to);
     x->own.text = sc_str_c(description);
@@ -82,7 +82,7 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analy
         if (to)
             SC_TRY(sc_plan_write(x->a, to, buckets, q));
         e = runner->run(runner, q, &x->s->conf, (struct sc_job_origin){.owner = x->owner, .early = early}, x->r->cancel, ret);
-    } while (!(early && early->has_begun) && sc_dataset_should_retry(&e, &attempts));
+    } while (!(early && early->has_begun) && sc_dataset_should_retry(&e, &losses));
     if (!e && x->on_job) {
         uint32_t n = 0;
         const struct sc_op_figures *figures = (*ret)->figures(*ret, &n);
