@@ -351,7 +351,7 @@ def test_no_concurrent_increment_is_lost(spark, tmp_path, layout):
     assert sorted(spark.table(t).collect()) == [(0, 8), (1, 8), (2, 8)]
 
 
-def test_it_starts_again_when_the_stored_source_is_lost(remote, cluster, tmp_path):
+def test_it_goes_on_when_all_executors_are_lost(remote, cluster, tmp_path):
     t = create(remote, tmp_path / "t", "", "SELECT id, 0 n FROM range(0, 200, 2, 2)")
 
     def gate(n):

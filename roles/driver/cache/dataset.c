@@ -2,6 +2,7 @@
 #include "private.h"
 #include "ranges.h"
 #include "reuse.h"
+#include "roles/common/conf/retention.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/pinning/pinning.h"
 #include "roles/driver/tables/provider.h"
@@ -18,7 +19,7 @@ static void release(struct sc_shared *shared) {
     sc_shared_unref(d->snapshot);
     sc_shared_unref(d->source);
     sc_error_free(d->owner.failure);
-    if (d->retention.directory) /* what cannot be removed stays, as in Spark */
+    if (d->storage) /* what cannot be removed stays, as in Spark */
         sc_error_free(d->storage->remove(d->storage->self, sc_str_c(d->retention.directory)));
     pthread_cond_destroy(&d->changed);
     pthread_mutex_destroy(&d->lock);
@@ -322,16 +323,27 @@ struct computation {
     struct sc_retained retained; /* zero if another statement has been faster */
 };
 
+static struct sc_error *retain(struct computation *c, const struct sc_conf *conf) {
+    const struct sc_dataset *d = c->dataset;
+    struct sc_conf with_options = {.below = conf};
+    struct sc_error *e = sc_retention_options_put(&with_options, d->options, d->n_options);
+    c->job.conf = d->n_options ? &with_options : conf;
+    if (!e)
+        e = d->runner->retain(d->runner, &c->job, c->a, &c->retained);
+    c->job.conf = NULL;
+    sc_conf_free(&with_options);
+    return e;
+}
+
 /* Needs nothing of the session, so whoever waits here for another statement cannot be in that one's way. */
 static struct sc_error *run_once(const struct sc_conf *conf, void *arg) {
     struct computation *c = arg;
     struct sc_dataset *d = c->dataset;
     struct sc_dataset_snapshot *snapshot = NULL;
     struct sc_error *e = NULL;
-    c->job.conf = conf;
     SC_TRY(begin_filling(d, c->job.cancel));
     if (d->snapshot == c->seen) {
-        e = d->runner->retain(d->runner, &c->job, c->a, &c->retained);
+        e = retain(c, conf);
         if (!e)
             e = sc_snapshot_new(d, &c->fill, &c->retained, c->job.n_shares ? c->seen : NULL, &snapshot);
     }

@@ -41,7 +41,9 @@ struct sc_dataset {
     struct sc_relation leaf;   /* its name and columns, without any rows */
     struct sc_option identity; /* the leaf's only option: equal for datasets with the same rows */
     struct sc_retention retention;
-    const struct sc_storage *storage; /* of retention.directory, which is removed with the dataset */
+    const struct sc_storage *storage; /* of retention.directory, which is removed with the dataset; NULL: it is not */
+    const struct sc_option *options;  /* among them those of that directory's storage; borrowed */
+    uint32_t n_options;
     enum sc_lineage_kind lineage;
     bool keeps_source; /* SC_LINEAGE_DATAFRAME: also when it is complete, so lost rows can be computed again */
     uint32_t n_chunk_splits;

@@ -1,6 +1,7 @@
 #include "snapshot.h"
 
 #include "base/vec.h"
+#include "roles/common/conf/storage.h"
 
 struct retained_stage {
     struct sc_shared shared;
@@ -133,7 +134,8 @@ static struct sc_error *make_pinned(struct sc_dataset_snapshot *s, const struct 
     return NULL;
 }
 
-static struct sc_error *make_options(struct sc_dataset_snapshot *s, uint32_t numbered, bool sorted) {
+static struct sc_error *make_options(const struct sc_dataset *d, struct sc_dataset_snapshot *s, uint32_t numbered,
+                                     bool sorted) {
     const struct {
         const char *key;
         uint32_t value;
@@ -143,7 +145,7 @@ static struct sc_error *make_options(struct sc_dataset_snapshot *s, uint32_t num
         {SC_DATASET_LAYOUT, s->layout},
     };
     struct sc_relation *r = &s->relation;
-    SC_TRY_ALLOC(r->options = SC_NEW_N(&s->shared.mem, struct sc_option, SC_COUNTOF(counts) + 1));
+    SC_TRY_ALLOC(r->options = SC_NEW_N(&s->shared.mem, struct sc_option, SC_COUNTOF(counts) + 1 + d->n_options));
     for (size_t i = 0; i < SC_COUNTOF(counts); i++) {
         const char *text = sc_arena_printf(&s->shared.mem, "%" PRIu32, counts[i].value);
         SC_TRY_ALLOC(text);
@@ -151,6 +153,9 @@ static struct sc_error *make_options(struct sc_dataset_snapshot *s, uint32_t num
     }
     if (sorted)
         r->options[r->n_options++] = (struct sc_option){SC_STR(SC_DATASET_SORTED), SC_STR("true")};
+    for (uint32_t i = 0; i < d->n_options; i++)
+        if (sc_is_file_system_key(d->options[i].key))
+            r->options[r->n_options++] = d->options[i];
     return NULL;
 }
 
@@ -173,7 +178,7 @@ static struct sc_error *make_relation(const struct sc_dataset *d, const struct s
     SC_TRY(make_splits(s, p, numbered));
     if (fill->n_pinned)
         SC_TRY(make_pinned(s, p, fill->n_pinned, root));
-    return make_options(s, numbered, sc_plan_is_sorted(root));
+    return make_options(d, s, numbered, sc_plan_is_sorted(root));
 }
 
 static struct sc_error *init(const struct sc_dataset *d, const struct sc_fill *fill, const struct sc_retained *job,

@@ -1,5 +1,9 @@
 #include "reader.h"
 
+#include "base/remote.h"
+
+#define READ_AHEAD_BYTES ((uint64_t)4 << 20) /* a request for each column of each chunk would take far longer */
+
 static struct sc_error *corrupt(const struct sc_chunk_reader *r, const char *reason) {
     struct sc_str where = r->file ? r->split.data : r->name;
     return SC_ERR(FILE_CORRUPT, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(where))}, {"offset", SC_F("%" PRIu64, r->next)},
@@ -33,6 +37,7 @@ static void leave(struct sc_chunk_reader *r) {
     r->shard = NULL;
     r->file = NULL;
     r->next = r->end = 0;
+    r->ahead.n = 0;
 }
 
 static struct sc_error *open_shard(struct sc_chunk_reader *r) {
@@ -63,10 +68,33 @@ struct sc_error *sc_chunk_reader_open(struct sc_chunk_reader *r, const struct sc
     return NULL;
 }
 
+static bool is_read_ahead(const struct sc_chunk_reader *r, uint64_t offset, uint64_t n) {
+    return r->ahead.n && offset >= r->ahead_offset && offset + n <= r->ahead_offset + r->ahead.n;
+}
+
+/* For n bytes from the beginning of the current chunk. */
+static struct sc_error *read_ahead(struct sc_chunk_reader *r, uint64_t n) {
+    if (!r->file || n > READ_AHEAD_BYTES || is_read_ahead(r, r->next, n) ||
+        !sc_storage_is_remote(r->storage, r->split.data))
+        return NULL;
+    const size_t size = (size_t)SC_MIN(READ_AHEAD_BYTES, r->end - r->next);
+    r->ahead.n = 0;
+    unsigned char *to = sc_buf_reserve(&r->ahead, size);
+    SC_TRY_ALLOC(to);
+    SC_TRY(r->storage->read(r->storage->self, r->file, r->next, to, size, r->cancel));
+    r->ahead.n = size;
+    r->ahead_offset = r->next;
+    return NULL;
+}
+
 /* The range lies within the partition. */
 static struct sc_error *read_bytes(struct sc_chunk_reader *r, uint64_t offset, size_t n, struct sc_str *ret) {
     if (!r->file) {
         *ret = (struct sc_str){r->split.data.p + offset, n};
+        return NULL;
+    }
+    if (is_read_ahead(r, offset, n)) {
+        *ret = (struct sc_str){(const char *)r->ahead.p + (offset - r->ahead_offset), n};
         return NULL;
     }
     unsigned char *to = sc_buf_reserve(&r->bytes, SC_MAX(n, (size_t)1));
@@ -80,6 +108,7 @@ static struct sc_error *read_header(struct sc_chunk_reader *r, uint32_t *ret_row
     size_t size = sc_chunk_header_bytes(r->n_columns);
     if (size > r->end - r->next)
         return corrupt(r, "a chunk's header is incomplete");
+    SC_TRY(read_ahead(r, size));
     SC_TRY(read_bytes(r, r->next, size, &bytes));
     struct sc_reader header = sc_reader(bytes.p, bytes.n);
     *ret_rows = sc_get_u32(&header);
@@ -92,6 +121,7 @@ static struct sc_error *read_header(struct sc_chunk_reader *r, uint32_t *ret_row
             return corrupt(r, "a column extends beyond its partition");
         r->offsets[c + 1] = r->offsets[c] + length;
     }
+    SC_TRY(read_ahead(r, r->offsets[r->n_columns] - r->next));
     r->next = r->offsets[r->n_columns];
     return NULL;
 }
@@ -133,4 +163,5 @@ void sc_chunk_reader_free(struct sc_chunk_reader *r) {
     leave(r);
     free(r->offsets);
     sc_buf_free(&r->bytes);
+    sc_buf_free(&r->ahead);
 }

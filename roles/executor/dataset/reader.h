@@ -26,6 +26,8 @@ struct sc_chunk_reader {
     struct sc_file *file;
     uint64_t *offsets; /* of the chunk's columns, and of its end */
     struct sc_buf bytes;
+    struct sc_buf ahead; /* of a remote file, the bytes from ahead_offset on */
+    uint64_t ahead_offset;
 };
 
 /* Leaves the partition before, if any. DATASET_LOST if this executor does not have the shard. */

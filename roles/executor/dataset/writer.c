@@ -5,6 +5,7 @@
 #include <pthread.h>
 
 #include "roles/common/column/build.h"
+#include "roles/common/conf/retention.h"
 
 #define SMALL_ROWS (SC_BATCH_ROWS / 4)
 #define SMALL_BYTES ((size_t)64 << 10)
@@ -236,8 +237,8 @@ static struct sc_error *serialize(const struct sc_shard *s, const struct sc_stor
     return out->failed ? sc_error_no_memory() : NULL;
 }
 
-static struct sc_error *write_chunks(struct sc_shard_writer *w, struct sc_sink *sink) {
-    const struct sc_storage *storage = w->spec.storage;
+static struct sc_error *write_chunks(struct sc_shard_writer *w, const struct sc_storage *storage,
+                                     struct sc_sink *sink) {
     struct sc_buf *bytes = &w->lanes[0].chunk;
     for (size_t i = 0; i < w->shard->chunks.n; i++) {
         SC_TRY(sc_cancel_check(w->spec.cancel));
@@ -248,12 +249,13 @@ static struct sc_error *write_chunks(struct sc_shard_writer *w, struct sc_sink *
 }
 
 static struct sc_error *write_file(struct sc_shard_writer *w) {
-    const struct sc_storage *storage = w->spec.storage;
+    const struct sc_storage *storage;
     const char *path = sc_shard_path(&w->mem, w->spec.retention.directory, &w->spec.id);
     struct sc_sink *sink;
     SC_TRY_ALLOC(path);
+    SC_TRY(sc_retention_storage(&w->mem, w->spec.storage, w->spec.cancel, &storage));
     SC_TRY(storage->create(storage->self, sc_str_c(path), &sink));
-    struct sc_error *e = write_chunks(w, sink);
+    struct sc_error *e = write_chunks(w, storage, sink);
     if (!e)
         return storage->commit(storage->self, sink, SC_DURABLE);
     storage->abort(storage->self, sink);

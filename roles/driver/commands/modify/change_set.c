@@ -1,7 +1,6 @@
 /* An analyzed branch keeps its expressions. Its two inputs are replaced by plans that have the same attributes. */
 #include "modify.h"
 #include "base/names/name.h"
-#include "roles/driver/cache/materialize.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 
 struct projection {
@@ -139,7 +138,7 @@ static struct sc_error *store_source(struct planner *all, size_t n, struct store
     SC_TRY(add_named(all, &items, SC_MODIFY_CLAUSE, sc_expr_bool(all->o.a, true)));
     SC_TRY(take_hint(&all->o, &plan, &ret->hint));
     SC_TRY(project(all, items, &plan));
-    return sc_materialize_once(all->m->x, SC_STR("the source of MERGE"), plan, &ret->relation,
+    return sc_materialize_once(all->m->x, SC_STR("the source of MERGE"), plan, &all->m->scratch, &ret->relation,
                                &all->m->change->n_source_rows);
 }
 
@@ -236,6 +235,7 @@ struct sc_error *sc_modify_store_changes(struct sc_modify *m) {
     for (enum sc_ast_match match = SC_MATCHED; match < SC_MATCH_KINDS; match++)
         if (m->branches[match].plan)
             SC_TRY(begin(m, match, &planners[n++]));
+    SC_TRY(sc_modify_make_scratch(m));
     const sc_ms begun_ms = sc_now(m->x->s->env.clock);
     if (n && planners->source)
         SC_TRY(store_source(planners, n, &source));
@@ -244,7 +244,8 @@ struct sc_error *sc_modify_store_changes(struct sc_modify *m) {
         SC_TRY(plan_branch(&planners[i], &source, &branch));
         SC_TRY(sc_select_union(m->x, branch, &plan));
     }
-    struct sc_error *e = sc_materialize_once(m->x, SC_STR("the changed rows"), plan, &m->change->rows, NULL);
+    struct sc_error *e =
+        sc_materialize_once(m->x, SC_STR("the changed rows"), plan, &m->scratch, &m->change->rows, NULL);
     const bool is_of_own_cast =
         e && !e->at.stop && (e->cls == SC_E_CAST_OVERFLOW || e->cls == SC_E_NUMERIC_OUT_OF_RANGE);
     return is_of_own_cast ? sc_error_because(SC_ERR(MODIFY_OVERFLOW, {"path", m->name}), e) : e;

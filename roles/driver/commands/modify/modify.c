@@ -2,7 +2,8 @@
 #include "roles/driver/commands/commands.h"
 #include "roles/driver/session/loans.h"
 
-#define ATTEMPTS_MAX 4u /* when executors that hold the source or the change set are lost */
+/* Attempts whose rows executors hold. Each starts from nothing, so none of them is progress. */
+#define ATTEMPTS_MAX 4u
 
 /* A mistyped name is reported first. */
 static struct sc_error *refuse(struct sc_modify *m) {
@@ -55,13 +56,15 @@ static struct sc_error *report(const struct sc_modify *m, const struct sc_row_ch
 
 struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *s) {
     for (unsigned attempts = 1;; attempts++) {
-        struct sc_modify m = {x, x->a, &s->modify};
+        struct sc_modify m = {x, x->a, &s->modify, .follows_loss = attempts > 1};
         struct sc_error *e = attempt(&m);
+        sc_modify_remove_scratch(&m);
         if (!e && m.operations->reports_no_counts)
             return NULL;
         if (!e)
             return report(&m, m.change ? m.change : &(struct sc_row_change){0});
-        if (e->cls != SC_E_CHECKPOINT_LOST || x->txn.outcome != SC_NOT_COMMITTED || attempts == ATTEMPTS_MAX)
+        const bool has_lost_own_rows = e->cls == SC_E_CHECKPOINT_LOST && !m.scratch.directory;
+        if (!has_lost_own_rows || x->txn.outcome != SC_NOT_COMMITTED || attempts == ATTEMPTS_MAX)
             return e;
         sc_error_free(e);
     }

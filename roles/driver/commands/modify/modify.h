@@ -2,6 +2,7 @@
 #ifndef SC_MODIFY_MODIFY_H
 #define SC_MODIFY_MODIFY_H
 
+#include "roles/driver/cache/materialize.h"
 #include "roles/driver/tables/snapshot/row_change.h"
 
 #define SC_MODIFY_CLAUSE SC_STR("__sparkc_clause") /* the index of the clause that applies; null: none */
@@ -38,6 +39,7 @@ struct sc_modify {
     struct sc_run *x;
     struct sc_arena *a;
     const struct sc_ast_modify *s;
+    bool follows_loss; /* an earlier attempt has lost its stored rows */
     const char *name;
     const struct sc_logical *target; /* SELECT * of it */
     const struct sc_row_operations *operations;
@@ -45,6 +47,8 @@ struct sc_modify {
     struct sc_modify_branch branches[SC_MATCH_KINDS];
     struct sc_modify_slot *rows;              /* by clause */
     SC_VEC(struct sc_modify_prefix) prefixes; /* that were analyzed, at a cost that grows with the columns */
+    struct sc_scratch scratch;                /* of the source and the change set */
+    const struct sc_storage *scratch_storage;
 };
 
 /* target.c: sets `target` and `name`. */
@@ -62,6 +66,10 @@ uint32_t sc_modify_find_field(const struct sc_type *type, struct sc_str name); /
 
 /* values.c: from a branch's clause index, values, old columns and address to the columns of the change set. */
 struct sc_error *sc_modify_compute_rows(struct sc_modify *m, enum sc_ast_match match, const struct sc_logical **plan);
+
+/* scratch.c: sets `scratch`, unless executors are to hold the rows. */
+struct sc_error *sc_modify_make_scratch(struct sc_modify *m);
+void sc_modify_remove_scratch(const struct sc_modify *m);
 
 /* change_set.c */
 struct sc_error *sc_modify_store_changes(struct sc_modify *m);

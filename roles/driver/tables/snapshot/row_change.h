@@ -43,6 +43,9 @@ struct sc_row_change {
     struct sc_type row;
     const struct sc_row_rule *rules; /* by column */
     bool evolves_schema, needs_old_values;
+    struct sc_str data_directory;    /* executors can write there, and the table's orphan files are searched there */
+    const struct sc_option *options; /* among them those of its storage */
+    uint32_t n_options;
 
     /* ---- set by the command, before `write` ---- */
     const struct sc_logical *reads[SC_MATCH_KINDS]; /* analyzed plans of all that the result depends on; may be NULL */

@@ -7,7 +7,15 @@
 
 #include <sys/stat.h>
 
-static bool is_hidden(const struct sc_table_walker *w, struct sc_str name) {
+static bool is_scratch(struct sc_str path) {
+    return sc_str_starts(sc_path_base(path), SC_STR(SC_TABLE_SCRATCH_PREFIX));
+}
+
+/* In a scratch directory, hidden files are those that a killed executor was writing. */
+static bool is_hidden(const struct sc_table_walker *w, struct sc_str path) {
+    const struct sc_str name = sc_path_base(path);
+    if (is_scratch(path) || is_scratch(sc_path_parent(path)))
+        return false;
     return (!name.n || name.p[0] == '.' || name.p[0] == '_') && !(w->is_own && w->is_own(w->table, name));
 }
 
@@ -52,7 +60,7 @@ static struct sc_error *walk_directories(const struct sc_table_walker *w, struct
         if (at && !all.n)
             SC_TRY_ALLOC(sc_vec_push(w->a, &to->found, queue.v[at]));
         for (size_t i = 0; i < all.n; i++)
-            if (!is_hidden(w, sc_path_base(all.v[i].path)) && !may_be_link(w, all.v[i].path))
+            if (!is_hidden(w, all.v[i].path) && !may_be_link(w, all.v[i].path))
                 SC_TRY_ALLOC(all.v[i].is_dir ? sc_vec_push(w->a, &queue, all.v[i])
                                              : sc_vec_push(w->a, &to->found, all.v[i]));
     }
@@ -85,7 +93,7 @@ static struct sc_error *walk_objects(const struct sc_table_walker *w, struct sc_
     for (size_t i = 0; i < all.n; i++) {
         bool is_own = !all.v[i].is_dir;
         for (struct sc_str path = all.v[i].path; is_own && path.n > top.n; path = sc_path_parent(path))
-            is_own = !is_hidden(w, sc_path_base(path)) && !sc_map_get(&tables, path);
+            is_own = !is_hidden(w, path) && !sc_map_get(&tables, path);
         if (!is_own)
             continue;
         SC_TRY_ALLOC(sc_vec_push(w->a, &to->found, all.v[i]));

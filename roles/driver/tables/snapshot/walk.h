@@ -4,6 +4,9 @@
 
 #include "select.h"
 
+/* Begins the name of a directory for one statement's temporary files. Readers take it as hidden; a walk does not. */
+#define SC_TABLE_SCRATCH_PREFIX "_sparkc_scratch-"
+
 struct sc_table_walker {
     struct sc_arena *a;
     const struct sc_storage *storage;

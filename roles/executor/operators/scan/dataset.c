@@ -1,6 +1,7 @@
 /* InMemoryTableScan: the rows of a dataset. A morsel is a partition. Of each chunk, the columns of the filters are
  * decoded first, and the others only if a row passes and someone reads them. */
 #include "roles/common/column/block_view.h"
+#include "roles/common/conf/storage.h"
 #include "roles/common/formats/scan/stages.h"
 #include "roles/executor/dataset/reader.h"
 #include "roles/executor/operators/operator.h"
@@ -11,6 +12,7 @@ struct dataset_scan {
     uint32_t n_splits;
     uint32_t n_stored; /* columns of a chunk */
     bool *used;
+    const struct sc_storage *storage;
 };
 
 struct scan_state {
@@ -55,7 +57,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     s->counters = w->exec->spec->counters;
     s->reader = (struct sc_chunk_reader){
         .store = w->exec->spec->shards,
-        .storage = w->exec->spec->storage,
+        .storage = s->op->storage,
         .cancel = &w->exec->cancel,
         .name = s->scan->name,
         .n_columns = s->op->n_stored,
@@ -168,5 +170,7 @@ struct sc_error *sc_dataset_scan_new(struct sc_exec *x, const struct sc_plan *p,
             return SC_ERR(INTERNAL_ERROR, {"message", "A dataset scan reads a column that the dataset lacks."});
         op->used[c] = used[c];
     }
+    SC_TRY(sc_storage_with_options(&x->arena, x->spec->storage, p->scan.options, p->scan.n_options, &x->cancel,
+                                   &op->storage));
     return number_partitions(x, op);
 }

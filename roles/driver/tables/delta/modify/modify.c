@@ -43,9 +43,13 @@ static struct sc_error *begin(struct sc_run *x, const struct sc_table *table, co
     if (!s->source)
         SC_TRY(sc_delta_check_removable(t));
     m->output = options.output;
-    m->change = (struct sc_row_change){t->table.log.root.p, .n_columns = t->metadata.schema.n,
+    m->change = (struct sc_row_change){t->table.log.root.p,
+                                       .n_columns = t->metadata.schema.n,
                                        .evolves_schema = s->source && (s->evolves_schema || options.merges_schema),
-                                       .needs_old_values = sc_delta_is_on(t, "delta.enableChangeDataFeed")};
+                                       .needs_old_values = sc_delta_is_on(t, "delta.enableChangeDataFeed"),
+                                       .data_directory = t->table.log.root,
+                                       .options = table->options,
+                                       .n_options = table->n_options};
     SC_TRY(describe_columns(m));
     SC_TRY(sc_delta_number_files(m));
     return sc_delta_scan_addressed(t, m->numbered, &m->change.scan);

@@ -73,6 +73,7 @@ static struct sc_error *begin(struct sc_run *x, const struct sc_table *table, co
     const char *command = s->source ? "merge" : s->clauses->deletes ? "delete" : "update";
     struct modify *m = SC_NEW(x->a, struct modify);
     struct sc_iceberg_point point;
+    struct sc_iceberg_path data;
     SC_TRY_ALLOC(m);
     m->request = (struct sc_table_change){SC_CHANGE_ROWS, table};
     SC_TRY(sc_iceberg_begin(x, &m->request, &m->t));
@@ -88,8 +89,13 @@ static struct sc_error *begin(struct sc_run *x, const struct sc_table *table, co
         return SC_ICEBERG_ERR(
             &m->t.table, "change",
             SC_F("write.%s.mode must be copy-on-write or, from format version 2, merge-on-read", command));
-    m->change = (struct sc_row_change){m->t.table.name, .n_columns = metadata->schema->columns.n,
-                                       .evolves_schema = s->source && s->evolves_schema};
+    SC_TRY(sc_iceberg_place(&m->t, "data", SC_STR(""), &data));
+    m->change = (struct sc_row_change){m->t.table.name,
+                                       .n_columns = metadata->schema->columns.n,
+                                       .evolves_schema = s->source && s->evolves_schema,
+                                       .data_directory = data.resolved,
+                                       .options = m->t.table.version.options,
+                                       .n_options = m->t.table.version.n_options};
     *ret = &m->change;
     SC_TRY(plan_scan(m));
     return describe_columns(m);
