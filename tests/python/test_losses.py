@@ -1,0 +1,312 @@
+"""A lost executor costs only what was lost: one of eight is killed ten times during a job, with its shuffle files.
+
+SC_LOSSES=all runs every job, on more rows, and prints the figures. Work is counted in task attempts.
+"""
+
+import contextlib
+import json
+import os
+import random
+import signal
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor, wait
+from pathlib import Path
+
+import pytest
+from engines import children
+from observed import Application
+from pyspark.errors import PySparkException
+from pyspark.sql import Window
+from pyspark.sql import functions as F
+from server import connect_server
+from support.harness import until
+from support.ports import reserved_port
+
+IS_FULL = os.environ.get("SC_LOSSES") == "all"
+EXECUTORS, KILLS = 8, 10
+FEWEST_EXECUTORS = 4  # replacements come after longer and longer pauses
+FILES, ROWS = (64, 3_200_000) if IS_FULL else (16, 640_000)
+KEYS = ROWS // 2
+MOST_REPEATED = 1.5  # times what was lost
+SETTINGS = {
+    "spark.ui.enabled": "true",
+    "spark.eventLog.enabled": "true",
+    "spark.eventLog.compress": "false",
+    "spark.eventLog.rolling.enabled": "false",
+    "spark.shuffle.readHostLocalDisk": "false",
+    "spark.sql.adaptive.enabled": "false",
+    "spark.sql.autoBroadcastJoinThreshold": -1,
+    "spark.sql.files.maxPartitionBytes": "1k",
+    "spark.sql.shuffle.partitions": FILES,
+}
+
+# ---- the jobs: each prepares `path`, and returns what runs it, what it has written, and what that should be ----
+
+
+def facts(spark, path):
+    spark.range(0, ROWS, 1, FILES).selectExpr(f"id % {KEYS} k", "id v").write.parquet(f"{path}/facts")
+    return spark.read.parquet(f"{path}/facts")
+
+
+def ranked(df):
+    return df.withColumn("n", F.row_number().over(Window.partitionBy(F.col("k") % 1000).orderBy("k")))
+
+
+def writing(spark, path, df, columns, expected):
+    return (
+        lambda: df.write.parquet(f"{path}/out"),
+        lambda: spark.read.parquet(f"{path}/out").selectExpr(*columns),
+        expected,
+    )
+
+
+def group_by(spark, path):
+    df = ranked(facts(spark, path).groupBy("k").agg(F.max("v").alias("v")))
+    return writing(spark, path, df, "kvn", f"SELECT id, id + {KEYS}, int(id div 1000 + 1) FROM range({KEYS})")
+
+
+def drop_duplicates(spark, path):
+    df = ranked(facts(spark, path).dropDuplicates(["k"]))
+    expected = f"SELECT id, id, int(id div 1000 + 1) FROM range({KEYS})"
+    return writing(spark, path, df, ["k", f"v % {KEYS}", "n"], expected)
+
+
+def repartition(spark, path):
+    df = facts(spark, path).repartition(FILES)
+    return writing(spark, path, df, "kv", f"SELECT id % {KEYS}, id FROM range({ROWS})")
+
+
+def merge(spark, path, format):
+    table = f"{format}.`{path}/t`"
+    spark.sql(f"CREATE TABLE {table} USING {format} AS SELECT id k, id v FROM range(0, {ROWS}, 1, {FILES})")
+    statement = f"""MERGE INTO {table} t USING (SELECT id k, 1L v FROM range(0, {2 * ROWS}, 4, {FILES})) s ON t.k = s.k
+        WHEN MATCHED THEN UPDATE SET v = t.v + s.v WHEN NOT MATCHED THEN INSERT *"""
+    expected = f"""SELECT id, id + int(id % 4 = 0) FROM range({ROWS})
+        UNION ALL SELECT id, 1L FROM range({ROWS}, {2 * ROWS}, 4)"""
+    return lambda: spark.sql(statement), lambda: spark.sql(f"TABLE {table}"), expected
+
+
+def delta_merge(spark, path):
+    return merge(spark, path, "delta")
+
+
+def iceberg_merge(spark, path):
+    return merge(spark, path, "iceberg")
+
+
+def digest(df):
+    return df.selectExpr("count(*)", "sum(decimal(hash(*)) % 1000000007)").first()
+
+
+# ---- killing ----
+
+
+class Cluster:
+    def __init__(self, server, port):
+        self.server, self.app = server, Application(server, port, False)
+        self.id = until("the web UI", self.application_id)
+
+    def application_id(self):
+        with contextlib.suppress(OSError, IndexError):
+            return self.app.get("")[0]["id"]
+
+    def processes(self):
+        found = {}
+        for pid in children(self.server.pid):
+            with contextlib.suppress(OSError):
+                words = Path(f"/proc/{pid}/cmdline").read_text().split("\0")
+                if words[1:2] == ["executor"]:
+                    found[words[2].rpartition("/")[2]] = pid
+        return found
+
+    def signal(self, number, ids=None):
+        for name, pid in self.processes().items():
+            if ids is None or name in ids:
+                os.kill(pid, number)
+
+    def active(self):
+        return {x["id"] for x in self.app.get(f"/{self.id}/executors")} - {"driver"}
+
+    def jobs(self):
+        return {job["jobId"]: job for job in self.app.get(f"/{self.id}/jobs")}
+
+    def finished_tasks(self):
+        """Without repeated stages, so that the kills reach the end of the job."""
+        stages = self.app.get(f"/{self.id}/stages")
+        return sum(min(s["numCompleteTasks"], s["numTasks"]) for s in stages if s["attemptId"] == 0)
+
+    def settled_jobs(self):
+        """Events arrive in order, so all earlier jobs are known once a new one is."""
+        mark = f"mark {random.random()}"
+        self.app.spark.sql(f"SELECT max(id) FROM range(9) -- {mark}").collect()
+        until("the job's end", lambda: any(mark in str(j) and j["status"] == "SUCCEEDED" for j in self.jobs().values()))
+        return set(self.jobs())
+
+    def kill_during(self, running, thresholds):
+        """Executors are stopped while the count is read, so that the job cannot outrun it."""
+        victims = random.Random(os.environ.get("SC_SEED", "0"))
+
+        def has_reached(threshold):
+            self.signal(signal.SIGCONT)
+            assert not wait([running], 0.002).done, f"the job has ended too soon: {running.exception()}"
+            self.signal(signal.SIGSTOP)
+            return self.finished_tasks() >= threshold
+
+        try:
+            for threshold in thresholds:
+                until("finished tasks", lambda n=threshold: has_reached(n), 0)
+                victim = victims.choice(sorted(self.active()))
+                self.signal(signal.SIGKILL, [victim])
+                until("the loss to be noticed", lambda v=victim: v not in self.active(), 0.002)
+                until("replacements", lambda: len(self.active()) >= FEWEST_EXECUTORS, 0.002)
+        finally:
+            self.signal(signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def started(directory):
+    port = reserved_port()
+    conf = SETTINGS | {"spark.ui.port": port, "spark.eventLog.dir": directory}
+    options = [f"--conf={key}={value}" for key, value in conf.items()]
+    with connect_server("--master", f"local-cluster[{EXECUTORS},1,512]", *options) as server:
+        cluster = Cluster(server, port)
+        until("the executors", lambda: len(cluster.active()) == EXECUTORS)
+        yield cluster
+        cluster.app.spark.stop()
+
+
+# ---- counting ----
+
+
+class Work:
+    """Of some jobs in an event log. A finished task is lost if its map output is, and an unfinished stage needs that."""
+
+    def __init__(self, events, jobs):
+        self.sizes, self.readers = {}, defaultdict(set)
+        self.holders = defaultdict(dict)  # by stage and task, the executor on which it has finished
+        self.attempts, self.tasks = 0, set()
+        self.lost_running = self.lost_finished = self.stopped = self.failed = 0
+        own = {e["Stage ID"] for e in events if e["Event"] == "SparkListenerTaskEnd" and e["sparkc"]["job"] in jobs}
+        for stage in (e["Stage Info"] for e in events if e["Event"] == "SparkListenerStageSubmitted"):
+            if stage["Stage ID"] in own:
+                self.sizes[stage["Stage ID"]] = max(stage["Number of Tasks"], self.sizes.get(stage["Stage ID"], 0))
+                for parent in stage["Parent IDs"]:
+                    self.readers[parent].add(stage["Stage ID"])
+        self.killed = set()
+        for e in events:
+            if e["Event"] == "SparkListenerExecutorRemoved":
+                self.lose(e["Executor ID"])
+            elif e["Event"] == "SparkListenerTaskEnd" and e["Stage ID"] in own:
+                self.end_task(e["Stage ID"], e["Task Info"])
+        self.lost = self.lost_running + self.lost_finished
+        self.repeated = self.attempts - len(self.tasks)
+
+    def end_task(self, stage, task):
+        self.attempts += 1
+        self.tasks.add((stage, task["Index"]))
+        if not task["Failed"] and not task["Killed"]:
+            self.holders[stage][task["Index"]] = task["Executor ID"]
+        elif task["Executor ID"] in self.killed:
+            self.lost_running += 1
+        else:
+            self.stopped += task["Killed"]
+            self.failed += task["Failed"]
+
+    def lose(self, executor):
+        self.killed.add(executor)
+        unfinished = set()
+        for stage in sorted(self.sizes, reverse=True):
+            holders, readers = self.holders[stage], self.readers[stage]
+            if readers and not readers & unfinished:
+                continue
+            for task in [task for task, holder in holders.items() if readers and holder in self.killed]:
+                del holders[task]
+                self.lost_finished += 1
+            if len(holders) < self.sizes[stage]:
+                unfinished.add(stage)
+
+
+@pytest.mark.parametrize(
+    "job", [group_by, drop_duplicates, repartition, delta_merge, iceberg_merge] if IS_FULL else [delta_merge]
+)
+def test_little_more_is_repeated_than_was_lost(job, tmp_path):
+    (logs := tmp_path / "events").mkdir()
+    with started(logs) as cluster, ThreadPoolExecutor(1) as pool:
+        spark = cluster.app.spark
+        undisturbed, _, _ = job(spark, tmp_path / "undisturbed")
+        run, written, expected = job(spark, tmp_path / "disturbed")
+        first_jobs, first_tasks = cluster.settled_jobs(), cluster.finished_tasks()
+        undisturbed()
+        earlier_jobs, earlier_tasks = cluster.settled_jobs(), cluster.finished_tasks()
+        step = (earlier_tasks - first_tasks) / (KILLS + 2)
+        running = pool.submit(run)
+        cluster.kill_during(running, [earlier_tasks + step * (i + 1) for i in range(KILLS)])
+        running.result()
+        jobs = cluster.settled_jobs() - earlier_jobs
+        assert len(jobs) == len(earlier_jobs - first_jobs), "the statement has started over"
+        assert digest(written()) == digest(spark.sql(expected))
+    (log,) = logs.iterdir()
+    work = Work([json.loads(line) for line in log.read_text().splitlines()], jobs)
+    figures = (
+        f"{job.__name__}: {len(work.tasks)} tasks; lost {work.lost} ({work.lost_running} running); repeated "
+        f"{work.repeated} ({work.stopped} stopped and {work.failed} failed on other executors)"
+    )
+    print(figures)
+    assert len(work.killed) >= KILLS and 0 < work.repeated <= MOST_REPEATED * work.lost, figures
+
+
+# ---- every statement ends ----
+
+KILL_EXECUTOR = """echo >> kills; pid=$$
+until [ "$(tr '\\0' '\\n' < /proc/$pid/cmdline | sed -n 2p)" = executor ]; do
+    pid=$(cut -f4 -d ' ' /proc/$pid/stat); [ "$pid" -gt 1 ] || exit 1
+done
+kill -9 $pid; exit"""
+
+
+def killing(directory, condition):
+    """A query over the view `input`. Its script kills its executor if `condition` holds for the task's ids and the counts."""
+    (directory / "kills").touch()
+    (directory / "kill.sh").write_text(
+        f"cd {directory}; ids=$(cat); echo >> tasks; tasks=$(wc -l < tasks); kills=$(wc -l < kills)\n"
+        f'if {condition}; then rm -f tasks; {KILL_EXECUTOR}; fi\necho "$ids"\n'
+    )
+    return f"SELECT TRANSFORM (id) USING 'sh {directory}/kill.sh' AS (id BIGINT) FROM input"
+
+
+def cache_input(spark, partitions):
+    spark.conf.set("spark.sql.files.maxPartitionBytes", "1")
+    spark.range(partitions).repartitionById(partitions, F.col("id").cast("int")).cache().createTempView("input")
+
+
+def kills(directory):
+    return len((directory / "kills").read_text())
+
+
+POISON = 'echo "$ids" | grep -qx 3'
+
+
+@pytest.mark.skipif(not IS_FULL, reason="SC_LOSSES=all runs it")
+def test_a_query_that_gets_further_outlives_the_losses_of_its_cache(remote, tmp_path):
+    cache_input(remote, 48)
+    query = killing(tmp_path, f"[ $kills -lt {KILLS} -a $tasks -gt $((3 * kills + 3)) ]")
+    assert sorted(row.id for row in remote.sql(query).collect()) == list(range(48))
+    assert kills(tmp_path) >= KILLS
+
+
+@pytest.mark.skipif(not IS_FULL, reason="SC_LOSSES=all runs it")
+def test_a_cached_partition_that_kills_its_executors_ends_the_query(remote, tmp_path):
+    cache_input(remote, 4)
+    with pytest.raises(PySparkException, match="DATASET_LOST"):
+        remote.sql(killing(tmp_path, POISON)).collect()
+    assert 8 <= kills(tmp_path) <= 4 * 8
+
+
+@pytest.mark.skipif(not IS_FULL, reason="SC_LOSSES=all runs it")
+def test_a_row_that_kills_its_executors_ends_a_merge(remote, tmp_path):
+    remote.range(8).createTempView("input")
+    remote.range(1).write.save(str(tmp_path / "t"), "delta")
+    clauses = "ON t.id = s.id WHEN NOT MATCHED THEN INSERT *"
+    with pytest.raises(PySparkException, match="4 times"):
+        remote.sql(f"MERGE INTO delta.`{tmp_path}/t` t USING ({killing(tmp_path, POISON)}) s {clauses}")
+    assert kills(tmp_path) == 4 and not list(tmp_path.rglob("_sparkc_scratch*"))
