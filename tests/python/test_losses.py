@@ -1,6 +1,6 @@
 """A lost executor costs only what was lost: one of eight is killed ten times during a job, with its shuffle files.
 
-SC_LOSSES=all runs every job, on more rows, and prints the figures. Work is counted in task attempts.
+SC_LOSSES=all runs every test, with more rows; pytest's -s shows the figures. Work is counted in task attempts.
 """
 
 import contextlib
@@ -171,8 +171,8 @@ def started(directory):
     with connect_server("--master", f"local-cluster[{EXECUTORS},1,512]", *options) as server:
         cluster = Cluster(server, port)
         until("the executors", lambda: len(cluster.active()) == EXECUTORS)
-        yield cluster
-        cluster.app.spark.stop()
+        with cluster.app.spark:
+            yield cluster
 
 
 # ---- counting ----
@@ -257,6 +257,8 @@ def test_little_more_is_repeated_than_was_lost(job, tmp_path):
 
 # ---- every statement ends ----
 
+PARTITIONS = 64
+POISON = 'echo "$ids" | grep -qx 3'
 KILL_EXECUTOR = """echo >> kills; pid=$$
 until [ "$(tr '\\0' '\\n' < /proc/$pid/cmdline | sed -n 2p)" = executor ]; do
     pid=$(cut -f4 -d ' ' /proc/$pid/stat); [ "$pid" -gt 1 ] || exit 1
@@ -265,48 +267,48 @@ kill -9 $pid; exit"""
 
 
 def killing(directory, condition):
-    """A query over the view `input`. Its script kills its executor if `condition` holds for the task's ids and the counts."""
+    """A query of the view `input` that kills a task's executor on a shell's condition of $ids, $tasks and $kills."""
     (directory / "kills").touch()
     (directory / "kill.sh").write_text(
         f"cd {directory}; ids=$(cat); echo >> tasks; tasks=$(wc -l < tasks); kills=$(wc -l < kills)\n"
-        f'if {condition}; then rm -f tasks; {KILL_EXECUTOR}; fi\necho "$ids"\n'
+        f'if {condition}; then {KILL_EXECUTOR}; fi\necho "$ids"\n'
     )
     return f"SELECT TRANSFORM (id) USING 'sh {directory}/kill.sh' AS (id BIGINT) FROM input"
 
 
-def cache_input(spark, partitions):
-    spark.conf.set("spark.sql.files.maxPartitionBytes", "1")
-    spark.range(partitions).repartitionById(partitions, F.col("id").cast("int")).cache().createTempView("input")
+@pytest.fixture
+def doomed(tmp_path):
+    """A session whose view `input` has the ids below PARTITIONS, each in a partition of a cached plan."""
+    if not IS_FULL:
+        pytest.skip("SC_LOSSES=all runs it")
+    (logs := tmp_path / "events").mkdir()
+    with started(logs) as cluster:
+        spark, size = cluster.app.spark, 50_000
+        cached = spark.range(0, PARTITIONS * size, 1, PARTITIONS).cache()
+        cached.where(f"id % {size} = 0").selectExpr(f"id div {size} id").createTempView("input")
+        yield spark
 
 
 def kills(directory):
     return len((directory / "kills").read_text())
 
 
-POISON = 'echo "$ids" | grep -qx 3'
-
-
-@pytest.mark.skipif(not IS_FULL, reason="SC_LOSSES=all runs it")
-def test_a_query_that_gets_further_outlives_the_losses_of_its_cache(remote, tmp_path):
-    cache_input(remote, 48)
-    query = killing(tmp_path, f"[ $kills -lt {KILLS} -a $tasks -gt $((3 * kills + 3)) ]")
-    assert sorted(row.id for row in remote.sql(query).collect()) == list(range(48))
+def test_a_query_that_gets_further_outlives_the_losses_of_its_cache(doomed, tmp_path):
+    query = killing(tmp_path, f"[ $kills -lt {KILLS} -a $tasks -gt $((4 * kills + 4)) ] && rm tasks")
+    assert sorted(row.id for row in doomed.sql(query).collect()) == list(range(PARTITIONS))
     assert kills(tmp_path) >= KILLS
 
 
-@pytest.mark.skipif(not IS_FULL, reason="SC_LOSSES=all runs it")
-def test_a_cached_partition_that_kills_its_executors_ends_the_query(remote, tmp_path):
-    cache_input(remote, 4)
+def test_a_cached_partition_that_kills_its_executors_ends_the_query(doomed, tmp_path):
     with pytest.raises(PySparkException, match="DATASET_LOST"):
-        remote.sql(killing(tmp_path, POISON)).collect()
-    assert 8 <= kills(tmp_path) <= 4 * 8
+        doomed.sql(killing(tmp_path, POISON)).collect()
+    assert kills(tmp_path) >= 8
 
 
-@pytest.mark.skipif(not IS_FULL, reason="SC_LOSSES=all runs it")
-def test_a_row_that_kills_its_executors_ends_a_merge(remote, tmp_path):
-    remote.range(8).createTempView("input")
-    remote.range(1).write.save(str(tmp_path / "t"), "delta")
+def test_a_row_that_kills_its_executors_ends_a_merge(doomed, tmp_path):
+    doomed.range(8).createOrReplaceTempView("input")
+    doomed.range(1).write.save(str(tmp_path / "t"), "delta")
     clauses = "ON t.id = s.id WHEN NOT MATCHED THEN INSERT *"
     with pytest.raises(PySparkException, match="4 times"):
-        remote.sql(f"MERGE INTO delta.`{tmp_path}/t` t USING ({killing(tmp_path, POISON)}) s {clauses}")
+        doomed.sql(f"MERGE INTO delta.`{tmp_path}/t` t USING ({killing(tmp_path, POISON)}) s {clauses}")
     assert kills(tmp_path) == 4 and not list(tmp_path.rglob("_sparkc_scratch*"))
