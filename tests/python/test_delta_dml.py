@@ -362,10 +362,11 @@ def test_it_goes_on_when_all_executors_are_lost(remote, cluster, tmp_path):
         return n + 1
 
     remote.udf.register("gate", gate, "int")
+    source = f"SELECT TRANSFORM (id, 1) USING 'tee -a {tmp_path}/read' AS (id BIGINT, n INT) FROM range(200)"
     with ThreadPoolExecutor() as pool:
         merged = pool.submit(
             remote.sql,
-            f"""MERGE INTO {t} t USING (SELECT id, 1 n FROM range(200)) s ON t.id = s.id
+            f"""MERGE INTO {t} t USING ({source}) s ON t.id = s.id
             WHEN MATCHED THEN UPDATE SET n = gate(t.n) WHEN NOT MATCHED THEN INSERT *""",
         )
         until("the join to start", (tmp_path / "started").exists)
@@ -373,3 +374,4 @@ def test_it_goes_on_when_all_executors_are_lost(remote, cluster, tmp_path):
         (tmp_path / "go").touch()
         assert merged.result().first() == (200, 100, 0, 100)
     assert_same(remote, f"TABLE {t}", "SELECT id, 1 FROM range(200)")
+    assert len((tmp_path / "read").read_text().splitlines()) == 200

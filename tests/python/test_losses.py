@@ -25,7 +25,7 @@ from support.ports import reserved_port
 IS_FULL = os.environ.get("SC_LOSSES") == "all"
 EXECUTORS, KILLS = 8, 10
 FEWEST_EXECUTORS = 4  # replacements come after longer and longer pauses
-FILES, ROWS = (64, 3_200_000) if IS_FULL else (16, 640_000)
+FILES, ROWS = 64, 3_200_000 if IS_FULL else 640_000
 KEYS = ROWS // 2
 MOST_REPEATED = 1.5  # times what was lost
 SETTINGS = {
@@ -179,7 +179,7 @@ def started(directory):
 
 
 class Work:
-    """Of some jobs in an event log. A finished task is lost if its map output is, and an unfinished stage needs that."""
+    """Of some jobs in an event log. A finished task is lost with its map output, if an unfinished stage needs that."""
 
     def __init__(self, events, jobs):
         self.sizes, self.readers = {}, defaultdict(set)
@@ -227,7 +227,7 @@ class Work:
 
 
 @pytest.mark.parametrize(
-    "job", [group_by, drop_duplicates, repartition, delta_merge, iceberg_merge] if IS_FULL else [delta_merge]
+    "job", [group_by, drop_duplicates, repartition, delta_merge, iceberg_merge] if IS_FULL else [drop_duplicates]
 )
 def test_little_more_is_repeated_than_was_lost(job, tmp_path):
     (logs := tmp_path / "events").mkdir()

@@ -3,9 +3,11 @@
 import os
 import re
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 import stores
+from engines import children, kill
 from support import iceberg_scenarios
 from support.harness import WAIT_S, until
 
@@ -79,6 +81,11 @@ def test_what_a_killed_driver_leaves_is_collected(spark, tmp_path, format):
     assert [path.name for path in directory.iterdir()] == ["part-new"]
 
 
+def own_executors():
+    drivers = [pid for pid in children(os.getpid()) if b"\0sql\0" in Path(f"/proc/{pid}/cmdline").read_bytes()]
+    return children(*drivers)
+
+
 def two_executors(**more):
     return {"spark.master": CLUSTER} | more
 
@@ -95,18 +102,13 @@ def test_on_an_object_store_with_the_credentials_of_the_table(tmp_path, format):
     store.mock.refuse = has_wrong_key
     keys = {"fs.s3a.access.key": "owner", "fs.s3a.secret.key": "secret"}
     catalog = hadoop_catalog(f"{store.url}/own") | {f"{CATALOG}.hadoop.{key}": value for key, value in keys.items()}
-    text = f"""
-    spark.range({LARGE}).selectExpr("id", "1 n").write.parquet("@/source")
-    rows = spark.range(-5, 5).selectExpr("id", "0 n")
-    if "{format}" == "delta":
-        rows.write.options(**{keys}).save("@/own", "delta")
-        spark.read.options(**{keys}).load("@/own", "delta").createTempView(target := "target")
-    else:
-        rows.writeTo(target := "ice.db.t").create()
-    spark.sql(f"MERGE INTO {{target}} t USING parquet.`@/source` s {UPSERT}")
-    assert spark.sql(f"SELECT count(*), sum(n) FROM {{target}}").first() == ({LARGE + 5}, {LARGE})
-    """
-    store.program(text, two_executors(**catalog))
+    options = ", ".join(f"'{key}' = '{value}'" for key, value in keys.items())
+    table, clauses = ("t", f"OPTIONS ({options}) LOCATION '@/own'") if format == "delta" else ("ice.db.t", "")
+    text = f"""INSERT OVERWRITE DIRECTORY '@/source' USING parquet SELECT id, 1 n FROM range({LARGE});
+        CREATE TABLE {table} USING {format} {clauses} AS SELECT id, 0 n FROM range(-5, 5);
+        MERGE INTO {table} t USING parquet.`@/source` s {UPSERT};
+        SELECT count(*), sum(n) FROM {table}"""
+    assert store.sql(text, two_executors(**catalog))[-1].split() == [str(LARGE + 5), str(LARGE)]
     commands = [r.command for r in store.mock.server.requests if SCRATCH in r.path.partition("?")[0]]
     assert "PUT" in commands and 0 < commands.count("GET") < 100  # there are hundreds of chunks
     assert not [key for key in store.mock.objects if SCRATCH in key]
@@ -127,3 +129,20 @@ def test_executors_hold_the_rows(tmp_path, rows, conf):
         MERGE INTO {table} t USING (SELECT id, 1 n FROM range({rows})) s {UPSERT}"""
     assert store.sql(text, conf)[-1].split() == [str(rows), "1", "0", str(rows - 1)]
     assert not [r for r in store.mock.server.requests if SCRATCH in r.path]
+
+
+def test_a_small_statement_starts_over_with_files(tmp_path):
+    """The executors are killed as they read the table, when they hold the source."""
+    store, table, pending = stores.s3(tmp_path), "delta.`@/t`", [True]
+    store.sql(f"CREATE TABLE {table} USING delta AS SELECT id, 0 n FROM range(0, 10, 1, 1)")
+
+    def kill_executors(request):
+        if request.command == "GET" and ".parquet" in request.path and pending and (pids := own_executors()):
+            pending.clear()
+            kill(pids)
+
+    store.mock.server.interfere = kill_executors
+    text = f"MERGE INTO {table} t USING (SELECT id, 1 n FROM range(5, 15)) s {UPSERT}"
+    assert store.sql(text, two_executors())[-1].split() == ["10", "5", "0", "5"]
+    assert [r for r in store.mock.server.requests if SCRATCH in r.path]
+    assert not [key for key in store.mock.objects if SCRATCH in key]
