@@ -70,7 +70,7 @@ struct sc_error *sc_materialize_end(struct sc_materialization *m) {
 }
 
 struct sc_error *sc_materialize_once(struct sc_run *x, struct sc_str name, const struct sc_logical *plan,
-                                     const struct sc_scratch *scratch, const struct sc_relation **ret,
+                                     const struct sc_scratch_directory *scratch, const struct sc_relation **ret,
                                      uint64_t *ret_rows) {
     const struct sc_schema schema = {plan->n_out, SC_NEW_N(x->a, struct sc_field, plan->n_out)};
     const struct sc_relation *filled;
@@ -84,8 +84,8 @@ struct sc_error *sc_materialize_once(struct sc_run *x, struct sc_str name, const
     SC_TRY(sc_hold_add(&x->r->hold, d));
     atomic_store(&c->has_leaves, true);
     d->lineage = SC_LINEAGE_DATAFRAME; /* as a local checkpoint that has forgotten its source */
-    if (scratch->directory) {
-        d->retention = (struct sc_retention){SC_RETAIN_FILES, scratch->directory};
+    if (scratch->path) {
+        d->retention = (struct sc_retention){SC_RETAIN_FILES, scratch->path};
         d->options = scratch->options;
         d->n_options = scratch->n_options;
     }

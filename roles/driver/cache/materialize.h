@@ -25,8 +25,8 @@ const struct sc_error *sc_materialize_failure(const struct sc_materialization *m
 /* Nothing is computed after this. Returns a failure of the job that no reader has got. */
 struct sc_error *sc_materialize_end(struct sc_materialization *m);
 
-struct sc_scratch {
-    const char *directory;           /* that all executors can reach; the caller makes and removes it. NULL: none */
+struct sc_scratch_directory {
+    const char *path;                /* that all executors can reach; the caller makes and removes it. NULL: none */
     const struct sc_option *options; /* among them those of its storage */
     uint32_t n_options;
 };
@@ -35,7 +35,7 @@ struct sc_scratch {
  * computed again. Without a directory executors hold them, and a job that reads *ret after a loss fails with
  * CHECKPOINT_LOST. `ret_rows` may be NULL. */
 struct sc_error *sc_materialize_once(struct sc_run *x, struct sc_str name, const struct sc_logical *plan,
-                                     const struct sc_scratch *scratch, const struct sc_relation **ret,
+                                     const struct sc_scratch_directory *scratch, const struct sc_relation **ret,
                                      uint64_t *ret_rows);
 
 #endif

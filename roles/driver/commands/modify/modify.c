@@ -63,7 +63,7 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
             return NULL;
         if (!e)
             return report(&m, m.change ? m.change : &(struct sc_row_change){0});
-        const bool has_lost_own_rows = e->cls == SC_E_CHECKPOINT_LOST && !m.scratch.directory;
+        const bool has_lost_own_rows = e->cls == SC_E_CHECKPOINT_LOST && !m.scratch.path;
         if (!has_lost_own_rows || x->txn.outcome != SC_NOT_COMMITTED || attempts == ATTEMPTS_MAX)
             return e;
         sc_error_free(e);

@@ -47,7 +47,7 @@ struct sc_modify {
     struct sc_modify_branch branches[SC_MATCH_KINDS];
     struct sc_modify_slot *rows;              /* by clause */
     SC_VEC(struct sc_modify_prefix) prefixes; /* that were analyzed, at a cost that grows with the columns */
-    struct sc_scratch scratch;                /* of the source and the change set */
+    struct sc_scratch_directory scratch;      /* of the source and the change set */
     const struct sc_storage *scratch_storage;
 };
 

@@ -75,11 +75,11 @@ struct sc_error *sc_modify_make_scratch(struct sc_modify *m) {
     /* Without the cancel token, since a cancelled statement removes it too. */
     SC_TRY(sc_storage_with_conf(m->a, m->x->s->env.storage, &m->x->s->conf, NULL, &storage));
     SC_TRY(sc_storage_with_options(m->a, storage, c->options, c->n_options, NULL, &m->scratch_storage));
-    m->scratch = (struct sc_scratch){directory, c->options, c->n_options};
+    m->scratch = (struct sc_scratch_directory){directory, c->options, c->n_options};
     return m->scratch_storage->make_dir(m->scratch_storage->self, sc_str_c(directory));
 }
 
 void sc_modify_remove_scratch(const struct sc_modify *m) {
-    if (m->scratch.directory) /* what cannot be removed is an orphan file */
-        sc_error_free(m->scratch_storage->remove(m->scratch_storage->self, sc_str_c(m->scratch.directory)));
+    if (m->scratch.path) /* what cannot be removed is an orphan file */
+        sc_error_free(m->scratch_storage->remove(m->scratch_storage->self, sc_str_c(m->scratch.path)));
 }
