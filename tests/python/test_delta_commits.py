@@ -184,3 +184,21 @@ def test_a_killed_writer_leaves_the_old_version_or_the_new(tmp_path):
             assert done.returncode == -signal.SIGKILL
             outcomes.add("".join(store.sql(f"{append(9)}; {IDS}")))
     assert outcomes == {"019", "569"}
+
+
+def test_checkpoints_do_not_read_the_names_of_the_whole_log(tmp_path):
+    store, trace = local(tmp_path), tmp_path / "trace"
+    store.sql(CREATE.format("TBLPROPERTIES (delta.checkpointInterval = 2)") + f"; {append(2)}; {append(3)}")
+    env = environment(tmp_path) | {"ASAN_OPTIONS": "detect_leaks=0"}  # that check fails under ptrace
+
+    def listings(values):
+        statements = "; ".join(map(append, values)).replace("@", str(tmp_path))
+        strace = ["strace", "-fyo", trace, "--trace=getdents64"]
+        subprocess.run([*strace, stores.SPARKC, "sql", "-e", statements], env=env, timeout=WAIT_S, check=True)
+        return trace.read_text().count("_delta_log>")
+
+    assert 0 < listings(range(4, 6)) == listings(range(6, 16))
+    assert (tmp_path / f"t/_delta_log/{14:020}.checkpoint.parquet").exists()
+    for version in range(14):
+        (tmp_path / f"t/_delta_log/{version:020}.json").unlink()
+    assert store.sql(IDS) == list(map(str, range(16)))

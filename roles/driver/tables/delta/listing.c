@@ -100,6 +100,21 @@ struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from) {
     }
 }
 
+struct sc_error *sc_delta_log_since_checkpoint(struct sc_delta_log *log, int64_t from, int64_t to) {
+    if (!from || sc_storage_is_remote(log->env.storage, log->directory))
+        return sc_delta_log_list(log, from);
+    const char *path = sc_arena_printf(log->a, "%s/%020" PRId64 ".checkpoint.parquet", log->directory.p, from);
+    struct sc_file_info *file = SC_NEW(log->a, struct sc_file_info);
+    if (!path || !file)
+        return sc_error_no_memory();
+    SC_TRY(sc_ignore_not_found(sc_delta_stat(log, sc_str_c(path), file)));
+    SC_TRY(sc_delta_log_probe(log, from));
+    if (!file->path.n || log->latest < to)
+        return sc_delta_log_list(log, from);
+    SC_TRY_ALLOC(sc_vec_push(log->a, &log->checkpoints, ((struct sc_delta_checkpoint){from, file, 1})));
+    return NULL;
+}
+
 int64_t sc_delta_log_time_us(const struct sc_delta_log *log) {
     const struct sc_storage *s = log->env.storage;
     return s->directory_time ? s->directory_time(s->self, log->directory) : 0;

@@ -36,6 +36,9 @@ struct sc_delta_log {
 struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from);
 /* The same without reading the directory: it finds only consecutive commits, so neither checkpoints nor a gap. */
 struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from);
+/* Finds at least the checkpoint `from` and the commits from there to `to`. The time to read a local directory grows
+ * with the whole log, so that is avoided if those files have their usual names. `from` 0 lists all. */
+struct sc_error *sc_delta_log_since_checkpoint(struct sc_delta_log *log, int64_t from, int64_t to);
 /* When its directory last changed; 0 if that is unknown, as on remote storage. */
 int64_t sc_delta_log_time_us(const struct sc_delta_log *log);
 /* The version that _last_checkpoint names; 0 if that is missing or unreadable. */

@@ -98,7 +98,7 @@ static struct sc_error *maintain_log(struct sc_delta_transaction *t) {
         return NULL;
     const bool cleans = sc_delta_may_have_expired(t);
     const int64_t from = cleans ? 0 : sc_delta_last_checkpoint(&t->table.log);
-    SC_TRY(sc_delta_log_list(&t->table.log, from < t->version ? from : 0));
+    SC_TRY(sc_delta_log_since_checkpoint(&t->table.log, from < t->version ? from : 0, t->version));
     struct sc_error *e = sc_delta_write_checkpoint(t);
     if (sc_delta_is_damage(e) && !t->table.log.is_whole) {
         sc_error_free(e);
