@@ -30,6 +30,7 @@ struct decoder {
     bool *has_other_type; /* by field of the spec; NULL: none has */
     struct step root;
     bool has_no_memory;
+    struct sc_arena schema_mem; /* the parsed schema is larger than most files, whose records may be kept for long */
 };
 
 static struct sc_error *invalid(const struct decoder *d, const char *reason) {
@@ -73,7 +74,7 @@ static struct sc_error *read_header(struct decoder *d) {
         return invalid(d, "its header is truncated");
     if (d->codec == SC_AVRO_CODECS || d->codec == SC_AVRO_XZ)
         return invalid(d, "Iceberg does not use its compression codec");
-    struct sc_error *e = sc_avro_parse(d->a, d->schema, &d->root.type);
+    struct sc_error *e = sc_avro_parse(&d->schema_mem, d->schema, &d->root.type);
     return !e || e->cls == SC_E_OUT_OF_MEMORY ? e : sc_error_because(invalid(d, "its Avro schema is invalid"), e);
 }
 
@@ -158,7 +159,7 @@ static bool fits(enum sc_manifest_kind kind, const struct sc_avro *t) {
 
 static struct sc_error *match_partition(struct decoder *d, const struct sc_avro *record, struct step *step) {
     size_t n_found = 0;
-    SC_TRY_ALLOC(step->children = SC_NEW_N(d->a, struct step, step->n_children = record->n));
+    SC_TRY_ALLOC(step->children = SC_NEW_N(&d->schema_mem, struct step, step->n_children = record->n));
     for (uint32_t i = 0; i < record->n; i++) {
         struct step *child = &step->children[i];
         *child = (struct step){record->fields[i].type, .position = record->fields[i].id == INT64_MIN ? i : 0};
@@ -178,7 +179,7 @@ static struct sc_error *match(struct decoder *d, const struct sc_avro *record, c
     uint64_t seen = 0;
     if (record->kind != SC_AVRO_RECORD)
         return invalid(d, "its rows are not records");
-    SC_TRY_ALLOC(step->children = SC_NEW_N(d->a, struct step, step->n_children = record->n));
+    SC_TRY_ALLOC(step->children = SC_NEW_N(&d->schema_mem, struct step, step->n_children = record->n));
     for (uint32_t i = 0; i < record->n; i++) {
         const struct sc_avro_field *own = &record->fields[i];
         const struct sc_manifest_field *f = fields;
@@ -338,26 +339,32 @@ static int64_t or_else(int64_t number, int64_t otherwise) {
 
 /* ---- lists ---- */
 
-struct sc_error *sc_iceberg_list_read(struct sc_arena *a, const char *path, struct sc_str bytes,
-                                      struct sc_iceberg_manifests *to) {
-    struct decoder d = {a, path, sc_reader(bytes.p, bytes.n)};
-    SC_TRY(read_header(&d));
-    SC_TRY(match(&d, d.root.type, sc_manifest_list_fields, &d.root));
+static struct sc_error *read_list(struct decoder *d, struct sc_iceberg_manifests *to) {
+    SC_TRY(read_header(d));
+    SC_TRY(match(d, d->root.type, sc_manifest_list_fields, &d->root));
     for (bool has_next;;) {
         struct sc_iceberg_manifest m = {0};
-        SC_TRY(next_record(&d, &has_next));
+        SC_TRY(next_record(d, &has_next));
         if (!has_next)
             return NULL;
         sc_manifest_clear(sc_manifest_list_fields, &m);
-        SC_TRY(read_record(&d, &m));
+        SC_TRY(read_record(d, &m));
         m.content = or_else(m.content, SC_ICEBERG_DATA);
         m.sequence = or_else(m.sequence, 0);
         m.min_sequence = or_else(m.min_sequence, 0);
         if (!m.path.n || m.spec_id < 0 || m.content < 0 || m.content > 1)
-            return invalid(&d, "a manifest lacks its path or its spec, or has an unknown content");
-        SC_TRY_ALLOC((m.path = sc_arena_str(a, m.path)).p);
-        SC_TRY_ALLOC(sc_vec_push(a, to, m));
+            return invalid(d, "a manifest lacks its path or its spec, or has an unknown content");
+        SC_TRY_ALLOC((m.path = sc_arena_str(d->a, m.path)).p);
+        SC_TRY_ALLOC(sc_vec_push(d->a, to, m));
     }
+}
+
+struct sc_error *sc_iceberg_list_read(struct sc_arena *a, const char *path, struct sc_str bytes,
+                                      struct sc_iceberg_manifests *to) {
+    struct decoder d = {a, path, sc_reader(bytes.p, bytes.n), .schema_mem = {.bank = a->bank}};
+    struct sc_error *e = read_list(&d, to);
+    sc_arena_free(&d.schema_mem);
+    return e;
 }
 
 /* ---- manifests ---- */
@@ -406,29 +413,36 @@ static struct sc_error *find_other_types(struct decoder *d, struct sc_iceberg_ma
     return NULL;
 }
 
-struct sc_error *sc_iceberg_manifest_read(struct sc_arena *a, const struct sc_iceberg_metadata *m,
-                                          struct sc_iceberg_manifest *manifest, struct sc_str bytes,
-                                          struct sc_iceberg_entries *to) {
+static struct sc_error *read_manifest(struct decoder *d, const struct sc_iceberg_metadata *m,
+                                      struct sc_iceberg_manifest *manifest, struct sc_iceberg_entries *to) {
     const struct sc_iceberg_entry blank = sc_iceberg_new_entry();
-    struct decoder d = {a, manifest->path.p, sc_reader(bytes.p, bytes.n)};
     int64_t next_row_id = manifest->content ? SC_ICEBERG_NONE : manifest->first_row_id;
-    SC_TRY(read_header(&d));
-    if (manifest->spec_id == SC_ICEBERG_NONE && !(d.spec_id.p && sc_parse_i64(d.spec_id, false, &manifest->spec_id)))
+    SC_TRY(read_header(d));
+    if (manifest->spec_id == SC_ICEBERG_NONE && !(d->spec_id.p && sc_parse_i64(d->spec_id, false, &manifest->spec_id)))
         manifest->spec_id = 0;
-    if (!(d.spec = sc_iceberg_spec_by_id(m, manifest->spec_id)))
-        return invalid(&d, SC_F("the table has no partition spec %" PRId64, manifest->spec_id));
-    SC_TRY(find_other_types(&d, manifest));
-    SC_TRY(match(&d, d.root.type, sc_manifest_entry_fields, &d.root));
+    if (!(d->spec = sc_iceberg_spec_by_id(m, manifest->spec_id)))
+        return invalid(d, SC_F("the table has no partition spec %" PRId64, manifest->spec_id));
+    SC_TRY(find_other_types(d, manifest));
+    SC_TRY(match(d, d->root.type, sc_manifest_entry_fields, &d->root));
     for (bool has_next;;) {
-        SC_TRY(next_record(&d, &has_next));
+        SC_TRY(next_record(d, &has_next));
         if (!has_next)
             return NULL;
-        struct sc_iceberg_entry *e = sc_arena_alloc(a, sizeof *e);
-        if (!e || !sc_vec_push(a, to, e))
+        struct sc_iceberg_entry *e = sc_arena_alloc(d->a, sizeof *e);
+        if (!e || !sc_vec_push(d->a, to, e))
             return sc_error_no_memory();
         *e = blank;
         e->status = SC_ICEBERG_NONE;
-        SC_TRY(read_record(&d, e));
-        SC_TRY(complete(&d, manifest, &next_row_id, e));
+        SC_TRY(read_record(d, e));
+        SC_TRY(complete(d, manifest, &next_row_id, e));
     }
+}
+
+struct sc_error *sc_iceberg_manifest_read(struct sc_arena *a, const struct sc_iceberg_metadata *m,
+                                          struct sc_iceberg_manifest *manifest, struct sc_str bytes,
+                                          struct sc_iceberg_entries *to) {
+    struct decoder d = {a, manifest->path.p, sc_reader(bytes.p, bytes.n), .schema_mem = {.bank = a->bank}};
+    struct sc_error *e = read_manifest(&d, m, manifest, to);
+    sc_arena_free(&d.schema_mem);
+    return e;
 }
