@@ -167,3 +167,19 @@ def test_a_killed_writer_leaves_the_old_snapshot_or_the_new(tmp_path, properties
             assert done.returncode == -signal.SIGKILL
             outcomes.add("".join(store.sql(f"{append(9)}; {IDS}")))
     assert outcomes == {"01239", "23569"}
+
+
+def test_only_current_manifests_stay_in_memory(spark, tmp_path):
+    """What is still in memory can be read without its file."""
+    table = f"iceberg.`{tmp_path}/t`"
+    spark.sql(f"CREATE TABLE {table} USING iceberg AS SELECT 0 id")
+    ((first,),) = spark.sql(f"SELECT snapshot_id FROM iceberg.`{tmp_path}/t#snapshots`").collect()
+    for n in range(1, 90):
+        assert spark.table(table).count() == n
+        spark.sql(f"INSERT INTO {table} VALUES ({n})")
+    assert spark.table(table).count() == 90
+    for path in (tmp_path / "t/metadata").glob("*.avro"):
+        path.unlink()
+    assert spark.table(table).count() == 90
+    with pytest.raises(Exception, match=f"snap-{first}"):
+        spark.sql(f"SELECT * FROM {table} VERSION AS OF {first}").collect()

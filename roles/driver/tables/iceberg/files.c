@@ -3,31 +3,42 @@
 #include "table.h"
 
 #define FILE_BYTES_MAX ((uint64_t)1 << 30)
-#define CACHED_BYTES ((size_t)256 << 20) /* of one generation */
+#define CACHED_BYTES ((size_t)400 << 20) /* after pruning */
+#define CACHED_TABLES 256u
+#define CACHED_LISTS 8u /* of one table */
+#define PRUNING_SLACK_BYTES ((size_t)1 << 20)
+
+enum kind { LIST, MANIFEST, UNLISTED_MANIFEST };
 
 struct cached {
     struct sc_shared shared;
     struct sc_iceberg_entries entries;
     struct sc_iceberg_manifests manifests;
+    enum kind kind;
+    struct sc_str root, path; /* the table's, and the file's as it is written */
+    uint64_t used_at;         /* under the cache's lock */
 };
 
-struct generation {
+struct contents {
     struct sc_arena mem;
-    struct sc_map files; /* to struct cached */
+    struct sc_map files; /* to struct cached, with references */
     size_t bytes;
 };
 
-/* When the young generation is full, the old one goes with whatever has not been used since it was young. */
+/* Each commit supersedes a list, and sooner or later its manifests. So whenever the cache has grown by a quarter, it
+ * keeps only the lists that were used last, the manifests that those name, and what a statement holds. */
 struct cache {
     pthread_mutex_t lock;
-    struct generation young, old;
+    struct contents contents;
+    size_t pruned_bytes;
+    uint64_t uses;
 };
 
-static void clear(struct generation *g) {
-    for (uint32_t i = 0; i < g->files.n; i++)
-        sc_shared_unref(g->files.entries[i].value);
-    sc_arena_free(&g->mem);
-    *g = (struct generation){0};
+static void clear(struct contents *c) {
+    for (uint32_t i = 0; i < c->files.n; i++)
+        sc_shared_unref(c->files.entries[i].value);
+    sc_arena_free(&c->mem);
+    *c = (struct contents){0};
 }
 
 static struct sc_error *create_cache(void **ret) {
@@ -40,8 +51,8 @@ static struct sc_error *create_cache(void **ret) {
 static void refresh_cache(void *cache) {
     struct cache *c = cache;
     pthread_mutex_lock(&c->lock);
-    clear(&c->young);
-    clear(&c->old);
+    clear(&c->contents);
+    c->pruned_bytes = 0;
     pthread_mutex_unlock(&c->lock);
 }
 
@@ -53,19 +64,64 @@ static void destroy_cache(void *cache) {
 
 static const struct sc_catalog_cache_kind cache_kind = {create_cache, refresh_cache, destroy_cache};
 
-/* The lock is held. Without memory the file is simply not kept. */
-static void keep(struct cache *c, struct sc_str key, struct cached *file) {
-    if (sc_map_get(&c->young.files, key))
-        return;
-    if (c->young.bytes > CACHED_BYTES) {
-        clear(&c->old);
-        c->old = c->young;
-        c->young = (struct generation){0};
-    }
-    if (!sc_map_put(&c->young.mem, &c->young.files, key, file))
+/* Without memory the file is simply not kept. */
+static void add(struct contents *c, struct sc_str key, struct cached *file) {
+    if (sc_map_get(&c->files, key) || !sc_map_put(&c->mem, &c->files, key, file))
         return;
     sc_shared_ref(file);
-    c->young.bytes += file->shared.mem.total;
+    c->bytes += file->shared.mem.total;
+}
+
+static int latest_first(const void *x, const void *y) {
+    const struct cached *a = ((const struct sc_map_entry *)x)->value, *b = ((const struct sc_map_entry *)y)->value;
+    return (a->used_at < b->used_at) - (a->used_at > b->used_at);
+}
+
+/* Adds the paths of the lists to keep and of their manifests. `files` has the latest first. False: out of memory. */
+static bool find_current(struct sc_arena *a, const struct sc_map_entry *files, uint32_t n, struct sc_map *paths) {
+    struct sc_map tables = {0}; /* to the number of their lists */
+    for (uint32_t i = 0; i < n; i++) {
+        struct cached *list = files[i].value;
+        unsigned *n_lists = sc_map_get(&tables, list->root);
+        if (list->kind != LIST || (n_lists ? *n_lists == CACHED_LISTS : tables.n == CACHED_TABLES))
+            continue;
+        if (!n_lists && (!(n_lists = SC_NEW(a, unsigned)) || !sc_map_put(a, &tables, list->root, n_lists)))
+            return false;
+        ++*n_lists;
+        if (!sc_map_put(a, paths, list->path, list))
+            return false;
+        for (size_t k = 0; k < list->manifests.n; k++)
+            if (!sc_map_put(a, paths, list->manifests.v[k].path, list))
+                return false;
+    }
+    return true;
+}
+
+static void prune(struct contents *c) {
+    struct sc_map_entry *files = c->files.entries;
+    struct sc_arena scratch = {0};
+    struct sc_map current = {0};
+    struct contents kept = {0};
+    qsort(files, c->files.n, sizeof *files, latest_first); /* the map is not searched again */
+    const bool is_known = find_current(&scratch, files, c->files.n, &current);
+    for (uint32_t i = 0; is_known && i < c->files.n && kept.bytes < CACHED_BYTES; i++) {
+        struct cached *file = files[i].value;
+        if (file->kind == UNLISTED_MANIFEST || atomic_load(&file->shared.refs) > 1 || sc_map_get(&current, file->path))
+            add(&kept, files[i].key, file);
+    }
+    sc_arena_free(&scratch);
+    clear(c);
+    *c = kept;
+}
+
+/* The lock is held. */
+static void keep(struct cache *c, struct sc_str key, struct cached *file) {
+    file->used_at = ++c->uses;
+    add(&c->contents, key, file);
+    if (c->contents.bytes <= c->pruned_bytes + c->pruned_bytes / 4 + PRUNING_SLACK_BYTES)
+        return;
+    prune(&c->contents);
+    c->pruned_bytes = c->contents.bytes;
 }
 
 struct sc_error *sc_iceberg_read_file(const struct sc_iceberg_table *t, struct sc_arena *a, struct sc_str path,
@@ -112,6 +168,9 @@ static struct sc_error *parse_file(const struct sc_iceberg_table *t, struct sc_s
                                    const struct sc_iceberg_manifest *manifest, struct cached *to) {
     struct sc_arena temporary = {0};
     struct sc_str path, bytes;
+    to->kind = !manifest ? LIST : manifest->length ? MANIFEST : UNLISTED_MANIFEST;
+    SC_TRY_ALLOC((to->root = sc_arena_str(&to->shared.mem, t->root)).p);
+    SC_TRY_ALLOC((to->path = sc_arena_str(&to->shared.mem, written)).p);
     SC_TRY(sc_iceberg_resolve(t, t->a, written, &path));
     struct sc_error *e = sc_iceberg_read_file(t, &temporary, path, &bytes);
     if (!e)
@@ -133,8 +192,8 @@ static struct sc_error *load(const struct sc_iceberg_table *t, struct sc_str pat
     SC_TRY(sc_cancel_check(t->x->r->cancel));
     SC_TRY(sc_catalog_cache(t->x->s->env.catalog, &cache_kind, (void **)&c));
     pthread_mutex_lock(&c->lock);
-    struct cached *file = sc_map_get(&c->young.files, key);
-    const bool is_cached = file || (file = sc_map_get(&c->old.files, key));
+    struct cached *file = sc_map_get(&c->contents.files, key);
+    const bool is_cached = file != NULL;
     if (is_cached)
         sc_shared_ref(file);
     pthread_mutex_unlock(&c->lock);
