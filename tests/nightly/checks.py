@@ -50,5 +50,7 @@ def all_checks(seed):
     yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds", "bench-width"])
     yield make("sim", "sim", "SEEDS=1000")
     yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")
+    for name in "connect", "connect-cluster", "delta", "iceberg", "applications":
+        yield make(f"longevity-{name}", "longevity", f"ONLY={name}")
     yield from (make(f"package-{name}", name) for name in ("deb", "wheel"))
     yield from (make(f"package-{name}", name, needs_root=True) for name in ("deb-test", "systemd-test"))
