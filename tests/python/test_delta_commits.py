@@ -202,3 +202,20 @@ def test_checkpoints_do_not_read_the_names_of_the_whole_log(tmp_path):
     for version in range(14):
         (tmp_path / f"t/_delta_log/{version:020}.json").unlink()
     assert store.sql(IDS) == list(map(str, range(16)))
+
+
+def test_few_versions_of_a_table_stay_in_memory(spark, tmp_path):
+    """What is still in memory can be read without the commits before it."""
+    table = f"delta.`{tmp_path}/t`"
+    spark.sql(f"CREATE TABLE {table} USING delta AS SELECT 0 id")
+    for n in range(1, 9):
+        spark.sql(f"INSERT INTO {table} VALUES ({n})")
+
+    def count(version):
+        return spark.sql(f"SELECT * FROM {table} VERSION AS OF {version}").count()
+
+    assert [count(version) for version in (8, *range(1, 8))] == [9, *range(2, 9)]
+    (tmp_path / f"t/_delta_log/{0:020}.json").write_text("{")
+    assert (count(7), count(8)) == (8, 9)
+    with pytest.raises(Exception, match="The Delta log is corrupt"):
+        count(1)

@@ -8,6 +8,7 @@
 #include "roles/driver/catalog/caches.h"
 
 #define CACHED_SNAPSHOTS 64u
+#define CACHED_VERSIONS 4u               /* of one table, besides its newest; each holds the commits before it */
 #define CACHED_FILES ((uint64_t)1 << 20) /* besides those of the entry used last */
 #define SEGMENTS_MAX 1000u
 #define REMOVED_FILES_SLACK 1000u
@@ -42,14 +43,20 @@ static void destroy_cache(void *c) {
 
 static const struct sc_catalog_cache_kind cache_kind = {create_cache, clear_cache, destroy_cache};
 
-/* A reference to the newest one up to `version`, or NULL. */
-static struct sc_delta_snapshot *find_cached(struct cache *c, struct sc_str root, int64_t version) {
+/* The newest one up to `version`, or NULL. The lock is held. */
+static struct sc_delta_snapshot *find_newest(const struct cache *c, struct sc_str root, int64_t version) {
     struct sc_delta_snapshot *best = NULL;
-    pthread_mutex_lock(&c->lock);
     for (uint32_t i = 0; i < c->n; i++)
         if (c->v[i]->version <= version && (!best || c->v[i]->version > best->version) &&
             sc_str_eq(c->v[i]->root, root))
             best = c->v[i];
+    return best;
+}
+
+/* The same, with a reference. */
+static struct sc_delta_snapshot *find_cached(struct cache *c, struct sc_str root, int64_t version) {
+    pthread_mutex_lock(&c->lock);
+    struct sc_delta_snapshot *best = find_newest(c, root, version);
     if (best)
         sc_shared_ref(best);
     pthread_mutex_unlock(&c->lock);
@@ -60,11 +67,13 @@ static struct sc_delta_snapshot *find_cached(struct cache *c, struct sc_str root
 static void keep(struct cache *c, struct sc_delta_snapshot *s, const struct sc_delta_snapshot *outdated) {
     struct sc_delta_snapshot *kept[CACHED_SNAPSHOTS] = {sc_shared_ref(s)};
     uint64_t files = 0;
-    uint32_t n = 1;
+    uint32_t n = 1, n_versions = 1;
     pthread_mutex_lock(&c->lock);
+    const struct sc_delta_snapshot *newest = find_newest(c, s->root, INT64_MAX);
     for (uint32_t i = 0; i < c->n; i++) {
-        const bool is_replaced =
-            c->v[i] == outdated || (c->v[i]->version == s->version && sc_str_eq(c->v[i]->root, s->root));
+        const bool is_same_table = sc_str_eq(c->v[i]->root, s->root);
+        const bool is_replaced = c->v[i] == outdated || (is_same_table && c->v[i]->version == s->version) ||
+                                 (is_same_table && c->v[i] != newest && ++n_versions > CACHED_VERSIONS);
         if (!is_replaced && n < CACHED_SNAPSHOTS && (files += c->v[i]->n_stored) <= CACHED_FILES)
             kept[n++] = c->v[i];
         else
