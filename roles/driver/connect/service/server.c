@@ -1,5 +1,6 @@
 /* The server's life, and the way of a call to its handler. */
 #include <errno.h>
+#include <malloc.h>
 #include <sys/random.h>
 
 #include "base/condition.h"
@@ -9,6 +10,7 @@
 #define HEALTH_CHECK "/grpc.health.v1.Health/Check"
 #define WAIT_MS 50
 #define REAP_INTERVAL_MS 250
+#define TRIM_INTERVAL_MS 10000
 
 /* ---- helpers ---- */
 
@@ -172,10 +174,13 @@ static void grpc_handle(void *arg, struct sc_grpc_call *call) {
 static void *reap(void *arg) {
     struct sc_connect *c = arg;
     pthread_mutex_lock(&c->mutex);
-    while (!sc_cancelled(&c->shutdown)) {
+    for (unsigned round = 1; !sc_cancelled(&c->shutdown); round++) {
         sc_cond_wait_for(&c->stopping, &c->mutex, REAP_INTERVAL_MS);
         pthread_mutex_unlock(&c->mutex);
         sc_connect_expire(c, false);
+        /* Calls move between threads, and a cached object pins the free memory below it in its thread's heap. */
+        if (round % (TRIM_INTERVAL_MS / REAP_INTERVAL_MS) == 0)
+            malloc_trim(0);
         pthread_mutex_lock(&c->mutex);
     }
     pthread_mutex_unlock(&c->mutex);
