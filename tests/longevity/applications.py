@@ -8,7 +8,7 @@ from pathlib import Path
 from deployment import WAIT, Cluster, Session, executors_of, page
 from harness import until
 from processes import Scratch
-from usage import measure
+from usage import COMPARED, measure
 
 APPLICATIONS = 2000
 RETAINED = 200  # the default, which the first part of a full run reaches
@@ -75,16 +75,16 @@ def applications(share, parts):
             directories = [*cluster.work.glob("app-*"), *cluster.work.glob("driver-*")]
             return page(cluster.master)["activeapps"] + executors_of(worker) + directories
 
-        def usage(steps):
-            if steps in (per_part, parts * per_part):  # only these are compared
+        def usage(part):
+            if part in COMPARED:
                 until(lambda: f"the removal of {remains()}", lambda: not remains(), 0.2)
             return {
-                "master": measure(cluster.master.process, steps),
-                "worker": measure(worker.process, steps, [cluster.work, local]),
+                "master": measure(cluster.master.process, part, part * per_part),
+                "worker": measure(worker.process, part, part * per_part, [cluster.work, local]),
             }
 
         yield usage(0)
         for n, kind in zip(range(1, parts * per_part + 1), itertools.cycle(KINDS)):
             kind(cluster, n)
             if n % per_part == 0:
-                yield usage(n)
+                yield usage(n // per_part)

@@ -15,7 +15,7 @@ from harness import WAIT_S, until
 from pyspark.errors import PySparkException
 from pyspark.sql import functions as F
 from pyspark.sql.connect.session import SparkSession
-from usage import count_python, measure
+from usage import COMPARED, count_python, measure
 
 STATEMENTS_PER_SESSION = 25
 LASTING_SHARE = 0.4  # of the statements
@@ -179,10 +179,11 @@ def statements(share, parts, executors, sessions):
             return not is_abandoned and count_python(server) <= executors  # each keeps one to fork from
 
         def usage(part):
-            if part in (1, parts):  # only these are compared
+            if part in COMPARED:
                 until("the end of abandoned sessions and idle Python workers", is_settled, 0.5)
                 python_function(own, next(numbers), leave=False)  # a pool notices ended workers when it is used
-            return {"server": measure(server, brief.statements + lasting.statements, [server.scratch, server.tables])}
+            steps = brief.statements + lasting.statements
+            return {"server": measure(server, part, steps, [server.scratch, server.tables])}
 
         yield usage(0)
         for number in range(1, parts * sessions_per_part + 1):

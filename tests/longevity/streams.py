@@ -86,7 +86,7 @@ def streams(share, parts, table_format):
             definition = f"(id LONG, time TIMESTAMP) USING {table_format} TBLPROPERTIES ({kind.properties})"
             spark.sql(f"CREATE TABLE {kind.prefix}{name} {definition}")
         queries = start(spark, kind, checkpoints)
-        yield {"server": measure(server, 0, [server.scratch, checkpoints])}
+        yield {"server": measure(server, 0, 0, [server.scratch, checkpoints])}
         for rounds in range(1, parts * rounds_per_part + 1):
             feed(spark, kind, rounds - 1)
             for query in queries:
@@ -102,4 +102,4 @@ def streams(share, parts, table_format):
                 batches = rounds * BATCHES_PER_ROUND
                 done = [query.lastProgress["batchId"] + 1 for query in queries]
                 assert min(done) >= batches, f"{done} batches instead of {batches}"
-                yield {"server": measure(server, batches, [server.scratch, checkpoints])}
+                yield {"server": measure(server, rounds // rounds_per_part, batches, [server.scratch, checkpoints])}

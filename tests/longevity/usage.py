@@ -9,7 +9,9 @@ from pathlib import Path
 
 PARTS = 10
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
-SAMPLES = 10
+COMPARED = (1, PARTS // 2, PARTS)  # the parts after which what is held counts
+SAMPLES = 30  # for longer than a server takes to return free memory
+SAMPLE_INTERVAL_S = 0.5
 ENDED = (FileNotFoundError, ProcessLookupError, PermissionError)  # what reading about a process then raises
 
 # (factor, addend): the end may have that much of the state after the first part. Pools vary in size.
@@ -30,6 +32,7 @@ class Usage:
     steps: int
     held: Counter
     used: Counter  # since the start, including reaped children
+    files: list
 
 
 def fields_of(path):
@@ -71,23 +74,25 @@ def count_python(process):
     return count
 
 
-def count_files(directories):
-    return sum(len(names) + len(files) for directory in directories for _, names, files in os.walk(directory))
+def list_files(directories):
+    walks = (entry for directory in directories for entry in os.walk(directory))
+    return [os.path.join(parent, name) for parent, names, files in walks for name in names + files]
 
 
-def measure(process, steps, directories=()):
+def measure(process, part, steps, directories=()):
     """Takes the least of several samples, since releases lag behind a step and idle processes poll."""
     samples = []
-    for _ in range(SAMPLES):
-        time.sleep(0.1)
+    for number in range(SAMPLES if part in COMPARED else 1):
+        time.sleep(SAMPLE_INTERVAL_S if number else 0)
         assert process.poll() is None, f"{process.args} has ended with status {process.returncode}"
-        held, used = Counter(files=count_files(directories)), Counter()
+        files = list_files(directories)
+        held, used = Counter(files=len(files)), Counter()
         for pid in family(process.pid):
             with contextlib.suppress(*ENDED):
                 add_process(pid, held, used)
         assert held["processes"], f"cannot read /proc/{process.pid}"
         samples.append(held)
-    return Usage(steps, Counter({what: min(sample[what] for sample in samples) for what in HELD}), used)
+    return Usage(steps, Counter({what: min(sample[what] for sample in samples) for what in HELD}), used, files)
 
 
 def cost(usages, part, what):
@@ -102,11 +107,11 @@ def growth(usages, caches_kib, is_full_length):
     """
     found = []
     for what, (factor, addend) in HELD.items():
-        early, late = usages[1].held[what], usages[PARTS].held[what]
-        middle = max(usage.held[what] for usage in usages[: PARTS // 2 + 1])
+        early, middle, late = (usages[part].held[what] for part in COMPARED)
+        new = sorted(set(usages[PARTS].files) - set(usages[1].files))[:20] if what == "files" else ""
         if late > early * factor + addend + (caches_kib if what == "memory KiB" else 0):
-            found.append(f"{what} grew from {early} to {late}")
-        elif is_full_length and late > middle * factor + addend:
+            found.append(f"{what} grew from {early} to {late} {new}".strip())
+        elif is_full_length and late > max(early, middle) * factor + addend:
             found.append(f"{what} grew from {middle} to {late} in the second half")
     for what, (factor, addend) in COSTS.items():
         early, late = cost(usages, 2, what), min(cost(usages, part, what) for part in (PARTS - 1, PARTS))
