@@ -9,6 +9,7 @@ from pathlib import Path
 
 PARTS = 10
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
+CPU_ROUNDING_US = 4 * 1_000_000 // TICKS_PER_S  # of a part: /proc has four times, each in ticks
 COMPARED = (1, PARTS // 2, PARTS)  # the parts after which what is held counts
 SAMPLES = 30  # for longer than a server takes to return free memory
 SAMPLE_INTERVAL_S = 0.5
@@ -115,7 +116,8 @@ def growth(usages, caches_kib, is_full_length):
             found.append(f"{what} grew from {middle} to {late} in the second half")
     for what, (factor, addend) in COSTS.items():
         early, late = cost(usages, 2, what), min(cost(usages, part, what) for part in (PARTS - 1, PARTS))
-        if late > early * factor + addend:
+        rounding = CPU_ROUNDING_US // usages[1].steps if what == "CPU us" else 0
+        if late > early * factor + addend + rounding:
             found.append(f"{what} of a step grew from {early} to {late}")
     return found
 
