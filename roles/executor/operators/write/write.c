@@ -15,12 +15,24 @@
 
 #define BUFFER_MIN ((size_t)1 << 20) /* what a file's writer may keep in memory */
 #define BUFFER_MAX ((size_t)512 << 20)
+#define ENDING_MAX 64u                           /* uploads that a thread lets end while it writes further files */
+#define ENDING_BYTES_MAX ((uint64_t)16 << 20)    /* of their files together */
 
 struct done { /* a finished file */
     uint64_t order, rows, bytes;
     struct sc_str name, partition;
     struct sc_str path, upload; /* empty unless it goes to an object store */
     struct sc_str statistics;
+};
+
+/* The last part of a file on its way to an object store. For a small file that takes all of its requests. */
+struct ending {
+    struct sc_io_job job;
+    const struct sc_storage *storage;
+    struct sc_sink *sink;
+    struct sc_arena mem;
+    struct done file;
+    struct sc_error *failure;
 };
 
 struct write {
@@ -47,6 +59,10 @@ struct write_state {
     struct sc_str path; /* where its upload goes */
     struct sc_buf statistics;
     uint32_t n_files;
+    struct ending *endings; /* a ring of ENDING_MAX; NULL unless files are uploaded */
+    uint32_t first_ending, n_endings;
+    uint64_t ending_bytes;
+    struct sc_cancel cancel; /* of the uploads */
     struct sc_frame frame; /* as a source */
     size_t next;
 };
@@ -72,6 +88,11 @@ static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, voi
     }
     s->env = (struct sc_writer_env){x->spec->storage, &x->cancel, x->spec->time_zone, bytes, &s->statistics};
     SC_TRY(sc_storage_with_options(&s->mem, s->env.storage, node->plan->write.options, node->plan->write.n_options, &x->cancel, &s->env.storage));
+    if (node->plan->write.table.n && s->env.storage->remote) {
+        s->cancel.parent = &x->cancel;
+        SC_TRY(s->env.storage->remote->bind(s->env.storage->self, &s->mem, NULL, 0, &s->cancel, &s->env.storage));
+        SC_TRY_ALLOC(s->endings = SC_NEW_N(&s->mem, struct ending, ENDING_MAX));
+    }
     SC_TRY_ALLOC(s->all = SC_NEW_N(&s->mem, uint32_t, x->cap_rows));
     for (uint32_t i = 0; i < x->cap_rows; i++) s->all[i] = i;
     return NULL;
@@ -117,6 +138,54 @@ static struct sc_error *file_open(struct write_state *s) {
     return s->op->format->create(&s->env, &s->op->schema, plan->options, plan->n_options, s->sink, &s->writer);
 }
 
+static bool copy_texts(struct sc_arena *a, struct done *d) {
+    struct sc_str *texts[] = {&d->name, &d->partition, &d->path, &d->upload, &d->statistics};
+    for (size_t i = 0; i < SC_COUNTOF(texts); i++)
+        if (!(*texts[i] = sc_arena_str(a, *texts[i])).p) return false;
+    return true;
+}
+
+static struct sc_error *add_done(struct write *op, struct done d) {
+    sc_task_counters_add(op->node.exec->spec->counters, SC_TM_OUTPUT_ROWS, d.rows);
+    sc_task_counters_add(op->node.exec->spec->counters, SC_TM_OUTPUT_BYTES, d.bytes);
+    pthread_mutex_lock(&op->lock);
+    bool ok = copy_texts(&op->mem, &d) && sc_vec_push(&op->mem, &op->done, d);
+    pthread_mutex_unlock(&op->lock);
+    return ok ? NULL : sc_error_no_memory();
+}
+
+static void end_upload(struct sc_io_job *job) {
+    struct ending *u = SC_CONTAINER_OF(job, struct ending, job);
+    u->failure = u->storage->remote->finish_upload(u->storage->self, u->sink, &u->mem, &u->file.upload);
+}
+
+/* The oldest one, so that files are reported in the order in which they were written. */
+static struct sc_error *await_ending(struct write_state *s) {
+    struct ending *u = &s->endings[s->first_ending];
+    u->storage->remote->join(u->storage->self, &u->job);
+    s->first_ending = (s->first_ending + 1) % ENDING_MAX;
+    s->n_endings--;
+    s->ending_bytes -= u->file.bytes;
+    struct sc_error *e = u->failure ? u->failure : add_done(s->op, u->file);
+    sc_arena_free(&u->mem);
+    return e;
+}
+
+static struct sc_error *start_ending(struct write_state *s, struct done file) {
+    struct ending *u = &s->endings[(s->first_ending + s->n_endings) % ENDING_MAX];
+    *u = (struct ending){{end_upload}, s->env.storage, s->sink, .file = file};
+    if (!copy_texts(&u->mem, &u->file)) {
+        sc_arena_free(&u->mem);
+        return sc_error_no_memory();
+    }
+    s->sink = NULL;
+    s->n_endings++;
+    s->ending_bytes += file.bytes;
+    u->storage->remote->submit(u->storage->self, &u->job);
+    while (s->n_endings == ENDING_MAX || s->ending_bytes > ENDING_BYTES_MAX) SC_TRY(await_ending(s));
+    return NULL;
+}
+
 static struct sc_error *file_finish(void *state) {
     struct write_state *s = state;
     struct write *op = s->op;
@@ -128,18 +197,12 @@ static struct sc_error *file_finish(void *state) {
     s->writer = NULL;
     s->statistics.n = 0;
     SC_TRY(op->format->finish(writer, &w)); /* the sink is aborted at the end */
+    if (s->statistics.failed) return sc_error_no_memory();
+    const struct done d = {s->order, w.rows, w.bytes, sc_str_c(s->name), text_of(&s->partition), s->path, SC_STR(""), text_of(&s->statistics)};
+    if (s->path.n) return start_ending(s, d);
     s->sink = NULL;
-    struct sc_str upload = SC_STR("");
-    SC_TRY(s->path.n ? storage->remote->finish_upload(storage->self, sink, &s->mem, &upload)
-                     : storage->commit(storage->self, sink, (enum sc_durable)op->node.plan->write.durable));
-    sc_task_counters_add(op->node.exec->spec->counters, SC_TM_OUTPUT_ROWS, w.rows);
-    sc_task_counters_add(op->node.exec->spec->counters, SC_TM_OUTPUT_BYTES, w.bytes);
-    pthread_mutex_lock(&op->lock);
-    struct done d = {s->order, w.rows, w.bytes, sc_arena_str(&op->mem, sc_str_c(s->name)), sc_arena_str(&op->mem, text_of(&s->partition)),
-                     sc_arena_str(&op->mem, s->path), sc_arena_str(&op->mem, upload), sc_arena_str(&op->mem, text_of(&s->statistics))};
-    bool ok = d.name.p && d.partition.p && d.path.p && d.upload.p && d.statistics.p && !s->statistics.failed && sc_vec_push(&op->mem, &op->done, d);
-    pthread_mutex_unlock(&op->lock);
-    return ok ? NULL : sc_error_no_memory();
+    SC_TRY(storage->commit(storage->self, sink, (enum sc_durable)op->node.plan->write.durable));
+    return add_done(op, d);
 }
 
 /* ---- rows ---- */
@@ -202,9 +265,18 @@ static struct sc_error *morsel_end(void *state, enum sc_flow *flow) {
     return sc_plan_is_sorted(input) || sc_plan_partition_count(input) ? file_finish(state) : NULL;
 }
 
+static struct sc_error *combine(void *state) {
+    struct write_state *s = state;
+    SC_TRY(file_finish(s));
+    while (s->n_endings) SC_TRY(await_ending(s));
+    return NULL;
+}
+
 static void close(void *state) {
     struct write_state *s = state;
     struct sc_arena_bank *bank = s->w->exec->env.bank;
+    if (s->n_endings) sc_cancel_set(&s->cancel, SC_CANCEL_FAILED_ELSEWHERE);
+    while (s->n_endings) sc_error_free(await_ending(s));
     if (s->writer) s->op->format->discard(s->writer);
     if (s->sink) s->env.storage->abort(s->env.storage->self, s->sink);
     bank->give(bank, s->env.memory_bytes);
@@ -215,7 +287,7 @@ static void close(void *state) {
     free(s);
 }
 
-static const struct sc_sink_fns sink = {.open = sink_open, .push = push, .morsel_end = morsel_end, .combine = file_finish, .close = close};
+static const struct sc_sink_fns sink = {.open = sink_open, .push = push, .morsel_end = morsel_end, .combine = combine, .close = close};
 
 /* ---- the list of files ---- */
 
