@@ -127,25 +127,33 @@ static struct sc_error *remove_keys(struct sc_stores *s, struct sc_remote_call *
     return NULL;
 }
 
-struct sc_error *sc_store_call_remove_prefix(struct sc_stores *s, struct sc_remote_call *c, struct sc_str prefix) {
+static struct sc_error *remove_below(struct sc_stores *s, struct sc_remote_call *c, struct sc_str prefix,
+                                     const struct sc_str *more_keys, size_t n_more) {
     const struct sc_find how = {prefix, .is_recursive = c->client->backend->kind == SC_STORAGE_OBJECTS};
     struct sc_listing below;
     SC_TRY(sc_store_call_list(c, &c->text.mem, &how, &below, NULL));
-    struct sc_str *keys = SC_NEW_N(&c->text.mem, struct sc_str, below.n);
+    struct sc_str *keys = SC_NEW_N(&c->text.mem, struct sc_str, below.n + n_more);
     SC_TRY_ALLOC(keys);
-    for (size_t i = 0; i < below.n; i++)
-        keys[i] = sc_key_of(below.v[i].path);
-    return remove_keys(s, c, keys, below.n);
+    for (size_t i = 0; i < below.n + n_more; i++)
+        keys[i] = i < below.n ? sc_key_of(below.v[i].path) : more_keys[i - below.n];
+    return remove_keys(s, c, keys, below.n + n_more);
+}
+
+struct sc_error *sc_store_call_remove_prefix(struct sc_stores *s, struct sc_remote_call *c, struct sc_str prefix) {
+    return remove_below(s, c, prefix, NULL, 0);
 }
 
 static struct sc_error *remove_tree(struct sc_stores *s, struct sc_remote_call *c) {
     SC_TRY(sc_store_call_require_writable(c));
     if (c->client->backend->kind == SC_STORAGE_FILE_SYSTEM)
         return c->client->backend->remove(c);
-    SC_TRY(sc_store_call_remove_prefix(s, c, SC_STR("")));
-    if (is_stored_otherwise(c)) /* a request for this key would remove another object */
-        return NULL;
-    return c->key.n ? remove_keys(s, c, (struct sc_str[]){c->key, marker_of(c)}, 2) : NULL;
+    if (!c->key.n || is_stored_otherwise(c)) /* a request for this key would remove another object */
+        return remove_below(s, c, SC_STR(""), NULL, 0);
+    struct sc_str own[] = {c->key, marker_of(c)};
+    if (c->client->backend->remove_batch)
+        return remove_below(s, c, SC_STR(""), own, SC_COUNTOF(own));
+    SC_TRY(remove_below(s, c, SC_STR(""), NULL, 0));
+    return remove_keys(s, c, own, SC_COUNTOF(own));
 }
 
 struct sc_error *sc_remote_remove(void *self, struct sc_str path) {

@@ -2,7 +2,7 @@
 
 #include "base/remote.h"
 
-#define WIDTH_MAX 32u
+#define WIDTH_MAX 64u /* as many as the storage has threads */
 
 struct work {
     sc_storage_item_fn *fn;
@@ -48,4 +48,25 @@ struct sc_error *sc_storage_for_each(struct sc_arena *a, const struct sc_storage
         first = is_earlier ? lane : first;
     }
     return first->failure;
+}
+
+struct path_work {
+    void *self;
+    const struct sc_str *paths;
+    struct sc_error *(*fn)(void *self, struct sc_str path);
+};
+
+static struct sc_error *call_with_path(struct sc_arena *a, void *arg, size_t i) {
+    const struct path_work *w = arg;
+    (void)a;
+    return w->fn(w->self, w->paths[i]);
+}
+
+struct sc_error *sc_storage_for_each_path(const struct sc_storage *s, const struct sc_str *paths, size_t n,
+                                          struct sc_error *(*fn)(void *self, struct sc_str path)) {
+    struct sc_arena lanes = {0};
+    struct path_work w = {s->self, paths, fn};
+    struct sc_error *e = n ? sc_storage_for_each(&lanes, s, paths[0], n, call_with_path, &w) : NULL;
+    sc_arena_free(&lanes);
+    return e;
 }

@@ -3,6 +3,7 @@
 #include "base/buf_arena.h"
 #include "base/remote.h"
 #include "relocation.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commit/record.h"
 
@@ -84,13 +85,36 @@ static void warn_if_left(const struct sc_warner *warner, struct sc_error *e) {
     sc_warn(warner, "Files of a dropped table or partition remain; remove them by hand. %s", reason);
 }
 
+struct removal {
+    const struct sc_locker *locker;
+    const struct sc_str *paths;
+    pthread_mutex_t warning;
+};
+
+static struct sc_error *remove_or_warn(struct sc_arena *a, void *arg, size_t i) {
+    struct removal *r = arg;
+    struct sc_error *e = r->locker->storage->remove(r->locker->storage->self, r->paths[i]);
+    (void)a;
+    pthread_mutex_lock(&r->warning);
+    warn_if_left(r->locker->warner, e);
+    pthread_mutex_unlock(&r->warning);
+    return NULL;
+}
+
+static void remove_obsolete(const struct sc_change *c, const struct sc_locker *l) {
+    struct removal r = {l, c->obsolete.v, PTHREAD_MUTEX_INITIALIZER};
+    struct sc_arena lanes = {0};
+    if (c->obsolete.n)
+        warn_if_left(l->warner, sc_storage_for_each(&lanes, l->storage, *r.paths, c->obsolete.n, remove_or_warn, &r));
+    sc_arena_free(&lanes);
+}
+
 static struct sc_error *finish(struct sc_warehouse *w, const struct sc_change *c, struct sc_str home,
                                const struct sc_locker *l) {
     const struct sc_storage *s = l->storage;
     for (size_t i = 0; i < c->entries.n && w->store.folder; i++)
         SC_TRY(sc_store_write(&w->store, &c->entries.v[i], home));
-    for (size_t i = 0; i < c->obsolete.n; i++)
-        warn_if_left(l->warner, s->remove(s->self, c->obsolete.v[i]));
+    remove_obsolete(c, l);
     if (c->remove_if_empty.n)
         warn_if_left(l->warner, s->remove_empty(s->self, c->remove_if_empty));
     return NULL;

@@ -4,6 +4,7 @@
 #include "base/map.h"
 #include "base/remote.h"
 #include "partitions.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
@@ -124,12 +125,11 @@ static struct sc_error *add_partitions(struct alter *c) {
             p.location = SC_STR("");
         SC_TRY(add(c, p));
     }
-    for (size_t i = 0; i < c->partitions.n; i++) {
-        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->partitions.v[i]);
-        SC_TRY_ALLOC(directory.p);
-        SC_TRY(fs->make_dir(fs->self, directory));
-    }
-    return NULL;
+    struct sc_str *directories = SC_NEW_N(c->x->a, struct sc_str, c->partitions.n);
+    SC_TRY_ALLOC(directories);
+    for (size_t i = 0; i < c->partitions.n; i++)
+        SC_TRY_ALLOC((directories[i] = sc_partition_directory(c->x->a, c->old, &c->partitions.v[i])).p);
+    return sc_storage_for_each_path(fs, directories, c->partitions.n, fs->make_dir);
 }
 
 static struct sc_error *mark_dropped(struct alter *c, const struct sc_ast_parts *spec) {
@@ -235,15 +235,26 @@ static struct sc_error *set_location(struct alter *c) {
     return add(c, p);
 }
 
+struct search {
+    const struct alter *alter;
+    bool *exists; /* by partition that the table had */
+};
+
+static struct sc_error *look_for_directory(struct sc_arena *a, void *arg, size_t i) {
+    const struct search *s = arg;
+    const struct alter *c = s->alter;
+    struct sc_str directory = sc_partition_directory(a, c->old, &c->had[i]);
+    SC_TRY_ALLOC(directory.p);
+    return sc_path_exists(c->x->reader.storage, directory, &s->exists[i]);
+}
+
 static struct sc_error *drop_missing(struct alter *c) {
-    for (uint32_t i = 0; i < c->n_had; i++) {
-        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->had[i]);
-        bool exists;
-        SC_TRY_ALLOC(directory.p);
-        SC_TRY(sc_path_exists(c->x->reader.storage, directory, &exists));
-        if (!exists)
+    struct search s = {c, SC_NEW_N(c->x->a, bool, c->n_had)};
+    SC_TRY_ALLOC(s.exists);
+    SC_TRY(sc_storage_for_each(c->x->a, c->x->reader.storage, c->old->path, c->n_had, look_for_directory, &s));
+    for (uint32_t i = 0; i < c->n_had; i++)
+        if (!s.exists[i])
             SC_TRY(remember(c, &c->removed, c->had[i].name));
-    }
     return NULL;
 }
 
@@ -285,6 +296,13 @@ static void remove_empty_parents(struct alter *c, struct sc_str directory) {
         sc_error_free(fs->remove_empty(fs->self, directory));
 }
 
+static struct sc_error *tidy_above(struct sc_arena *a, void *arg, size_t i) {
+    struct alter *c = arg;
+    (void)a;
+    remove_empty_parents(c, c->change.obsolete.v[i]);
+    return NULL;
+}
+
 static struct sc_error *commit(struct alter *c) {
     struct sc_table t = sc_table_borrow(c->old);
     if (!c->partitions.n && !c->removed.n && !c->converts)
@@ -296,8 +314,7 @@ static struct sc_error *commit(struct alter *c) {
     SC_TRY(sc_run_set_partitions(c->x, &t, c->partitions.v, c->partitions.n));
     SC_TRY_ALLOC(sc_vec_push(c->x->a, &c->change.entries, sc_entry_of_table(&t)));
     SC_TRY(sc_txn_commit(&c->x->txn, &c->change));
-    for (size_t i = 0; i < c->change.obsolete.n; i++)
-        remove_empty_parents(c, c->change.obsolete.v[i]);
+    sc_error_free(sc_storage_for_each(c->x->a, c->x->reader.storage, t.path, c->change.obsolete.n, tidy_above, c));
     if (c->change.decide)
         remove_empty_parents(c, c->move_from);
     return NULL;

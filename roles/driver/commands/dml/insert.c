@@ -201,13 +201,16 @@ struct sc_error *sc_run_insert(struct sc_run *x, const struct sc_ast_statement *
 static struct sc_error *truncate(struct sc_run *x, const struct sc_table *t, const struct sc_part *v, uint32_t n) {
     struct sc_output o;
     struct sc_commit c;
+    struct sc_str *directories = SC_NEW_N(x->a, struct sc_str, n);
+    SC_TRY_ALLOC(directories);
+    for (uint32_t i = 0; i < n; i++) directories[i] = v[i].directory;
     SC_TRY(sc_run_output(x, t, &o));
     o.replace = SC_REPLACE_REMOVALS;
     struct sc_error *e = sc_run_write_begin(x, &o, &c);
     if (!e && !t->n_partition)
-        e = sc_run_clear(x, &c, t->path);
-    for (uint32_t i = 0; i < n && !e; i++)
-        e = sc_run_clear(x, &c, v[i].directory);
+        e = sc_run_clear(x, &c, &t->path, 1);
+    if (!e)
+        e = sc_run_clear(x, &c, directories, n);
     if (!e)
         e = sc_run_write_commit(x, &o, &c, "");
     sc_commit_end(&c);

@@ -1,8 +1,10 @@
 /* ANALYZE TABLE: counts rows and values once, for the optimiser. */
 #include "base/names/name.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
+#include "roles/driver/tables/snapshot/select.h"
 
 static struct sc_error *wanted_columns(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, bool *ret) {
     for (uint32_t i = 0; i < t->n_columns; i++) ret[i] = s->analyze.all_columns && t->columns[i].type->n_fields == 0;
@@ -138,45 +140,91 @@ static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement 
 
 /* ---- partitions ---- */
 
-/* SELECT count(1) FROM t WHERE the partition's values */
-static struct sc_error *count_partition(struct sc_run *x, const struct sc_table *t, const struct sc_part *part, uint64_t *ret) {
+#define COUNTED_PARTITIONS_MAX 10000u /* by one query, whose plan has their values */
+
+struct census {
+    const struct sc_storage *storage;
+    const struct sc_part *parts;
+    uint64_t *bytes, *rows; /* of each */
+};
+
+static void put_value(struct sc_run *x, struct sc_buf *text, struct sc_str v, const struct sc_type *type) {
+    sc_put_fmt(text, "CAST(%s", v.p ? "'" : "NULL");
+    for (size_t k = 0; k < v.n; k++) sc_put_fmt(text, v.p[k] == '\'' || v.p[k] == '\\' ? "\\%c" : "%c", v.p[k]);
+    sc_put_fmt(text, "%s AS %s)", v.p ? "'" : "", sc_type_sql(x->a, type));
+}
+
+static bool share_value(const struct sc_part *parts, uint32_t n, uint32_t column) {
+    for (uint32_t i = 1; i < n; i++)
+        if (!parts[i].values[column].p != !parts->values[column].p || !sc_str_eq(parts[i].values[column], parts->values[column]))
+            return false;
+    return true;
+}
+
+/* The number of each partition that has rows, and their count. The values that all share spare the other partitions' files. */
+static void put_count_query(struct sc_run *x, const struct sc_table *t, const struct sc_part *parts, uint32_t n, struct sc_buf *text) {
     const struct sc_table_column *c = t->columns + t->n_columns - t->n_partition;
+    sc_put_fmt(text, "SELECT p.col1, count(1) FROM %s t JOIN (VALUES ", sc_table_name(x->a, t));
+    for (uint32_t i = 0; i < n; i++) {
+        sc_put_fmt(text, "%s(%" PRIu32 "L", i ? ", " : "", i);
+        for (uint32_t k = 0; k < t->n_partition; k++) {
+            sc_put_fmt(text, ", ");
+            put_value(x, text, parts[i].values[k], c[k].type);
+        }
+        sc_put_fmt(text, ")");
+    }
+    sc_put_fmt(text, ") p ON true");
+    for (uint32_t k = 0; k < t->n_partition; k++) {
+        sc_put_fmt(text, " AND t.`" SC_STR_FMT "` <=> ", SC_STR_ARG(c[k].name));
+        if (share_value(parts, n, k)) put_value(x, text, parts->values[k], c[k].type);
+        else sc_put_fmt(text, "p.col%" PRIu32, k + 2);
+    }
+    sc_put_fmt(text, " GROUP BY p.col1");
+}
+
+static struct sc_error *take_count(void *arg, const struct sc_batch *b, uint32_t row) {
+    const int64_t *numbers = sc_vec_values(&b->cols[0]), *counts = sc_vec_values(&b->cols[1]);
+    ((uint64_t *)arg)[numbers[sc_vec_index(&b->cols[0], row)]] = (uint64_t)counts[sc_vec_index(&b->cols[1], row)];
+    return NULL;
+}
+
+static struct sc_error *count_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_part *parts, uint32_t n, uint64_t *rows) {
     const struct sc_logical *plan;
-    const struct sc_batch *b;
     struct sc_ast_statement *s;
-    struct sc_cursor *cursor;
     struct sc_buf text = {0};
     size_t end;
-    sc_put_fmt(&text, "SELECT count(1) FROM %s WHERE true", sc_table_name(x->a, t));
-    for (uint32_t i = 0; i < t->n_partition; i++) {
-        struct sc_str v = part->values[i];
-        sc_put_fmt(&text, " AND `" SC_STR_FMT "` <=> CAST(%s", SC_STR_ARG(c[i].name), v.p ? "'" : "NULL");
-        for (size_t k = 0; k < v.n; k++) sc_put_fmt(&text, v.p[k] == '\'' || v.p[k] == '\\' ? "\\%c" : "%c", v.p[k]);
-        sc_put_fmt(&text, "%s AS %s)", v.p ? "'" : "", sc_type_sql(x->a, c[i].type));
-    }
+    put_count_query(x, t, parts, n, &text);
     const char *sql = text.failed ? NULL : sc_arena_strndup(x->a, (const char *)text.p, text.n);
     sc_buf_free(&text);
     SC_TRY_ALLOC(sql);
     SC_TRY(sc_parse(x->a, &x->s->conf, sc_str_c(sql), 0, &s, &end));
     SC_TRY(sc_run_analyze(x, s->query, &plan));
-    SC_TRY(sc_run_job(x, plan, NULL, NULL, &cursor));
-    struct sc_error *e = cursor->next(cursor, &b);
-    if (!e && b) *ret = number(b, 0);
-    cursor->close(cursor);
-    return e;
+    return sc_select_each(x, plan, take_count, rows);
 }
 
-/* "445 bytes, 1 rows" */
-static struct sc_error *analyze_partition(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, const struct sc_part *part, struct sc_option *ret) {
+static struct sc_error *weigh_partition(struct sc_arena *a, void *arg, size_t i) {
+    const struct census *c = arg;
     struct sc_file_info *files;
     size_t n_files;
-    uint64_t bytes = 0, rows = 0;
-    SC_TRY(sc_partition_files(x->a, x->reader.storage, part->directory, &files, &n_files));
-    for (size_t i = 0; i < n_files; i++) bytes += files[i].size;
-    if (!s->analyze.noscan) SC_TRY(count_partition(x, t, part, &rows));
-    const char *text = s->analyze.noscan ? sc_arena_printf(x->a, "%" PRIu64 " bytes", bytes) : sc_arena_printf(x->a, "%" PRIu64 " bytes, %" PRIu64 " rows", bytes, rows);
-    SC_TRY_ALLOC(text);
-    *ret = (struct sc_option){part->folder, sc_str_c(text)};
+    SC_TRY(sc_partition_files(a, c->storage, c->parts[i].directory, &files, &n_files));
+    for (size_t k = 0; k < n_files; k++) c->bytes[i] += files[k].size;
+    return NULL;
+}
+
+/* "445 bytes, 1 rows" for each. */
+static struct sc_error *describe_partitions(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, const struct sc_part *parts, uint32_t n,
+                                            struct sc_option *ret) {
+    struct census c = {x->reader.storage, parts, SC_NEW_N(x->a, uint64_t, n), SC_NEW_N(x->a, uint64_t, n)};
+    if (!c.bytes || !c.rows) return sc_error_no_memory();
+    SC_TRY(sc_storage_for_each(x->a, c.storage, parts->directory, n, weigh_partition, &c));
+    for (uint32_t i = 0; i < n && !s->analyze.noscan; i += COUNTED_PARTITIONS_MAX)
+        SC_TRY(count_partitions(x, t, parts + i, SC_MIN(n - i, COUNTED_PARTITIONS_MAX), c.rows + i));
+    for (uint32_t i = 0; i < n; i++) {
+        const char *text = s->analyze.noscan ? sc_arena_printf(x->a, "%" PRIu64 " bytes", c.bytes[i])
+                                             : sc_arena_printf(x->a, "%" PRIu64 " bytes, %" PRIu64 " rows", c.bytes[i], c.rows[i]);
+        SC_TRY_ALLOC(text);
+        ret[i] = (struct sc_option){parts[i].folder, sc_str_c(text)};
+    }
     return NULL;
 }
 
@@ -188,7 +236,7 @@ static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast
     if (!n) return sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, old, s->analyze.partition, s->analyze.n_partition);
     struct sc_option *facts = SC_NEW_N(x->a, struct sc_option, n);
     SC_TRY_ALLOC(facts);
-    for (uint32_t i = 0; i < n; i++) SC_TRY(analyze_partition(x, s, old, &found[i], &facts[i]));
+    SC_TRY(describe_partitions(x, s, old, found, n, facts));
     SC_TRY(sc_run_unchanged(x, old, &now));
     struct sc_table t = sc_table_borrow(now);
     struct sc_str *names = SC_NEW_N(x->a, struct sc_str, n);

@@ -4,6 +4,7 @@
 #include "base/map.h"
 #include "base/remote.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/table_formats.h"
@@ -221,28 +222,10 @@ struct plan {
     struct sc_table table; /* as it will be */
     struct sc_change change;
     struct sc_map written; /* names of partitions */
-    struct sc_map cleared; /* directories */
+    struct sc_map cleared; /* locations */
+    SC_VEC(struct sc_str) cleared_directories;
     SC_VEC(struct sc_partition) partitions;
 };
-
-/* An object store's commit removes exact keys, so that repeating it cannot take the new files. */
-static struct sc_error *clear_objects(struct sc_run *x, struct sc_commit *c, struct sc_str directory) {
-    const struct sc_storage *s = x->reader.storage;
-    struct sc_listing all;
-    if (sc_storage_kind(s, directory) != SC_STORAGE_OBJECTS)
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "replacing a partition that is not in the bucket of its table"});
-    SC_TRY(s->remote->find(s->self, x->a, directory, &(struct sc_find){SC_STR(""), .is_recursive = true}, &all));
-    for (size_t i = 0; i < all.n; i++) {
-        struct sc_str rest = all.v[i].path;
-        sc_path_is_within(rest, directory, &rest);
-        const char *slash = memchr(rest.p, '/', rest.n);
-        const struct sc_file_info top = {sc_str_sub(rest, 0, slash ? (size_t)(slash - rest.p) : rest.n),
-                                         .is_dir = true};
-        if (!sc_directory_is_staging(&top))
-            SC_TRY_ALLOC(sc_vec_push(x->a, &c->removals, all.v[i].path));
-    }
-    return NULL;
-}
 
 /* sc_run_write_begin has checked the table's directory, but a partition may be located elsewhere. */
 static struct sc_error *check_outside(struct sc_run *x, const struct sc_commit *c, struct sc_str location) {
@@ -251,17 +234,48 @@ static struct sc_error *check_outside(struct sc_run *x, const struct sc_commit *
     return sc_table_formats_check_write(x->a, x->reader.storage, location);
 }
 
-struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, struct sc_str directory) {
-    struct sc_file_info *v;
-    size_t n;
-    SC_TRY_ALLOC(directory.p);
-    SC_TRY(check_outside(x, c, directory));
-    if (c->uploads)
-        return clear_objects(x, c, directory);
-    SC_TRY(sc_list_if_exists(x->a, c->storage, directory, &v, &n));
-    for (size_t i = 0; i < n; i++) /* other writers are still at work in theirs */
-        if (!sc_directory_is_staging(&v[i]))
-            SC_TRY_ALLOC(sc_vec_push(x->a, &c->removals, v[i].path));
+struct clearing {
+    const struct sc_storage *storage;
+    const struct sc_commit *commit;
+    const struct sc_str *directories;
+    struct sc_listing *found;
+};
+
+/* An object store's commit removes exact keys, so that repeating it cannot take the new files. */
+static struct sc_error *list_to_clear(struct sc_arena *a, void *arg, size_t i) {
+    const struct clearing *w = arg;
+    const struct sc_storage *s = w->storage;
+    const struct sc_str directory = w->directories[i];
+    if (!w->commit->uploads)
+        return sc_list_if_exists(a, w->commit->storage, directory, &w->found[i].v, &w->found[i].n);
+    if (sc_storage_kind(s, directory) != SC_STORAGE_OBJECTS)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "replacing a partition that is not in the bucket of its table"});
+    return s->remote->find(s->self, a, directory, &(struct sc_find){SC_STR(""), .is_recursive = true}, &w->found[i]);
+}
+
+/* Other writers are still at work in theirs. */
+static bool is_in_staging(const struct sc_commit *c, const struct sc_file_info *entry, struct sc_str directory) {
+    struct sc_str rest = entry->path;
+    if (!c->uploads)
+        return sc_directory_is_staging(entry);
+    sc_path_is_within(rest, directory, &rest);
+    const char *slash = memchr(rest.p, '/', rest.n);
+    const struct sc_file_info top = {sc_str_sub(rest, 0, slash ? (size_t)(slash - rest.p) : rest.n), .is_dir = true};
+    return sc_directory_is_staging(&top);
+}
+
+struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, const struct sc_str *directories, size_t n) {
+    if (!n)
+        return NULL;
+    struct clearing w = {x->reader.storage, c, directories, SC_NEW_N(x->a, struct sc_listing, n)};
+    SC_TRY_ALLOC(w.found);
+    for (size_t i = 0; i < n; i++)
+        SC_TRY(check_outside(x, c, directories[i]));
+    SC_TRY(sc_storage_for_each(x->a, w.storage, c->path, n, list_to_clear, &w));
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < w.found[i].n; k++)
+            if (!is_in_staging(c, &w.found[i].v[k], directories[i]))
+                SC_TRY_ALLOC(sc_vec_push(x->a, &c->removals, w.found[i].v[k].path));
     return NULL;
 }
 
@@ -283,7 +297,8 @@ static struct sc_error *clear(struct plan *p, struct sc_str location) {
     if (is_cleared(p, location))
         return NULL;
     SC_TRY_ALLOC(sc_map_put(p->x->a, &p->cleared, location, p) ? p : NULL);
-    return sc_run_clear(p->x, p->c, sc_path_join(p->x->a, p->table.path, location));
+    const struct sc_str directory = sc_path_join(p->x->a, p->table.path, location);
+    return directory.p && sc_vec_push(p->x->a, &p->cleared_directories, directory) ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *note_written(struct plan *p, struct sc_str name, struct sc_str *ret_location) {
@@ -377,6 +392,7 @@ static struct sc_error *plan_changes(struct plan *p) {
         SC_TRY(note_written(p, o->under, &location));
         SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->c->directories, location));
     }
+    SC_TRY(sc_run_clear(p->x, p->c, p->cleared_directories.v, p->cleared_directories.n));
     if (p->table.tracks_partitions)
         SC_TRY(carry_over(p, &changed));
     if (changed)

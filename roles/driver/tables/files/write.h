@@ -29,8 +29,8 @@ struct sc_error *sc_run_write_failure(struct sc_run *x, const struct sc_output *
 /* Locks the catalog and gives the table's current entry; WRITE_CONFLICT if it is gone, or its files are to be written
  * otherwise. */
 struct sc_error *sc_run_unchanged(struct sc_run *x, const struct sc_table *t, const struct sc_table **ret);
-/* Adds the entries of a directory to c->removals. */
-struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, struct sc_str directory);
+/* Adds the entries of these directories to c->removals. */
+struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, const struct sc_str *directories, size_t n);
 /* The error for a new table whose directory has files. */
 struct sc_error *sc_run_check_empty(struct sc_run *x, const struct sc_table *t);
 
