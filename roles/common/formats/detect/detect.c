@@ -1,3 +1,4 @@
+#include "base/remote.h"
 #include "private.h"
 #include "roles/common/formats/io/recode.h"
 #include "roles/common/value/string/utf8.h"
@@ -5,6 +6,7 @@
 #define FILES_MAX 64u
 #define FIRST_SAMPLE_BYTES ((size_t)64 << 10)
 #define OTHER_SAMPLE_BYTES ((size_t)8 << 10)
+#define FETCHED_BYTES ((size_t)128 << 10) /* of a remote file: what is read at once if it is compressed */
 #define TAIL_BYTES ((size_t)4 << 10)
 #define ENABLED_SCALE 16u /* larger samples are worth their time when results depend on them */
 
@@ -78,12 +80,16 @@ static struct sc_error *read_start(struct sc_detection *d, const struct sc_file_
     return NULL;
 }
 
-/* Totals stand at the end. The bytes are not decoded, which suits the encodings that extend ASCII. */
+/* Totals stand at the end. */
+static bool needs_tail(const struct sc_detection *d, const struct sc_file_info *file) {
+    return strcmp(d->table->format, "csv") == 0 && file->size > TAIL_BYTES && sc_pack_of(file->path) == SC_PACK_NONE;
+}
+
+/* The bytes are not decoded, which suits the encodings that extend ASCII. */
 static struct sc_error *read_tail(struct sc_detection *d, const struct sc_file_info *file,
                                   struct sc_file_sample *sample) {
     struct sc_str text = {0};
-    if (sample->complete || strcmp(d->table->format, "csv") != 0 || file->size <= TAIL_BYTES ||
-        sc_pack_of(file->path) != SC_PACK_NONE)
+    if (sample->complete || !needs_tail(d, file))
         return NULL;
     SC_TRY(read_text(d, file, (struct sc_str){0}, file->size - TAIL_BYTES, TAIL_BYTES, &text));
     if (!memchr(text.p, 0, text.n))
@@ -181,15 +187,37 @@ static struct sc_error *unless_reported_later(const struct sc_detection *d, stru
 }
 
 /* Spread evenly, with the first and the last file. */
+static const struct sc_file_info *sampled_file(const struct sc_detection *d, uint64_t i, uint32_t n) {
+    return &d->table->files[i ? i * (d->table->n_files - 1) / (n - 1) : 0];
+}
+
+static struct sc_error *prefetch_ends(const struct sc_detection *d, const struct sc_file_info *file,
+                                      struct sc_prefetch **ret) {
+    const struct sc_storage *s = d->env->storage;
+    const struct sc_byte_range ends[] = {{0, FETCHED_BYTES}, {file->size - SC_MIN(file->size, TAIL_BYTES), TAIL_BYTES}};
+    struct sc_file *f;
+    if (!file->size || !sc_storage_is_remote(s, file->path))
+        return NULL;
+    SC_TRY(s->remote->open_listed(s->self, file, &f));
+    struct sc_error *e = s->remote->prefetch(s->self, f, ends, needs_tail(d, file) ? 2 : 1, 0, ret);
+    s->close(s->self, f);
+    return e;
+}
+
 static struct sc_error *take_samples(struct sc_detection *d, struct encodings *seen) {
-    uint32_t n = SC_MIN(d->table->n_files, FILES_MAX);
+    const uint32_t n = SC_MIN(d->table->n_files, FILES_MAX);
+    struct sc_prefetch *ahead[FILES_MAX] = {0};
+    struct sc_error *e = NULL;
     d->has_unseen_ends = n < d->table->n_files;
-    for (uint64_t i = 0; i < n; i++) {
-        const struct sc_file_info *file = &d->table->files[i ? i * (d->table->n_files - 1) / (n - 1) : 0];
-        if (file->size)
-            SC_TRY(unless_reported_later(d, take_sample(d, file, seen)));
+    for (uint32_t i = 0; i < n && n > 1 && !e; i++)
+        e = unless_reported_later(d, prefetch_ends(d, sampled_file(d, i, n), &ahead[i]));
+    for (uint32_t i = 0; i < n; i++) {
+        if (!e && sampled_file(d, i, n)->size)
+            e = unless_reported_later(d, take_sample(d, sampled_file(d, i, n), seen));
+        if (ahead[i])
+            d->env->storage->remote->release(d->env->storage->self, ahead[i]);
     }
-    return NULL;
+    return e;
 }
 
 static struct sc_error *decide_encoding(struct sc_detection *d, const struct encodings *seen) {
