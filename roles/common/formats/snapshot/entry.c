@@ -99,6 +99,8 @@ struct sc_error *sc_file_entry_fetch(struct sc_arena *a, const struct sc_reader_
     struct sc_file_entry entry;
     struct sc_buf b = {0};
     SC_TRY(sc_file_entry_of(split, &entry));
+    if (entry.position_deletes.n)
+        sc_position_deletes_fetch(env, entry.position_deletes);
     if ((!entry.deleted.location.n && !entry.selected.location.n) ||
         SC_MAX(entry.deleted.size, entry.selected.size) > FETCHED_BYTES_MAX)
         return NULL;

@@ -43,7 +43,7 @@ void sc_file_entry_encode(struct sc_buf *b, const struct sc_file_entry *entry);
 struct sc_error *sc_file_entry_of(const struct sc_split *split, struct sc_file_entry *ret);
 
 /* A payload in `a` that can replace the split's and has its vectors inline. *ret is unchanged if they are large, or if
- * there are none. */
+ * there are none. Its position delete files are fetched too (sc_delete_file_fetch). */
 struct sc_error *sc_file_entry_fetch(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_split *split,
                                      struct sc_str *ret);
 

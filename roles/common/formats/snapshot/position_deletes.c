@@ -1,6 +1,7 @@
 #include "position_deletes.h"
 
 #include "base/buf_arena.h"
+#include "base/remote.h"
 #include "mapping.h"
 
 enum { PATH_COLUMN, POSITION_COLUMN, N_COLUMNS };
@@ -125,11 +126,16 @@ static struct sc_error *add_file(struct collector *c, const struct sc_delete_fil
     return e;
 }
 
+static struct sc_delete_file get_file(struct sc_reader *r) {
+    struct sc_delete_file file = {.path = sc_get_str(r)};
+    file.format = sc_get_str(r);
+    file.size = sc_get_varint(r);
+    return file;
+}
+
 static struct sc_error *add_files(struct collector *c, struct sc_reader *r) {
     while (sc_get_left(r) || r->failed) {
-        struct sc_delete_file file = {.path = sc_get_str(r)};
-        file.format = sc_get_str(r);
-        file.size = sc_get_varint(r);
+        const struct sc_delete_file file = get_file(r);
         if (r->failed)
             return SC_ERR(INTERNAL_ERROR, {"message", "A split has invalid position deletes."});
         SC_TRY(add_file(c, &file));
@@ -149,6 +155,30 @@ struct sc_error *sc_position_deletes_read(const struct sc_reader_env *env, struc
         e = add_files(&c, &r);
     sc_arena_free(&c.mem);
     return e;
+}
+
+void sc_delete_file_fetch(const struct sc_reader_env *env, const struct sc_delete_file *file) {
+    const struct sc_storage *s = env->storage;
+    const struct sc_file_info info = {file->path, file->size, .version = SC_VERSION_IMMUTABLE};
+    struct sc_file *f;
+    char last;
+    if (!file->size || !sc_storage_is_remote(s, file->path))
+        return;
+    struct sc_error *e = s->remote->open_listed(s->self, &info, &f);
+    if (!e) {
+        e = s->read(s->self, f, file->size - 1, &last, 1, env->cancel);
+        s->close(s->self, f);
+    }
+    sc_error_free(e);
+}
+
+void sc_position_deletes_fetch(const struct sc_reader_env *env, struct sc_str encoded) {
+    struct sc_reader r = sc_reader(encoded.p, encoded.n);
+    for (sc_get_str(&r); sc_get_left(&r) && !r.failed;) {
+        const struct sc_delete_file file = get_file(&r);
+        if (!r.failed)
+            sc_delete_file_fetch(env, &file);
+    }
 }
 
 struct sc_error *sc_position_deletes_each(const struct sc_reader_env *env, const struct sc_delete_file *file,

@@ -1,4 +1,6 @@
 /* Loading manifest lists and manifests. A manifest never changes, so all sessions share what was parsed of it. */
+#include "base/remote.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/driver/catalog/caches.h"
 #include "table.h"
 
@@ -7,6 +9,8 @@
 #define CACHED_TABLES 256u
 #define CACHED_LISTS 8u /* of one table */
 #define PRUNING_SLACK_BYTES ((size_t)1 << 20)
+#define FETCHED_FILES_MAX 256u           /* that wait to be parsed */
+#define FETCHED_BYTES_MAX ((int64_t)64 << 20)
 
 enum kind { LIST, MANIFEST, UNLISTED_MANIFEST };
 
@@ -163,48 +167,62 @@ static struct sc_error *parse_manifest(const struct sc_iceberg_table *t, struct 
     return NULL;
 }
 
-/* `manifest` NULL: the file is a list. */
-static struct sc_error *parse_file(const struct sc_iceberg_table *t, struct sc_str written,
-                                   const struct sc_iceberg_manifest *manifest, struct cached *to) {
-    struct sc_arena temporary = {0};
-    struct sc_str path, bytes;
-    to->kind = !manifest ? LIST : manifest->length ? MANIFEST : UNLISTED_MANIFEST;
-    SC_TRY_ALLOC((to->root = sc_arena_str(&to->shared.mem, t->root)).p);
-    SC_TRY_ALLOC((to->path = sc_arena_str(&to->shared.mem, written)).p);
-    SC_TRY(sc_iceberg_resolve(t, t->a, written, &path));
-    struct sc_error *e = sc_iceberg_read_file(t, &temporary, path, &bytes);
-    if (!e)
-        e = manifest ? parse_manifest(t, *manifest, bytes, to)
-                     : sc_iceberg_list_read(&to->shared.mem, path.p, bytes, &to->manifests);
-    sc_arena_free(&temporary);
-    return e;
-}
+struct source {
+    const struct sc_iceberg_manifest *manifest; /* NULL: the file is a list */
+    struct cache *cache;
+    struct sc_str key, written, path, bytes;
+};
 
-static struct sc_error *load(const struct sc_iceberg_table *t, struct sc_str path,
-                             const struct sc_iceberg_manifest *manifest, const struct cached **ret) {
-    const struct sc_iceberg_manifest facts = manifest ? *manifest : (struct sc_iceberg_manifest){.length = -1};
-    const struct sc_str key = sc_str_c(sc_arena_printf(
+/* Completes the source, except for its bytes, unless the file is cached; else *ret is NULL. */
+static struct sc_error *find_cached(const struct sc_iceberg_table *t, struct sc_str written, struct source *s,
+                                    const struct cached **ret) {
+    const struct sc_iceberg_manifest facts = s->manifest ? *s->manifest : (struct sc_iceberg_manifest){.length = -1};
+    s->key = sc_str_c(sc_arena_printf(
         t->a, "%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " " SC_STR_FMT " " SC_STR_FMT, t->root.p,
         t->metadata.typing_schema_id, facts.length, facts.sequence, facts.snapshot_id, facts.first_row_id,
-        SC_STR_ARG(sc_json_get_text(t->metadata.document, "table-uuid")), SC_STR_ARG(path)));
-    struct cache *c;
-    SC_TRY_ALLOC(key.p);
+        SC_STR_ARG(sc_json_get_text(t->metadata.document, "table-uuid")), SC_STR_ARG(written)));
+    SC_TRY_ALLOC(s->key.p);
+    s->written = written;
     SC_TRY(sc_cancel_check(t->x->r->cancel));
-    SC_TRY(sc_catalog_cache(t->x->s->env.catalog, &cache_kind, (void **)&c));
-    pthread_mutex_lock(&c->lock);
-    struct cached *file = sc_map_get(&c->contents.files, key);
-    const bool is_cached = file != NULL;
-    if (is_cached)
+    SC_TRY(sc_catalog_cache(t->x->s->env.catalog, &cache_kind, (void **)&s->cache));
+    pthread_mutex_lock(&s->cache->lock);
+    struct cached *file = sc_map_get(&s->cache->contents.files, s->key);
+    if (file) {
         sc_shared_ref(file);
-    pthread_mutex_unlock(&c->lock);
-    SC_TRY_ALLOC(*ret = file = is_cached ? file : sc_shared_new(sizeof *file, NULL));
+        keep(s->cache, s->key, file);
+    }
+    pthread_mutex_unlock(&s->cache->lock);
+    *ret = file;
+    return file ? sc_hold_add(&t->x->r->hold, file) : sc_iceberg_resolve(t, t->a, written, &s->path);
+}
+
+static struct sc_error *load_new(const struct sc_iceberg_table *t, const struct source *s, const struct cached **ret) {
+    struct cached *file = sc_shared_new(sizeof *file, NULL);
+    SC_TRY_ALLOC(*ret = file);
     SC_TRY(sc_hold_add(&t->x->r->hold, file));
-    if (!is_cached)
-        SC_TRY(parse_file(t, path, manifest, file));
-    pthread_mutex_lock(&c->lock);
-    keep(c, key, file);
-    pthread_mutex_unlock(&c->lock);
+    file->kind = !s->manifest ? LIST : s->manifest->length ? MANIFEST : UNLISTED_MANIFEST;
+    SC_TRY_ALLOC((file->root = sc_arena_str(&file->shared.mem, t->root)).p);
+    SC_TRY_ALLOC((file->path = sc_arena_str(&file->shared.mem, s->written)).p);
+    SC_TRY(s->manifest ? parse_manifest(t, *s->manifest, s->bytes, file)
+                       : sc_iceberg_list_read(&file->shared.mem, s->path.p, s->bytes, &file->manifests));
+    pthread_mutex_lock(&s->cache->lock);
+    keep(s->cache, s->key, file);
+    pthread_mutex_unlock(&s->cache->lock);
     return NULL;
+}
+
+static struct sc_error *load(const struct sc_iceberg_table *t, struct sc_str written,
+                             const struct sc_iceberg_manifest *manifest, const struct cached **ret) {
+    struct source source = {manifest};
+    struct sc_arena temporary = {0};
+    SC_TRY(find_cached(t, written, &source, ret));
+    if (*ret)
+        return NULL;
+    struct sc_error *e = sc_iceberg_read_file(t, &temporary, source.path, &source.bytes);
+    if (!e)
+        e = load_new(t, &source, ret);
+    sc_arena_free(&temporary);
+    return e;
 }
 
 /* Version 1 may name the manifests in the snapshot itself. */
@@ -268,14 +286,101 @@ struct sc_error *sc_iceberg_any_entries_of(const struct sc_iceberg_table *t, con
     return NULL;
 }
 
+/* ---- many files at once ---- */
+
+struct fetch {
+    struct sc_iceberg_table table; /* with `mem` as its arena */
+    struct sc_arena mem;
+    SC_VEC(struct source) files;
+    int64_t bytes;
+};
+
+static struct sc_error *read_one(struct sc_arena *a, void *arg, size_t i) {
+    const struct fetch *f = arg;
+    return sc_iceberg_read_file(&f->table, a, f->files.v[i].path, &f->files.v[i].bytes);
+}
+
+/* Parsing resolves paths, which only the statement's thread may do. */
+static struct sc_error *finish_fetch(struct fetch *f) {
+    const struct cached *unused;
+    SC_TRY(sc_storage_for_each(&f->mem, f->table.version.storage, f->table.root, f->files.n, read_one, f));
+    for (size_t i = 0; i < f->files.n; i++)
+        SC_TRY(load_new(&f->table, &f->files.v[i], &unused));
+    sc_arena_free(&f->mem);
+    *f = (struct fetch){f->table};
+    return NULL;
+}
+
+static struct sc_error *add_to_fetch(struct fetch *f, struct sc_str written, const struct sc_iceberg_manifest *m) {
+    struct source source = {.manifest = m};
+    const struct cached *file;
+    f->table.a = &f->mem;
+    SC_TRY(find_cached(&f->table, written, &source, &file));
+    if (file)
+        return NULL;
+    SC_TRY_ALLOC(sc_vec_push(&f->mem, &f->files, source));
+    f->bytes += m ? SC_MIN(SC_MAX(m->length, 0), FETCHED_BYTES_MAX) : 0;
+    return f->files.n < FETCHED_FILES_MAX && f->bytes < FETCHED_BYTES_MAX ? NULL : finish_fetch(f);
+}
+
+static struct sc_error *end_fetch(struct fetch *f, struct sc_error *e) {
+    e = e ? e : finish_fetch(f);
+    sc_arena_free(&f->mem);
+    return e;
+}
+
+struct sc_error *sc_iceberg_fetch_manifests(const struct sc_iceberg_table *t, struct sc_iceberg_manifests manifests) {
+    struct fetch f = {*t};
+    struct sc_error *e = NULL;
+    if (manifests.n < 2 || !sc_storage_is_remote(t->version.storage, t->root))
+        return NULL;
+    for (size_t i = 0; i < manifests.n && !e; i++)
+        e = add_to_fetch(&f, manifests.v[i].path, &manifests.v[i]);
+    return end_fetch(&f, e);
+}
+
+static struct sc_error *fetch_lists(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *const *v,
+                                    size_t n) {
+    struct fetch f = {*t};
+    struct sc_error *e = NULL;
+    for (size_t i = 0; i < n && !e; i++) {
+        const struct sc_str list = v[i] ? sc_json_get_text(v[i]->json, "manifest-list") : SC_STR("");
+        e = list.n ? add_to_fetch(&f, list, NULL) : NULL;
+    }
+    return end_fetch(&f, e);
+}
+
+struct sc_error *sc_iceberg_fetch_snapshots(const struct sc_iceberg_table *t,
+                                            const struct sc_iceberg_snapshot *const *snapshots, size_t n,
+                                            sc_iceberg_manifest_test *test, const void *arg) {
+    struct sc_iceberg_manifests wanted = {0}, listed;
+    struct sc_map seen = {0};
+    if (!sc_storage_is_remote(t->version.storage, t->root))
+        return NULL;
+    SC_TRY(fetch_lists(t, snapshots, n));
+    for (size_t i = 0; test && i < n; i++) {
+        SC_TRY(sc_iceberg_manifests_of(t, snapshots[i], &listed));
+        for (size_t k = 0; k < listed.n; k++)
+            if (!sc_map_get(&seen, listed.v[k].path) && test(arg, snapshots[i], &listed.v[k]) &&
+                (!sc_map_put(t->a, &seen, listed.v[k].path, &seen) || !sc_vec_push(t->a, &wanted, listed.v[k])))
+                return sc_error_no_memory();
+    }
+    return sc_iceberg_fetch_manifests(t, wanted);
+}
+
+/* ---- live files ---- */
+
 struct sc_error *sc_iceberg_files_of(const struct sc_iceberg_table *t, struct sc_iceberg_manifests manifests,
                                      struct sc_iceberg_files *ret) {
+    struct sc_iceberg_manifests live = {0};
     *ret = (struct sc_iceberg_files){0};
-    for (size_t i = 0; i < manifests.n; i++) {
-        const struct sc_iceberg_manifest *m = &manifests.v[i];
-        struct sc_iceberg_entries entries = {0}, *to = m->content ? &ret->deletes : &ret->data;
-        if (m->files[SC_ICEBERG_ADDED] || m->files[SC_ICEBERG_EXISTING])
-            SC_TRY(sc_iceberg_entries_of(t, m, &entries));
+    for (size_t i = 0; i < manifests.n; i++)
+        if (manifests.v[i].files[SC_ICEBERG_ADDED] || manifests.v[i].files[SC_ICEBERG_EXISTING])
+            SC_TRY_ALLOC(sc_vec_push(t->a, &live, manifests.v[i]));
+    SC_TRY(sc_iceberg_fetch_manifests(t, live));
+    for (size_t i = 0; i < live.n; i++) {
+        struct sc_iceberg_entries entries, *to = live.v[i].content ? &ret->deletes : &ret->data;
+        SC_TRY(sc_iceberg_entries_of(t, &live.v[i], &entries));
         for (size_t k = 0; k < entries.n; k++)
             if (entries.v[k]->status != SC_ICEBERG_DELETED)
                 SC_TRY_ALLOC(sc_vec_push(t->a, to, entries.v[k]));

@@ -71,6 +71,15 @@ struct sc_error *sc_iceberg_entries_of(const struct sc_iceberg_table *t, const s
 struct sc_error *sc_iceberg_any_entries_of(const struct sc_iceberg_table *t, const struct sc_iceberg_manifest *manifest,
                                            struct sc_iceberg_entries *ret);
 
+/* The functions above read one file at a time. These two fetch at once the remote ones that those are about to need. */
+struct sc_error *sc_iceberg_fetch_manifests(const struct sc_iceberg_table *t, struct sc_iceberg_manifests manifests);
+typedef bool sc_iceberg_manifest_test(const void *arg, const struct sc_iceberg_snapshot *s,
+                                      const struct sc_iceberg_manifest *m);
+/* Their lists, and the manifests that pass the test; none if that is NULL. */
+struct sc_error *sc_iceberg_fetch_snapshots(const struct sc_iceberg_table *t,
+                                            const struct sc_iceberg_snapshot *const *snapshots, size_t n,
+                                            sc_iceberg_manifest_test *test, const void *arg);
+
 struct sc_iceberg_files {
     struct sc_iceberg_entries data, deletes;
 };

@@ -2,6 +2,7 @@
 
 #include "base/remote.h"
 #include "net/store/store.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/table_formats.h"
 
@@ -114,8 +115,21 @@ struct sc_error *sc_table_walk(const struct sc_table_walker *w, struct sc_str di
 struct sc_error *sc_table_delete_files(const struct sc_storage *s, struct sc_texts paths) {
     if (paths.n && sc_storage_kind(s, paths.v[0]) == SC_STORAGE_OBJECTS)
         return s->remote->remove_files(s->self, paths.v, paths.n);
-    for (size_t i = 0; i < paths.n; i++)
-        SC_TRY(s->remove(s->self, paths.v[i]));
+    return sc_storage_for_each_path(s, paths.v, paths.n, s->remove);
+}
+
+struct discarded {
+    const struct sc_storage *storage;
+    struct sc_texts files;
+    struct sc_str top;
+};
+
+static struct sc_error *remove_empty_above(struct sc_arena *a, void *arg, size_t i) {
+    const struct discarded *d = arg;
+    (void)a;
+    for (struct sc_str above = sc_path_parent(d->files.v[i]); sc_path_is_within(above, d->top, NULL);
+         above = sc_path_parent(above))
+        sc_error_free(d->storage->remove_empty(d->storage->self, above));
     return NULL;
 }
 
@@ -130,10 +144,10 @@ void sc_table_discard(struct sc_run *x, const struct sc_storage *s, struct sc_te
             end++;
         sc_error_free(sc_table_delete_files(s, (struct sc_texts){files.v + from, end - from}));
     }
-    for (size_t i = 0; own_directories.n && i < files.n; i++)
-        for (struct sc_str above = sc_path_parent(files.v[i]);
-             sc_path_is_within(above, own_directories.v[own_directories.n - 1], NULL); above = sc_path_parent(above))
-            sc_error_free(s->remove_empty(s->self, above));
+    if (own_directories.n) {
+        struct discarded d = {s, files, own_directories.v[own_directories.n - 1]};
+        sc_error_free(sc_storage_for_each(x->a, s, d.top, files.n, remove_empty_above, &d));
+    }
     for (size_t i = 0; i < own_directories.n; i++)
         if (own_directories.v[i].n)
             sc_error_free(s->remove_empty(s->self, own_directories.v[i]));

@@ -1,5 +1,6 @@
 /* GENERATE lists the files of each partition for engines that cannot read the log. */
 #include "maintenance.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/delta/write/files.h"
@@ -23,50 +24,65 @@ static struct sc_error *add_file(const struct sc_delta_transaction *t, struct sc
     return sc_data_files_group(t->a, directories, directory, file);
 }
 
-static struct sc_error *write_manifest(const struct sc_delta_transaction *t, struct sc_str directory,
-                                       const struct sc_data_files *files) {
-    const struct sc_storage *s = t->table.log.env.storage;
+struct manifests {
+    const struct sc_delta_transaction *t;
+    struct sc_str top;
+    struct sc_map directories; /* to struct sc_data_files */
+    struct sc_table_entries stale;
+};
+
+static struct sc_error *write_manifest(struct sc_arena *a, void *arg, size_t item) {
+    const struct manifests *m = arg;
+    const struct sc_str directory = m->directories.entries[item].key;
+    const struct sc_data_files *files = m->directories.entries[item].value;
+    struct sc_delta_log log = m->t->table.log;
     struct sc_buf b = {0};
     struct sc_str text;
-    SC_TRY(sc_cancel_check(t->table.log.env.cancel));
+    log.a = a;
+    SC_TRY(sc_cancel_check(log.env.cancel));
     for (size_t i = 0; i < files->n; i++)
         sc_put_fmt(&b, "%s%s\n", files->v[i]->path.p[0] == '/' ? "file:" : "", files->v[i]->path.p);
-    SC_TRY(sc_buf_finish(&b, t->a, &text));
-    SC_TRY(s->make_dir(s->self, directory));
-    return sc_delta_put_file(&t->table.log, directory, FILE_NAME, text);
+    SC_TRY(sc_buf_finish(&b, a, &text));
+    SC_TRY(log.env.storage->make_dir(log.env.storage->self, directory));
+    return sc_delta_put_file(&log, directory, FILE_NAME, text);
 }
 
-static struct sc_error *delete_stale(const struct sc_delta_transaction *t, struct sc_str top,
-                                     const struct sc_map *directories) {
+static struct sc_error *remove_empty_above(struct sc_arena *a, void *arg, size_t i) {
+    const struct manifests *m = arg;
+    const struct sc_storage *s = m->t->table.log.env.storage;
+    (void)a;
+    for (struct sc_str above = sc_path_parent(m->stale.found.v[i].path); above.n > m->top.n;
+         above = sc_path_parent(above))
+        SC_TRY(s->remove_empty(s->self, above));
+    return NULL;
+}
+
+static struct sc_error *delete_stale(struct manifests *m) {
+    const struct sc_delta_transaction *t = m->t;
     const struct sc_storage *s = t->table.log.env.storage;
-    struct sc_table_entries all, stale = {0};
-    SC_TRY(sc_delta_walk(t, top, &all));
+    struct sc_table_entries all;
+    SC_TRY(sc_delta_walk(t, m->top, &all));
     for (size_t i = 0; i < all.found.n; i++) {
         const struct sc_str path = all.found.v[i].path;
-        if (sc_str_eqc(sc_path_base(path), FILE_NAME) && !sc_map_get(directories, sc_path_parent(path)))
-            SC_TRY_ALLOC(sc_vec_push(t->a, &stale.found, all.found.v[i]));
+        if (sc_str_eqc(sc_path_base(path), FILE_NAME) && !sc_map_get(&m->directories, sc_path_parent(path)))
+            SC_TRY_ALLOC(sc_vec_push(t->a, &m->stale.found, all.found.v[i]));
     }
-    SC_TRY(sc_table_delete_entries(t->a, t->table.log.env.storage, &stale));
-    for (size_t i = 0; i < stale.found.n; i++)
-        for (struct sc_str above = sc_path_parent(stale.found.v[i].path); above.n > top.n;
-             above = sc_path_parent(above))
-            SC_TRY(s->remove_empty(s->self, above));
-    return NULL;
+    SC_TRY(sc_table_delete_entries(t->a, s, &m->stale));
+    return sc_storage_for_each(t->a, s, m->top, m->stale.found.n, remove_empty_above, m);
 }
 
 struct sc_error *sc_delta_generate(struct sc_delta_transaction *t) {
     const struct sc_str top = sc_path_join(t->a, t->table.log.root, SC_STR("_" MODE));
     struct sc_data_files whole_table = {0};
-    struct sc_map directories = {0};
+    struct manifests m = {t, top};
     if (!sc_str_ieqc(t->change->maintenance->mode, MODE))
         return SC_DELTA_ERR(t, GENERATE_MODE, SC_DELTA_TEXT(t->change->maintenance->mode));
     if (t->metadata.is_mapped)
         return SC_DELTA_ERR(t, GENERATE_MAPPING, NULL);
-    if (!top.p || (!t->partition.n && !sc_map_put(t->a, &directories, top, &whole_table)))
+    if (!top.p || (!t->partition.n && !sc_map_put(t->a, &m.directories, top, &whole_table)))
         return sc_error_no_memory();
     for (uint32_t i = 0; i < t->snapshot->n_files; i++)
-        SC_TRY(add_file(t, top, t->snapshot->files[i], &directories));
-    for (uint32_t i = 0; i < directories.n; i++)
-        SC_TRY(write_manifest(t, directories.entries[i].key, directories.entries[i].value));
-    return delete_stale(t, top, &directories);
+        SC_TRY(add_file(t, top, t->snapshot->files[i], &m.directories));
+    SC_TRY(sc_storage_for_each(t->a, t->table.log.env.storage, top, m.directories.n, write_manifest, &m));
+    return delete_stale(&m);
 }

@@ -1,5 +1,6 @@
 /* RESTORE commits the difference between an old version and the newest. */
 #include "maintenance.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/driver/tables/delta/write/replace.h"
 
 #define HIGH_WATER_MARK SC_DELTA_IDENTITY("highWaterMark")
@@ -93,26 +94,42 @@ static struct sc_error *subtract(struct sc_arena *a, const struct sc_delta_snaps
     return NULL;
 }
 
-static struct sc_error *require_file(const struct sc_delta_transaction *t, struct sc_str path) {
+struct needed_files {
+    const struct sc_delta_transaction *t;
+    struct sc_map paths; /* many vectors share a file */
+};
+
+static struct sc_error *require_file(struct sc_arena *a, void *arg, size_t i) {
+    const struct needed_files *needed = arg;
+    const struct sc_str path = needed->paths.entries[i].key;
+    struct sc_delta_log log = needed->t->table.log;
     struct sc_file_info info = {0};
-    SC_TRY(sc_cancel_check(t->table.log.env.cancel));
-    struct sc_error *e = sc_delta_stat(&t->table.log, path, &info);
+    log.a = a;
+    SC_TRY(sc_cancel_check(log.env.cancel));
+    struct sc_error *e = sc_delta_stat(&log, path, &info);
     if (!e)
         return NULL;
     SC_TRY(sc_ignore_not_found(e));
-    return SC_DELTA_ERR(t, RESTORE_MISSING, SC_DELTA_TEXT(path));
+    return SC_DELTA_ERR(needed->t, RESTORE_MISSING, SC_DELTA_TEXT(path));
+}
+
+static struct sc_error *require_added_files(struct sc_delta_transaction *t) {
+    struct needed_files needed = {t};
+    for (size_t i = 0; i < t->added.n; i++) {
+        const struct sc_deletion_vector *v = t->added.v[i]->deleted;
+        if (!sc_map_put(t->a, &needed.paths, t->added.v[i]->path, t) ||
+            (v && !v->is_inline && !sc_map_put(t->a, &needed.paths, v->location, t)))
+            return sc_error_no_memory();
+    }
+    return sc_storage_for_each(t->a, t->table.log.env.storage, t->table.log.root, needed.paths.n, require_file,
+                               &needed);
 }
 
 static struct sc_error *restore_files(struct sc_delta_transaction *t, const struct sc_delta_snapshot *old) {
-    const bool checks = !sc_conf_flag(&t->x->s->conf, "spark.sql.files.ignoreMissingFiles", false);
     SC_TRY(subtract(t->a, old, t->snapshot, &t->added));
     SC_TRY(subtract(t->a, t->snapshot, old, &t->removed));
-    for (size_t i = 0; checks && i < t->added.n; i++) {
-        const struct sc_data_file *file = t->added.v[i];
-        SC_TRY(require_file(t, file->path));
-        if (file->deleted && !file->deleted->is_inline)
-            SC_TRY(require_file(t, file->deleted->location));
-    }
+    if (!sc_conf_flag(&t->x->s->conf, "spark.sql.files.ignoreMissingFiles", false))
+        SC_TRY(require_added_files(t));
     return t->removed.n ? sc_delta_check_removable(t) : NULL;
 }
 

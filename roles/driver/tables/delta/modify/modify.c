@@ -79,7 +79,7 @@ static struct sc_error *write_change(struct sc_row_change *c) {
         SC_TRY(sc_delta_check_removable(t));
     if (c->uses_identities)
         SC_TRY(sc_delta_advance_identities(t, (int64_t)c->counts[SC_ROW_INSERT]));
-    SC_TRY(sc_delta_flush_vectors(m));
+    SC_TRY(sc_delta_finish_vectors(m));
     if (c->rows)
         SC_TRY(sc_delta_rewrite(m));
     SC_TRY(sc_delta_describe_modify(m));
@@ -94,6 +94,7 @@ static struct sc_error *end(struct sc_row_change *c, struct sc_error *failure) {
     if (!m->masked.n || m->t.outcome == SC_NOT_COMMITTED) /* VACUUM takes what cannot be deleted */
         sc_error_free(sc_table_delete_files(m->t.table.log.env.storage, m->vector_paths));
     sc_buf_free(&m->vectors.content);
+    sc_removals_clear(&m->removals);
     return e;
 }
 

@@ -3,7 +3,7 @@
 #define FILE_BYTES ((size_t)2 << 20) /* from which a file of vectors takes no further one */
 #define INLINE_BYTES_MAX 4096u       /* of a vector that only this statement reads: each split has a copy */
 
-struct sc_error *sc_delta_flush_vectors(struct sc_delta_modify *m) {
+static struct sc_error *flush_vectors(struct sc_delta_modify *m) {
     const struct sc_storage *s = m->t.table.log.env.storage;
     const struct sc_str content = {(const char *)m->vectors.content.p, m->vectors.content.n};
     bool is_created;
@@ -23,7 +23,7 @@ static struct sc_error *store(struct sc_delta_modify *m, struct sc_deletion_vect
     if (v->size > INT32_MAX)
         return SC_DELTA_ERR(&m->t, NOT_ALLOWED, "a deletion vector of more than 2 GB; write it in smaller files");
     if (m->vectors.content.n >= FILE_BYTES)
-        SC_TRY(sc_delta_flush_vectors(m));
+        SC_TRY(flush_vectors(m));
     if (!m->vectors.content.n)
         SC_TRY(sc_delta_name_vector_file(m->t.a, m->t.table.log.root, &m->vectors.name, &m->vectors.path));
     v->offset = sc_deletion_vector_append(&m->vectors.content, v->location);
@@ -69,16 +69,10 @@ static struct sc_error *keep_other_rows(struct sc_delta_modify *m, const struct 
     return stays ? describe_masked(m, f) : NULL;
 }
 
-/* `bits` has room for all rows of the file. */
-static struct sc_error *add_to_vector(struct sc_delta_modify *m, const struct sc_data_file *file, uint64_t *bits,
-                                      size_t n_words) {
+static struct sc_error *replace_vector(struct sc_delta_modify *m, const struct sc_data_file *file, const uint64_t *bits,
+                                       size_t n_words) {
     struct sc_buf b = {0};
     int64_t cardinality = 0;
-    if (file->deleted && file->rows < 0)
-        return SC_ERR(DELTA_LOG_CORRUPT, {"path", file->path.p},
-                      {"reason", "the file has a deletion vector but no numRecords"});
-    if (file->deleted)
-        SC_TRY(sc_deletion_vector_read(&m->t.table.log.env, file->deleted, file->path, (uint64_t)file->rows, bits));
     for (size_t i = 0; i < n_words; i++)
         cardinality += __builtin_popcountll(bits[i]);
     if (cardinality == file->rows)
@@ -91,6 +85,16 @@ static struct sc_error *add_to_vector(struct sc_delta_modify *m, const struct sc
     return e;
 }
 
+static struct sc_error *apply_removals(struct sc_delta_modify *m) {
+    SC_TRY(sc_removals_add_earlier(&m->removals, &m->t.table.log.env));
+    for (size_t i = 0; i < m->removals.files.n; i++) {
+        const struct sc_removal *r = &m->removals.files.v[i];
+        SC_TRY(replace_vector(m, r->file, r->bits, r->n_words));
+    }
+    sc_removals_clear(&m->removals);
+    return NULL;
+}
+
 struct sc_error *sc_delta_remove_rows(struct sc_row_change *c, uint32_t file, const uint64_t *bits, size_t n_words) {
     struct sc_delta_modify *m = (struct sc_delta_modify *)c;
     if (file >= m->numbered.n)
@@ -99,10 +103,14 @@ struct sc_error *sc_delta_remove_rows(struct sc_row_change *c, uint32_t file, co
     SC_TRY_ALLOC(sc_vec_push(m->t.a, &m->t.removed, f));
     if (!n_words)
         return NULL;
-    const size_t n_all = SC_MAX(n_words, f->deleted && f->rows > 0 ? SC_BITS_WORDS(f->rows) : 1);
-    uint64_t *all = calloc(n_all, sizeof *all);
-    SC_TRY_ALLOC(all);
-    struct sc_error *e = add_to_vector(m, f, memcpy(all, bits, n_words * sizeof *bits), n_all);
-    free(all);
-    return e;
+    if (f->deleted && f->rows < 0)
+        return SC_ERR(DELTA_LOG_CORRUPT, {"path", f->path.p},
+                      {"reason", "the file has a deletion vector but no numRecords"});
+    SC_TRY(sc_removals_add(&m->removals, f, bits, n_words, f->deleted ? SC_BITS_WORDS(f->rows) : 1));
+    return sc_removals_are_full(&m->removals) ? apply_removals(m) : NULL;
+}
+
+struct sc_error *sc_delta_finish_vectors(struct sc_delta_modify *m) {
+    SC_TRY(apply_removals(m));
+    return flush_vectors(m);
 }

@@ -7,6 +7,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/value/text.h"
 #include "roles/driver/tables/iceberg/metadata/metadata.h"
+#include "roles/driver/tables/snapshot/walk.h"
 
 #define LOAD_ATTEMPTS 20 /* the newest file of a listing may be removed before it is read */
 
@@ -109,11 +110,13 @@ struct sc_error *sc_iceberg_directory_forget(struct sc_arena *a, const struct sc
     for (size_t i = 0; i < files.n; i++)
         newest = SC_MAX(newest, number_of(sc_path_base(files.v[i].path)));
     for (int removes_newest = 0; removes_newest <= 1; removes_newest++) {
+        struct sc_texts versions = {0};
         for (size_t i = 0; i < files.n; i++) {
             const int64_t number = number_of(sc_path_base(files.v[i].path));
             if (number >= 0 && (number == newest) == removes_newest)
-                SC_TRY(s->remove(s->self, files.v[i].path));
+                SC_TRY_ALLOC(sc_vec_push(a, &versions, files.v[i].path));
         }
+        SC_TRY(sc_table_delete_files(s, versions));
     }
     return NULL;
 }

@@ -12,6 +12,28 @@ struct sc_error *sc_iceberg_ancestry_after(const struct sc_iceberg_table *t, int
     return NULL;
 }
 
+static bool has_changes(const struct sc_iceberg_snapshot *s, const struct sc_iceberg_manifest *m,
+                        enum sc_iceberg_status status) {
+    return !m->content && m->files[status] && (m->snapshot_id == s->id || m->snapshot_id == SC_ICEBERG_NONE);
+}
+
+static bool is_read(const void *only_appends, const struct sc_iceberg_snapshot *s,
+                    const struct sc_iceberg_manifest *m) {
+    return has_changes(s, m, SC_ICEBERG_ADDED) ||
+           (!*(const bool *)only_appends && has_changes(s, m, SC_ICEBERG_DELETED));
+}
+
+struct sc_error *sc_iceberg_fetch_changes(const struct sc_iceberg_table *t, struct sc_iceberg_ancestry snapshots,
+                                          bool only_appends) {
+    struct sc_iceberg_ancestry read = {0};
+    for (size_t i = 0; i < snapshots.n; i++) {
+        const struct sc_str operation = snapshots.v[i]->operation;
+        if (only_appends ? sc_str_eqc(operation, "append") : !sc_str_eqc(operation, "replace"))
+            SC_TRY_ALLOC(sc_vec_push(t->a, &read, snapshots.v[i]));
+    }
+    return sc_iceberg_fetch_snapshots(t, read.v, read.n, is_read, &only_appends);
+}
+
 struct sc_error *sc_iceberg_changed_files(const struct sc_iceberg_table *t, const struct sc_iceberg_snapshot *s,
                                           enum sc_iceberg_status status, struct sc_iceberg_entries *to) {
     struct sc_iceberg_manifests manifests;
@@ -19,7 +41,7 @@ struct sc_error *sc_iceberg_changed_files(const struct sc_iceberg_table *t, cons
     SC_TRY(sc_iceberg_manifests_of(t, s, &manifests));
     for (size_t i = 0; i < manifests.n; i++) {
         const struct sc_iceberg_manifest *m = &manifests.v[i];
-        if (m->content || !m->files[status] || (m->snapshot_id != s->id && m->snapshot_id != SC_ICEBERG_NONE))
+        if (!has_changes(s, m, status))
             continue;
         SC_TRY(sc_iceberg_entries_of(t, m, &entries));
         for (size_t k = 0; k < entries.n; k++)

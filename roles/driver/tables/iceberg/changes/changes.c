@@ -100,6 +100,7 @@ struct sc_error *sc_iceberg_read_appends(const struct sc_iceberg_table *t, struc
     if (range.start_id == SC_ICEBERG_NONE)
         return SC_ICEBERG_ERR(t, "read", "the option " SC_ICEBERG_END_ID " needs " SC_ICEBERG_START_ID);
     SC_TRY(find_snapshots(t, range, &snapshots));
+    SC_TRY(sc_iceberg_fetch_changes(t, snapshots, true));
     for (size_t i = 0; i < snapshots.n; i++)
         if (sc_str_eqc(snapshots.v[i]->operation, "append"))
             SC_TRY(sc_iceberg_changed_files(t, snapshots.v[i], SC_ICEBERG_ADDED, &files.data));
@@ -148,6 +149,7 @@ struct sc_error *sc_iceberg_read_changes(const struct sc_iceberg_table *t, struc
     }
     SC_TRY(read_range(t, &range));
     SC_TRY(find_snapshots(t, range, &snapshots));
+    SC_TRY(sc_iceberg_fetch_changes(t, snapshots, false));
     for (size_t i = 0, ordinal = 0; i < snapshots.n; i++) {
         if (sc_str_eqc(snapshots.v[i]->operation, "replace"))
             continue;

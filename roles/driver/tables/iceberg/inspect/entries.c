@@ -88,6 +88,13 @@ struct sc_error *sc_iceberg_entries_columns(const struct sc_iceberg_inspection *
 
 /* ---- rows ---- */
 
+static bool is_listed(const void *inspection, const struct sc_iceberg_snapshot *s,
+                      const struct sc_iceberg_manifest *m) {
+    const struct sc_iceberg_inspection *in = inspection;
+    (void)s;
+    return in->flags & (m->content ? SC_INSPECT_DELETES : SC_INSPECT_DATA);
+}
+
 /* `seen` has the paths of the manifests of earlier snapshots. */
 static struct sc_error *add_entries(struct sc_iceberg_inspection *in, const struct sc_iceberg_snapshot *snapshot,
                                     struct sc_map *seen) {
@@ -96,7 +103,7 @@ static struct sc_error *add_entries(struct sc_iceberg_inspection *in, const stru
     SC_TRY(sc_iceberg_manifests_of(&in->table, snapshot, &manifests));
     for (size_t i = 0; i < manifests.n; i++) {
         const struct sc_iceberg_manifest *m = &manifests.v[i];
-        if (!(in->flags & (m->content ? SC_INSPECT_DELETES : SC_INSPECT_DATA)) || sc_map_get(seen, m->path))
+        if (!is_listed(in, snapshot, m) || sc_map_get(seen, m->path))
             continue;
         if ((in->flags & SC_INSPECT_ALL) && !sc_map_put(in->table.a, seen, m->path, in))
             return sc_error_no_memory();
@@ -109,7 +116,11 @@ static struct sc_error *add_entries(struct sc_iceberg_inspection *in, const stru
 }
 
 struct sc_error *sc_iceberg_entries_rows(struct sc_iceberg_inspection *in) {
+    const struct sc_iceberg_metadata *m = &in->table.metadata;
     struct sc_map seen = {0};
+    SC_TRY(in->flags & SC_INSPECT_ALL
+               ? sc_iceberg_fetch_snapshots(&in->table, m->snapshots.v, m->snapshots.n, is_listed, in)
+               : sc_iceberg_fetch_snapshots(&in->table, &in->snapshot, 1, is_listed, in));
     for (size_t i = 0; (in->flags & SC_INSPECT_ALL) && i < in->table.metadata.snapshots.n; i++)
         SC_TRY(add_entries(in, in->table.metadata.snapshots.v[i], &seen));
     return add_entries(in, in->snapshot, &seen);

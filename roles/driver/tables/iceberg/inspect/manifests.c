@@ -174,6 +174,9 @@ static struct sc_error *add_manifests(struct sc_iceberg_inspection *in, const st
 }
 
 struct sc_error *sc_iceberg_manifests_rows(struct sc_iceberg_inspection *in) {
+    const struct sc_iceberg_metadata *m = &in->table.metadata;
+    if (in->flags & SC_INSPECT_ALL)
+        SC_TRY(sc_iceberg_fetch_snapshots(&in->table, m->snapshots.v, m->snapshots.n, NULL, NULL));
     for (size_t i = 0; (in->flags & SC_INSPECT_ALL) && i < in->table.metadata.snapshots.n; i++)
         SC_TRY(add_manifests(in, in->table.metadata.snapshots.v[i]));
     return in->snapshot ? add_manifests(in, in->snapshot) : NULL;

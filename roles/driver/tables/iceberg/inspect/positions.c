@@ -1,6 +1,10 @@
 /* The rows of position delete files and deletion vectors. */
 #include "private.h"
 #include "roles/common/formats/snapshot/position_deletes.h"
+#include "roles/common/storage/parallel.h"
+#include "roles/driver/tables/snapshot/removals.h"
+
+#define FILES_AHEAD ((size_t)256) /* whose ends the storage keeps at once */
 
 #define AT(member) offsetof(struct position_row, member)
 
@@ -56,17 +60,58 @@ static struct sc_error *add_file(struct lister *l, const struct sc_iceberg_entry
                                     add_position, l);
 }
 
-static struct sc_error *add_vector(struct lister *l, const struct sc_iceberg_task *task) {
-    const struct sc_file_entry deletes = {.deleted = *task->file.deleted};
-    uint64_t *bits;
-    struct sc_error *e = NULL;
-    SC_TRY(sc_file_entry_deleted_rows(&l->env, &deletes, task->file.path, (uint64_t)task->file.rows, &bits));
-    begin_file(l, task->positions.v[0]);
-    for (int64_t i = 0; !e && i < task->file.rows; i++)
-        if (bits[i / 64] >> i % 64 & 1)
-            e = add_position(l, task->entry->path, i);
-    free(bits);
-    return e;
+struct fetching {
+    const struct sc_reader_env *env;
+    const struct sc_iceberg_entry *const *files;
+};
+
+static bool is_position_file(const struct sc_iceberg_entry *e) {
+    return e->content == SC_ICEBERG_POSITION_DELETES && !sc_iceberg_is_vector(e);
+}
+
+static struct sc_error *fetch_file(struct sc_arena *a, void *arg, size_t i) {
+    const struct fetching *f = arg;
+    const struct sc_iceberg_entry *e = f->files[i];
+    (void)a;
+    if (is_position_file(e))
+        sc_delete_file_fetch(f->env, &(struct sc_delete_file){e->file.path, e->format, e->file.size});
+    return NULL;
+}
+
+static struct sc_error *add_files(struct lister *l, struct sc_iceberg_entries deletes) {
+    for (size_t i = 0; i < deletes.n; i++) {
+        struct fetching next = {&l->env, deletes.v + i};
+        if (i % FILES_AHEAD == 0)
+            SC_TRY(sc_storage_for_each(l->in->table.a, l->env.storage, deletes.v[i]->file.path,
+                                       SC_MIN(deletes.n - i, FILES_AHEAD), fetch_file, &next));
+        if (is_position_file(deletes.v[i]))
+            SC_TRY(add_file(l, deletes.v[i]));
+    }
+    return NULL;
+}
+
+static struct sc_error *add_vectors(struct lister *l, struct sc_removals *vectors) {
+    SC_TRY(sc_removals_add_earlier(vectors, &l->env));
+    for (size_t i = 0; i < vectors->files.n; i++) {
+        const struct sc_removal *v = &vectors->files.v[i];
+        const struct sc_iceberg_task *task = sc_iceberg_task_of(v->file);
+        begin_file(l, task->positions.v[0]);
+        for (int64_t row = 0; row < task->file.rows; row++)
+            if (v->bits[row / 64] >> row % 64 & 1)
+                SC_TRY(add_position(l, task->entry->path, row));
+    }
+    sc_removals_clear(vectors);
+    return NULL;
+}
+
+static struct sc_error *add_vectors_of(struct lister *l, struct sc_data_files tasks, struct sc_removals *vectors) {
+    for (size_t i = 0; i < tasks.n; i++) {
+        if (tasks.v[i]->deleted)
+            SC_TRY(sc_removals_add(vectors, tasks.v[i], NULL, 0, SC_BITS_WORDS((size_t)tasks.v[i]->rows)));
+        if (sc_removals_are_full(vectors))
+            SC_TRY(add_vectors(l, vectors));
+    }
+    return add_vectors(l, vectors);
 }
 
 struct sc_error *sc_iceberg_positions_rows(struct sc_iceberg_inspection *in) {
@@ -77,17 +122,17 @@ struct sc_error *sc_iceberg_positions_rows(struct sc_iceberg_inspection *in) {
     size_t n_vectors = 0;
     l.env.storage = t->version.storage;
     SC_TRY(sc_iceberg_live_files(t, in->snapshot, &live));
+    SC_TRY(add_files(&l, live.deletes));
     for (size_t i = 0; i < live.deletes.n; i++)
-        if (sc_iceberg_is_vector(live.deletes.v[i]))
-            n_vectors++;
-        else if (live.deletes.v[i]->content == SC_ICEBERG_POSITION_DELETES)
-            SC_TRY(add_file(&l, live.deletes.v[i]));
+        n_vectors += sc_iceberg_is_vector(live.deletes.v[i]);
     if (n_vectors) /* only its data file says how long a vector may be */
         SC_TRY(sc_iceberg_make_tasks(t, live, &tasks));
     for (size_t i = 0; i < tasks.n; i++)
-        if (tasks.v[i]->deleted) {
-            SC_TRY(add_vector(&l, sc_iceberg_task_of(tasks.v[i])));
-            n_vectors--;
-        }
-    return n_vectors ? SC_ICEBERG_LACKS(t, "listing a deletion vector whose data file is gone") : NULL;
+        n_vectors -= tasks.v[i]->deleted != NULL;
+    if (n_vectors)
+        return SC_ICEBERG_LACKS(t, "listing a deletion vector whose data file is gone");
+    struct sc_removals vectors = {0};
+    struct sc_error *e = add_vectors_of(&l, tasks, &vectors);
+    sc_removals_clear(&vectors);
+    return e;
 }

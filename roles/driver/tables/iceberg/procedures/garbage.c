@@ -48,8 +48,14 @@ static struct sc_error *add_snapshot(const struct sc_iceberg_table *t, const str
     return NULL;
 }
 
+static bool is_any(const void *arg, const struct sc_iceberg_snapshot *s, const struct sc_iceberg_manifest *m) {
+    (void)arg, (void)s, (void)m;
+    return true;
+}
+
 struct sc_error *sc_iceberg_reach(const struct sc_iceberg_table *t, struct sc_iceberg_reached *to) {
     struct sc_map read = {0};
+    SC_TRY(sc_iceberg_fetch_snapshots(t, t->metadata.snapshots.v, t->metadata.snapshots.n, is_any, NULL));
     for (size_t i = 0; i < t->metadata.snapshots.n; i++)
         SC_TRY(add_snapshot(t, t->metadata.snapshots.v[i], &read, to));
     SC_JSON_EACH(file, t->metadata.document, "statistics")

@@ -274,22 +274,35 @@ struct sc_error *sc_iceberg_rewrite_data_files(struct sc_iceberg_invocation *c) 
 
 /* ---- position deletes ---- */
 
+static struct sc_error *mask_again(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *puffin,
+                                   struct sc_removals *r) {
+    size_t n_masked = 0;
+    SC_TRY(sc_iceberg_add_earlier_deletes(t, r));
+    for (size_t i = 0; i < r->files.n; i++) {
+        uint64_t any = 0;
+        for (size_t k = 0; k < r->files.v[i].n_words; k++)
+            any |= r->files.v[i].bits[k];
+        if (any)
+            r->files.v[n_masked++] = r->files.v[i];
+    }
+    r->files.n = n_masked;
+    SC_TRY(sc_iceberg_mask(t, puffin, r));
+    sc_removals_clear(r);
+    return NULL;
+}
+
 static struct sc_error *rewrite_deletes_of(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *puffin,
-                                           const struct sc_iceberg_task *task) {
-    uint64_t *bits, any = 0;
+                                           const struct sc_iceberg_task *task, struct sc_removals *removals) {
     for (size_t i = 0; i < task->positions.n; i++)
         SC_TRY_ALLOC(sc_vec_push(t->a, &t->removed, task->positions.v[i]));
     SC_TRY_ALLOC(sc_vec_push(t->a, &t->touched, &task->file));
-    SC_TRY(sc_iceberg_deleted_rows(t, task, &bits));
-    for (size_t i = 0; i < SC_BITS_WORDS((size_t)task->file.rows); i++)
-        any |= bits[i];
-    struct sc_error *e = any ? sc_iceberg_mask(t, puffin, task, bits) : NULL;
-    free(bits);
-    return e;
+    SC_TRY(sc_removals_add(removals, &task->file, NULL, 0, SC_BITS_WORDS((size_t)task->file.rows)));
+    return sc_removals_are_full(removals) ? mask_again(t, puffin, removals) : NULL;
 }
 
 /* Each data file of a partition with enough delete files gets one of its own. */
-static struct sc_error *rewrite_deletes(struct rewrite *r, struct sc_iceberg_puffin *puffin) {
+static struct sc_error *rewrite_deletes(struct rewrite *r, struct sc_iceberg_puffin *puffin,
+                                        struct sc_removals *removals) {
     struct sc_iceberg_transaction *t = r->t;
     struct sc_data_files tasks;
     struct sc_map groups = {0};
@@ -304,8 +317,9 @@ static struct sc_error *rewrite_deletes(struct rewrite *r, struct sc_iceberg_puf
             n_deletes += files->v[k]->position_deletes->n_files;
         for (size_t k = 0;
              k < files->n && (r->takes_all || (n_deletes > files->n && (int64_t)n_deletes >= r->numbers[INPUTS])); k++)
-            SC_TRY(rewrite_deletes_of(t, puffin, sc_iceberg_task_of(files->v[k])));
+            SC_TRY(rewrite_deletes_of(t, puffin, sc_iceberg_task_of(files->v[k]), removals));
     }
+    SC_TRY(mask_again(t, puffin, removals));
     t->is_void = !t->touched.n;
     t->allows_new_equalities = true;
     return sc_iceberg_flush_vectors(t, puffin);
@@ -313,9 +327,11 @@ static struct sc_error *rewrite_deletes(struct rewrite *r, struct sc_iceberg_puf
 
 struct sc_error *sc_iceberg_rewrite_position_delete_files(struct sc_iceberg_invocation *c) {
     struct sc_iceberg_puffin puffin = {0};
+    struct sc_removals removals = {0};
     struct rewrite r;
     SC_TRY(begin(c, &r));
-    struct sc_error *e = rewrite_deletes(&r, &puffin);
+    struct sc_error *e = rewrite_deletes(&r, &puffin, &removals);
+    sc_removals_clear(&removals);
     sc_buf_free(&puffin.content);
     sc_buf_free(&puffin.blobs);
     SC_TRY(sc_iceberg_end(&c->t, e));

@@ -3,6 +3,7 @@
 #include "base/uuid.h"
 #include "private.h"
 #include "roles/common/formats/snapshot/position_deletes.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 
 #define PUFFIN_MAGIC "PFA1"
@@ -48,9 +49,8 @@ struct sc_error *sc_iceberg_flush_vectors(struct sc_iceberg_transaction *t, stru
     sc_put_fmt(b, PUFFIN_MAGIC);
     for (size_t i = 0; i < p->entries.n; i++)
         p->entries.v[i]->file.size = b->n;
-    struct sc_error *e = b->failed || p->blobs.failed
-                             ? sc_error_no_memory()
-                             : sc_iceberg_put_file(t, p->path.resolved, (struct sc_str){(char *)b->p, b->n});
+    const struct sc_iceberg_new_file file = {p->path.resolved, {(char *)b->p, b->n}};
+    struct sc_error *e = b->failed || p->blobs.failed ? sc_error_no_memory() : sc_iceberg_put_files(t, &file, 1);
     sc_buf_free(b);
     sc_buf_free(&p->blobs);
     p->entries.n = 0;
@@ -115,25 +115,42 @@ static struct sc_error *put_positions(const struct sc_format *parquet, struct sc
     return b.rows ? parquet->put(w, &b) : NULL;
 }
 
-static struct sc_error *write_parquet(struct sc_iceberg_transaction *t, const struct sc_iceberg_entry *data,
-                                      const uint64_t *bits, struct sc_sink *sink, struct sc_written *ret) {
-    struct sc_field fields[] = {{SC_STR("file_path"), sc_type_of(SC_T_STRING)}, {SC_STR("pos"), sc_type_of(SC_T_LONG)}};
-    struct sc_column_mapping ids[] = {
-        {fields[0].name, fields[0].name, SC_ICEBERG_DELETE_PATH_ID, .is_required = true},
-        {fields[1].name, fields[1].name, SC_ICEBERG_DELETE_POSITION_ID, .is_required = true}};
-    const struct sc_schema schema = {SC_COUNTOF(fields), fields};
-    const struct sc_writer_env env = {t->table.version.storage, t->table.x->r->cancel};
+struct position_files { /* one for each removal */
+    struct sc_writer_env env;
+    struct sc_schema schema;
+    struct sc_option *options;
+    uint32_t n_options;
+    const struct sc_removal *removals;
+    struct sc_iceberg_entry **entries;
+};
+
+static struct sc_error *write_parquet(const struct position_files *f, const struct sc_removal *r, struct sc_sink *sink,
+                                      struct sc_written *ret) {
     const struct sc_format *parquet = sc_format_find(SC_STR("parquet"));
-    struct sc_option *options = NULL;
-    uint32_t n_options = 0;
     struct sc_file_writer *w;
-    SC_TRY(sc_iceberg_parquet_options(t, &(struct sc_column_mapping){SC_STR(""), SC_STR(""), SC_NO_ID, schema.n, ids},
-                                      &options, &n_options));
-    SC_TRY(parquet->create(&env, &schema, options, n_options, sink, &w));
-    struct sc_error *e = put_positions(parquet, w, data, bits);
+    SC_TRY(parquet->create(&f->env, &f->schema, f->options, f->n_options, sink, &w));
+    struct sc_error *e = put_positions(parquet, w, sc_iceberg_task_of(r->file)->entry, r->bits);
     if (e)
         parquet->discard(w);
     return e ? e : parquet->finish(w, ret);
+}
+
+static struct sc_error *write_position_file(struct sc_arena *a, void *arg, size_t i) {
+    const struct position_files *f = arg;
+    const struct sc_storage *s = f->env.storage;
+    struct sc_data_file *file = &f->entries[i]->file;
+    struct sc_written written;
+    struct sc_sink *sink;
+    (void)a;
+    SC_TRY(s->create(s->self, file->path, &sink));
+    struct sc_error *e = write_parquet(f, &f->removals[i], sink, &written);
+    if (e) {
+        s->abort(s->self, sink);
+        return e;
+    }
+    file->size = written.bytes;
+    file->rows = (int64_t)written.rows;
+    return s->commit(s->self, sink, SC_DURABLE);
 }
 
 /* Readers that are older than referenced_data_file find the data file by these. */
@@ -149,43 +166,42 @@ static struct sc_error *add_bounds(struct sc_arena *a, struct sc_iceberg_entry *
     return NULL;
 }
 
-static struct sc_error *write_positions(struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
-                                        const uint64_t *bits, const struct sc_iceberg_entry **ret) {
-    const struct sc_storage *s = t->table.version.storage;
+static struct sc_error *add_position_file(struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
+                                          struct sc_iceberg_entry **ret) {
     struct sc_iceberg_path path;
-    struct sc_written written;
-    struct sc_sink *sink;
     SC_TRY(name_file(t, "parquet", &path));
-    struct sc_iceberg_entry *entry = new_entry(t->a, task, path, "PARQUET");
-    if (!(*ret = entry) || !sc_vec_push(t->a, &t->written, path.resolved))
+    if (!(*ret = new_entry(t->a, task, path, "PARQUET")) || !sc_vec_push(t->a, &t->written, path.resolved) ||
+        !sc_vec_push(t->a, &t->added, *ret))
         return sc_error_no_memory();
-    SC_TRY(s->make_dir(s->self, sc_path_parent(path.resolved)));
-    SC_TRY(s->create(s->self, path.resolved, &sink));
-    struct sc_error *e = write_parquet(t, task->entry, bits, sink, &written);
-    if (e) {
-        s->abort(s->self, sink);
-        return e;
-    }
-    SC_TRY(s->commit(s->self, sink, SC_DURABLE));
-    entry->file.size = written.bytes;
-    entry->file.rows = (int64_t)written.rows;
-    return add_bounds(t->a, entry);
+    return add_bounds(t->a, *ret);
+}
+
+static struct sc_error *write_positions(struct sc_iceberg_transaction *t, struct sc_removals *r) {
+    struct sc_field fields[] = {{SC_STR("file_path"), sc_type_of(SC_T_STRING)}, {SC_STR("pos"), sc_type_of(SC_T_LONG)}};
+    struct sc_column_mapping ids[] = {
+        {fields[0].name, fields[0].name, SC_ICEBERG_DELETE_PATH_ID, .is_required = true},
+        {fields[1].name, fields[1].name, SC_ICEBERG_DELETE_POSITION_ID, .is_required = true}};
+    const struct sc_column_mapping root = {SC_STR(""), SC_STR(""), SC_NO_ID, SC_COUNTOF(ids), ids};
+    const struct sc_storage *s = t->table.version.storage;
+    struct position_files f = {{s, t->table.x->r->cancel},
+                               {SC_COUNTOF(fields), fields},
+                               .removals = r->files.v,
+                               .entries = SC_NEW_N(&r->mem, struct sc_iceberg_entry *, r->files.n)};
+    SC_TRY_ALLOC(f.entries);
+    SC_TRY(sc_iceberg_parquet_options(t, &root, &f.options, &f.n_options));
+    for (size_t i = 0; i < r->files.n; i++)
+        SC_TRY(add_position_file(t, sc_iceberg_task_of(r->files.v[i].file), &f.entries[i]));
+    const struct sc_str directory = sc_path_parent(f.entries[0]->file.path);
+    SC_TRY(s->make_dir(s->self, directory));
+    return sc_storage_for_each(&r->mem, s, directory, r->files.n, write_position_file, &f);
 }
 
 /* ---- either ---- */
 
-struct sc_error *sc_iceberg_deleted_rows(const struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
-                                         uint64_t **ret) {
+struct sc_error *sc_iceberg_add_earlier_deletes(const struct sc_iceberg_transaction *t, struct sc_removals *r) {
     struct sc_reader_env env = t->table.x->reader;
-    struct sc_file_entry deletes = {0};
-    struct sc_buf encoded = {0};
-    if (task->file.deleted)
-        deletes.deleted = *task->file.deleted;
-    if (task->file.position_deletes)
-        sc_position_deletes_encode(&encoded, task->file.position_deletes);
-    SC_TRY(sc_buf_finish(&encoded, t->a, &deletes.position_deletes));
     env.storage = t->table.version.storage;
-    return sc_file_entry_deleted_rows(&env, &deletes, task->file.path, (uint64_t)task->file.rows, ret);
+    return sc_removals_add_earlier(r, &env);
 }
 
 struct sc_error *sc_iceberg_encode_rows(const struct sc_iceberg_task *task, const uint64_t *bits, struct sc_buf *to,
@@ -199,24 +215,26 @@ struct sc_error *sc_iceberg_encode_rows(const struct sc_iceberg_task *task, cons
 }
 
 static struct sc_error *write_vector(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p,
-                                     const struct sc_iceberg_task *task, const uint64_t *bits,
-                                     const struct sc_iceberg_entry **ret) {
+                                     const struct sc_iceberg_task *task, const uint64_t *bits) {
+    const struct sc_iceberg_entry *entry = NULL;
     struct sc_deletion_vector v;
     struct sc_buf b = {0};
     struct sc_error *e = sc_iceberg_encode_rows(task, bits, &b, &v);
     if (!e)
-        e = sc_iceberg_add_vector(t, p, task, &v, ret);
+        e = sc_iceberg_add_vector(t, p, task, &v, &entry);
     sc_buf_free(&b);
-    return e;
+    return e || sc_vec_push(t->a, &t->added, entry) ? e : sc_error_no_memory();
 }
 
-struct sc_error *sc_iceberg_mask(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p,
-                                 const struct sc_iceberg_task *task, const uint64_t *bits) {
-    const struct sc_iceberg_entry *e = NULL;
-    SC_TRY(t->table.metadata.version >= 3 ? write_vector(t, p, task, bits, &e) : write_positions(t, task, bits, &e));
-    SC_TRY_ALLOC(sc_vec_push(t->a, &t->added, e));
-    for (size_t i = 0; i < task->positions.n; i++)
-        if (sc_iceberg_referenced_path(task->positions.v[i]).p)
-            SC_TRY_ALLOC(sc_vec_push(t->a, &t->removed, task->positions.v[i]));
-    return NULL;
+struct sc_error *sc_iceberg_mask(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p, struct sc_removals *r) {
+    const bool has_vectors = t->table.metadata.version >= 3;
+    for (size_t i = 0; i < r->files.n; i++) {
+        const struct sc_iceberg_task *task = sc_iceberg_task_of(r->files.v[i].file);
+        if (has_vectors)
+            SC_TRY(write_vector(t, p, task, r->files.v[i].bits));
+        for (size_t k = 0; k < task->positions.n; k++)
+            if (sc_iceberg_referenced_path(task->positions.v[k]).p)
+                SC_TRY_ALLOC(sc_vec_push(t->a, &t->removed, task->positions.v[k]));
+    }
+    return has_vectors || !r->files.n ? NULL : write_positions(t, r);
 }

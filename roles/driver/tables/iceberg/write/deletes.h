@@ -3,6 +3,7 @@
 #ifndef SC_ICEBERG_DELETES_H
 #define SC_ICEBERG_DELETES_H
 
+#include "roles/driver/tables/snapshot/removals.h"
 #include "transaction.h"
 
 struct sc_iceberg_puffin {        /* the file of deletion vectors that is being filled; zeroed at first */
@@ -18,12 +19,11 @@ struct sc_error *sc_iceberg_add_vector(struct sc_iceberg_transaction *t, struct 
 /* Frees the buffers, also if it fails. */
 struct sc_error *sc_iceberg_flush_vectors(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p);
 
-/* The rows that the task's position deletes name. The caller frees them. */
-struct sc_error *sc_iceberg_deleted_rows(const struct sc_iceberg_transaction *t, const struct sc_iceberg_task *task,
-                                         uint64_t **ret);
-/* Adds a delete file with these rows, which include those, and removes the files that were only for this task. */
-struct sc_error *sc_iceberg_mask(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p,
-                                 const struct sc_iceberg_task *task, const uint64_t *bits);
+/* sc_removals_add_earlier, for files that are tasks of this table. */
+struct sc_error *sc_iceberg_add_earlier_deletes(const struct sc_iceberg_transaction *t, struct sc_removals *r);
+/* Gives each task a delete file with its bits, which include those earlier ones, and removes the files that were only
+ * for that task. */
+struct sc_error *sc_iceberg_mask(struct sc_iceberg_transaction *t, struct sc_iceberg_puffin *p, struct sc_removals *r);
 /* As an inline vector, whose bytes are in `to`. */
 struct sc_error *sc_iceberg_encode_rows(const struct sc_iceberg_task *task, const uint64_t *bits, struct sc_buf *to,
                                         struct sc_deletion_vector *ret);

@@ -3,6 +3,7 @@
 #include "private.h"
 #include "roles/driver/compiler/parser/parser.h"
 #include "roles/driver/tables/iceberg/define/define.h"
+#include "roles/driver/tables/snapshot/walk.h"
 
 #define INLINE_BYTES_MAX 4096u /* of a vector that only this statement reads: each split has a copy */
 /* Up to both, one task writes all rows, so that frequent small changes do not multiply files. */
@@ -16,6 +17,7 @@ struct modify {
     bool copies, is_serializable;
     struct sc_data_files numbered; /* the live tasks, with their index as SC_ROW_FILE */
     struct sc_data_files copied;   /* of those, with vectors that hide the removed rows too */
+    struct sc_removals removals;
     struct sc_iceberg_puffin puffin;
     struct sc_texts temporary; /* the files of those vectors */
 };
@@ -133,29 +135,40 @@ static struct sc_error *copy_without(struct modify *m, const struct sc_iceberg_t
     return NULL;
 }
 
-/* `all` has a bit for each row that was deleted before. */
-static struct sc_error *remove_some(struct modify *m, const struct sc_iceberg_task *task, uint64_t *all,
-                                    const uint64_t *bits, size_t n_words) {
-    const size_t n_all = SC_BITS_WORDS((size_t)task->file.rows);
+static struct sc_error *remove_some(struct modify *m, const struct sc_removal *r, bool *ret_is_masked) {
+    const struct sc_iceberg_task *task = sc_iceberg_task_of(r->file);
     struct sc_buf b = {0};
     uint64_t cardinality = 0;
-    for (size_t i = 0; i < n_words; i++)
-        if (bits[i] && (int64_t)i * 64 + 63 - __builtin_clzll(bits[i]) >= task->file.rows)
-            return SC_ERR(ICEBERG_METADATA, {"path", m->t.table.metadata.path},
-                          {"reason", SC_F("%s has more rows than its manifest says", task->file.path.p)});
-    for (size_t i = 0; i < n_all; i++)
-        cardinality += (uint64_t)__builtin_popcountll(all[i] |= i < n_words ? bits[i] : 0);
+    for (size_t i = 0; i < r->n_words; i++)
+        cardinality += (uint64_t)__builtin_popcountll(r->bits[i]);
     const bool stays = cardinality < (uint64_t)task->file.rows;
-    if (m->copies || !stays)
+    *ret_is_masked = stays && !m->copies;
+    if (!*ret_is_masked)
         SC_TRY_ALLOC(sc_vec_push(m->t.a, &m->t.removed, task->entry));
     if (!m->copies || !stays)
-        return stays ? sc_iceberg_mask(&m->t, &m->puffin, task, all) : NULL;
+        return NULL;
     struct sc_deletion_vector v;
-    struct sc_error *e = sc_iceberg_encode_rows(task, all, &b, &v);
+    struct sc_error *e = sc_iceberg_encode_rows(task, r->bits, &b, &v);
     if (!e)
         e = copy_without(m, task, v);
     sc_buf_free(&b);
     return e;
+}
+
+static struct sc_error *apply_removals(struct modify *m) {
+    struct sc_removals *r = &m->removals;
+    size_t n_masked = 0;
+    SC_TRY(sc_iceberg_add_earlier_deletes(&m->t, r));
+    for (size_t i = 0; i < r->files.n; i++) {
+        bool is_masked;
+        SC_TRY(remove_some(m, &r->files.v[i], &is_masked));
+        if (is_masked)
+            r->files.v[n_masked++] = r->files.v[i];
+    }
+    r->files.n = n_masked;
+    SC_TRY(sc_iceberg_mask(&m->t, &m->puffin, r));
+    sc_removals_clear(r);
+    return NULL;
 }
 
 static struct sc_error *remove_rows(struct sc_row_change *c, uint32_t file, const uint64_t *bits, size_t n_words) {
@@ -164,14 +177,16 @@ static struct sc_error *remove_rows(struct sc_row_change *c, uint32_t file, cons
     if (file >= m->numbered.n)
         return SC_ERR(INTERNAL_ERROR, {"message", "A changed row names an unknown file."});
     const struct sc_iceberg_task *task = sc_iceberg_task_of(m->numbered.v[file]);
-    uint64_t *all;
     SC_TRY_ALLOC(sc_vec_push(t->a, &t->touched, &task->file));
     if (!n_words)
         return sc_vec_push(t->a, &t->removed, task->entry) ? NULL : sc_error_no_memory();
-    SC_TRY(sc_iceberg_deleted_rows(t, task, &all));
-    struct sc_error *e = remove_some(m, task, all, bits, n_words);
-    free(all);
-    return e;
+    for (size_t i = 0; i < n_words; i++)
+        if (bits[i] && (int64_t)i * 64 + 63 - __builtin_clzll(bits[i]) >= task->file.rows)
+            return SC_ERR(ICEBERG_METADATA, {"path", t->table.metadata.path},
+                          {"reason", SC_F("%s has more rows than its manifest says", task->file.path.p)});
+    const size_t n_all = SC_BITS_WORDS((size_t)task->file.rows);
+    SC_TRY(sc_removals_add(&m->removals, &task->file, bits, SC_MIN(n_words, n_all), n_all));
+    return sc_removals_are_full(&m->removals) ? apply_removals(m) : NULL;
 }
 
 /* ---- new rows ---- */
@@ -199,6 +214,7 @@ static struct sc_error *write_change(struct sc_row_change *c) {
     const struct sc_logical *plan = NULL, *rows;
     struct sc_ast_rel from;
     uint64_t bytes = 0;
+    SC_TRY(apply_removals(m));
     for (size_t i = 0; i < SC_COUNTOF(c->reads) && m->is_serializable; i++)
         if (c->reads[i])
             SC_TRY_ALLOC(sc_vec_push(t->a, &t->reads, c->reads[i]));
@@ -226,8 +242,8 @@ static struct sc_error *write_change(struct sc_row_change *c) {
 static struct sc_error *end(struct sc_row_change *c, struct sc_error *failure) {
     struct modify *m = (struct modify *)c;
     const struct sc_storage *s = m->t.table.version.storage;
-    for (size_t i = 0; i < m->temporary.n; i++)
-        sc_error_free(s->remove(s->self, m->temporary.v[i]));
+    sc_error_free(sc_table_delete_files(s, m->temporary));
+    sc_removals_clear(&m->removals);
     sc_buf_free(&m->puffin.content);
     sc_buf_free(&m->puffin.blobs);
     return sc_iceberg_end(&m->t, sc_iceberg_modify_error(c->name, failure));

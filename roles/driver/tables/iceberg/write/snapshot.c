@@ -17,6 +17,7 @@ struct producer {
     struct sc_map removed_keys;
     size_t n_found; /* of those */
     struct sc_iceberg_manifests manifests;
+    SC_VEC(struct sc_iceberg_new_file) files; /* the new ones of those, and their list */
     struct sc_buf key;
 };
 
@@ -101,7 +102,7 @@ static struct sc_error *write_manifests(struct producer *p, struct sc_iceberg_en
         struct sc_str bytes;
         SC_TRY(sc_iceberg_place(t, "metadata", sc_str_c(SC_F("%s-m%u.avro", p->uuid, p->n_written++)), &path));
         SC_TRY(sc_iceberg_manifest_write(t->a, p->m, part, &manifest, &bytes));
-        SC_TRY(sc_iceberg_put_file(t, path.resolved, bytes));
+        SC_TRY_ALLOC(sc_vec_push(t->a, &p->files, ((struct sc_iceberg_new_file){path.resolved, bytes})));
         manifest.path = path.written;
         SC_TRY_ALLOC(sc_vec_push(t->a, &p->manifests, manifest));
     }
@@ -174,13 +175,19 @@ static bool is_incomplete(const struct sc_iceberg_manifest *m) {
     return lacks;
 }
 
+static int64_t merged_bytes(const struct producer *p) {
+    return sc_json_get_integer(p->m->properties, "commit.manifest.target-size-bytes", MERGED_BYTES);
+}
+
+static bool is_to_merge(const struct producer *p, const struct sc_iceberg_manifest *m, const struct bin *bin) {
+    return p->t->rewrites_manifests ||
+           (sc_iceberg_is_on(p->m, "commit.manifest-merge.enabled", true) && m->length < merged_bytes(p) / 2 &&
+            bin->n_manifests >=
+                sc_json_get_integer(p->m->properties, "commit.manifest.min-count-to-merge", MERGE_COUNT));
+}
+
 static struct sc_error *carry_over(struct producer *p, const struct sc_iceberg_manifest *m, struct bin *bin) {
-    const struct sc_json_tree *properties = p->m->properties;
-    const int64_t target = sc_json_get_integer(properties, "commit.manifest.target-size-bytes", MERGED_BYTES);
-    const bool is_merged =
-        p->t->rewrites_manifests ||
-        (sc_iceberg_is_on(p->m, "commit.manifest-merge.enabled", true) && m->length < target / 2 &&
-         bin->n_manifests >= sc_json_get_integer(properties, "commit.manifest.min-count-to-merge", MERGE_COUNT));
+    const bool is_merged = is_to_merge(p, m, bin);
     bool is_rewritten = is_merged || is_incomplete(m);
     struct sc_iceberg_entries entries = {0};
     struct bin own = {0};
@@ -200,7 +207,19 @@ static struct sc_error *carry_over(struct producer *p, const struct sc_iceberg_m
             SC_TRY(add_copy(p, entries.v[i], goes ? SC_ICEBERG_DELETED : SC_ICEBERG_EXISTING, bin));
     }
     bin->bytes += SC_MAX(SC_MIN(m->length, INT32_MAX), 0);
-    return !is_merged || (bin->bytes >= target && !p->t->rewrites_manifests) ? flush(p, bin) : NULL;
+    return !is_merged || (bin->bytes >= merged_bytes(p) && !p->t->rewrites_manifests) ? flush(p, bin) : NULL;
+}
+
+/* Those that may lose a file have been read already. */
+static struct sc_error *fetch_rewritten(struct producer *p, struct sc_iceberg_manifests old, struct sc_map *bins) {
+    struct sc_iceberg_manifests rewritten = {0};
+    for (size_t i = 0; i < old.n; i++) {
+        const struct sc_iceberg_manifest *m = &old.v[i];
+        if ((m->files[SC_ICEBERG_ADDED] || m->files[SC_ICEBERG_EXISTING]) &&
+            (is_incomplete(m) || is_to_merge(p, m, bin_of(p->t->a, bins, m->spec_id, m->content))))
+            SC_TRY_ALLOC(sc_vec_push(p->t->a, &rewritten, *m));
+    }
+    return sc_iceberg_fetch_manifests(&p->t->table, rewritten);
 }
 
 static struct sc_error *make_manifests(struct producer *p, const struct sc_iceberg_snapshot *parent) {
@@ -218,6 +237,7 @@ static struct sc_error *make_manifests(struct producer *p, const struct sc_icebe
         SC_TRY_ALLOC(bin);
         bin->n_manifests++;
     }
+    SC_TRY(fetch_rewritten(p, old, &bins));
     for (size_t i = 0; i < old.n; i++)
         SC_TRY(carry_over(p, &old.v[i], bin_of(t->a, &bins, old.v[i].spec_id, old.v[i].content)));
     SC_TRY(flush_all(p, &bins));
@@ -267,7 +287,8 @@ static struct sc_error *record(struct producer *p, const struct sc_iceberg_snaps
         SC_TRY(assign_row_ids(p, json));
     sc_json_close(json, '}');
     SC_TRY(sc_iceberg_list_write(t->a, p->m, &p->snapshot, p->manifests, &list));
-    SC_TRY(sc_iceberg_put_file(t, path.resolved, list));
+    SC_TRY_ALLOC(sc_vec_push(t->a, &p->files, ((struct sc_iceberg_new_file){path.resolved, list})));
+    SC_TRY(sc_iceberg_put_files(t, p->files.v, p->files.n));
     return sc_json_append(t->a, p->m->document, "snapshots", json);
 }
 

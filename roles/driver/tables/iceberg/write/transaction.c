@@ -1,6 +1,7 @@
 #include "base/uuid.h"
 #include "private.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/iceberg/define/define.h"
 #include "roles/driver/tables/snapshot/walk.h"
@@ -34,16 +35,31 @@ struct sc_error *sc_iceberg_place(const struct sc_iceberg_transaction *t, const 
     return sc_iceberg_resolve(&t->table, t->a, ret->written, &ret->resolved);
 }
 
-struct sc_error *sc_iceberg_put_file(struct sc_iceberg_transaction *t, struct sc_str resolved, struct sc_str content) {
-    const struct sc_storage *s = t->table.version.storage;
+struct putting {
+    const struct sc_storage *storage;
+    const struct sc_iceberg_new_file *files;
+};
+
+static struct sc_error *put_file(struct sc_arena *a, void *arg, size_t i) {
+    const struct putting *p = arg;
+    const struct sc_storage *s = p->storage;
     struct sc_sink *sink;
-    SC_TRY_ALLOC(sc_vec_push(t->a, &t->written, resolved));
-    SC_TRY(s->make_dir(s->self, sc_path_parent(resolved)));
-    SC_TRY(s->create(s->self, resolved, &sink));
-    struct sc_error *e = s->write(s->self, sink, content.p, content.n);
+    (void)a;
+    SC_TRY(s->create(s->self, p->files[i].resolved, &sink));
+    struct sc_error *e = s->write(s->self, sink, p->files[i].content.p, p->files[i].content.n);
     if (e)
         s->abort(s->self, sink);
     return e ? e : s->commit(s->self, sink, SC_DURABLE);
+}
+
+struct sc_error *sc_iceberg_put_files(struct sc_iceberg_transaction *t, const struct sc_iceberg_new_file *files,
+                                      size_t n) {
+    struct putting p = {t->table.version.storage, files};
+    const struct sc_str directory = sc_path_parent(files->resolved);
+    for (size_t i = 0; i < n; i++)
+        SC_TRY_ALLOC(sc_vec_push(t->a, &t->written, files[i].resolved));
+    SC_TRY(p.storage->make_dir(p.storage->self, directory));
+    return sc_storage_for_each(t->a, p.storage, directory, n, put_file, &p);
 }
 
 /* Those from this one on. A failed CREATE must leave a location that is empty. */

@@ -68,8 +68,14 @@ struct sc_iceberg_path {
 /* `name` in the table's directory for "data" or for "metadata"; an empty one stands for the directory. */
 struct sc_error *sc_iceberg_place(const struct sc_iceberg_transaction *t, const char *kind, struct sc_str name,
                                   struct sc_iceberg_path *ret);
-/* Writes a new file durably, and adds it to t->written. */
-struct sc_error *sc_iceberg_put_file(struct sc_iceberg_transaction *t, struct sc_str resolved, struct sc_str content);
+
+struct sc_iceberg_new_file {
+    struct sc_str resolved, content;
+};
+
+/* Writes new files of one directory durably, in any order, and adds them to t->written. n > 0. */
+struct sc_error *sc_iceberg_put_files(struct sc_iceberg_transaction *t, const struct sc_iceberg_new_file *files,
+                                      size_t n);
 
 /* ---- files.c ---- */
 
