@@ -7,6 +7,8 @@
 #define SC_WRITE_ID_CHARS 36u /* a UUID, with which the name of a staging directory ends */
 /* An option of a write: this and a partition's name, for the absolute directory of one that is located elsewhere. */
 #define SC_LOCATION_OPTION "sparkc.location."
+/* An option of a write: its tasks upload nothing, and return each file's content in place of a token. */
+#define SC_DIRECT_OPTION "sparkc.direct"
 
 struct sc_upload_name {
     struct sc_str directory, staging;
@@ -19,6 +21,7 @@ struct sc_upload_name {
     struct sc_str suffix; /* ".snappy.parquet" */
 };
 
+struct sc_error *sc_upload_path(struct sc_arena *a, const struct sc_upload_name *name, struct sc_str *ret);
 /* Starts the upload; *ret_path, in `a`, is where the file will be. */
 struct sc_error *sc_upload_create(struct sc_arena *a, const struct sc_storage *s, const struct sc_upload_name *name,
                                   struct sc_str *ret_path, struct sc_sink **ret);

@@ -27,8 +27,8 @@ static struct sc_error *create_staging(struct sc_commit *c, struct sc_str owner)
     return e;
 }
 
-struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
-                                 enum sc_recovery recovery, struct sc_commit *ret) {
+static struct sc_error *set_up(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
+                               enum sc_recovery recovery, struct sc_commit *ret) {
     *ret = (struct sc_commit){.a = a, .storage = l->storage, .path = path, .durable = durable, .locker = *l, .recovery = recovery};
     ret->uploads = sc_storage_kind(l->storage, path) == SC_STORAGE_OBJECTS;
     const struct sc_setting finishes = {SC_STR(SC_STORE_FINISHES), SC_STR("true")};
@@ -38,6 +38,18 @@ struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, 
     ret->folder = sc_path_join(a, path, sc_str_c(SC_F(SC_STAGING_PREFIX "%s", ret->id)));
     SC_TRY_ALLOC(ret->folder.p);
     ret->journal.id = sc_str_sub(ret->folder, ret->folder.n - strlen(ret->id), ret->folder.n);
+    return NULL;
+}
+
+struct sc_error *sc_commit_begin_direct(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, struct sc_commit *ret) {
+    SC_TRY(set_up(a, l, path, SC_DURABLE, SC_RECOVER_NEVER, ret));
+    ret->is_direct = true;
+    return NULL;
+}
+
+struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
+                                 enum sc_recovery recovery, struct sc_commit *ret) {
+    SC_TRY(set_up(a, l, path, durable, recovery, ret));
     struct sc_str owner = sc_path_join(a, ret->folder, SC_STR(SC_STAGING_OWNER));
     SC_TRY_ALLOC(owner.p);
     for (int attempt = 1;; attempt++) { /* others may remove the directories while they are empty */
@@ -249,7 +261,12 @@ struct sc_error *sc_commit_decide(struct sc_commit *c, bool always) {
 static enum sc_commit_outcome undo(struct sc_commit *c) {
     const struct sc_storage *s = c->storage;
     bool is_undone = true;
-    for (size_t i = 0; i < c->journal.moves.n; i++) {
+    if (c->uploads) {
+        struct sc_error *e = sc_uploads_remove_added(c->a, s, c->path, &c->journal);
+        is_undone = !e;
+        sc_error_free(e);
+    }
+    for (size_t i = 0; i < c->journal.moves.n && !c->uploads; i++) {
         struct sc_str path = sc_path_join(c->a, c->path, c->journal.moves.v[i].to);
         struct sc_error *e = path.p ? s->remove(s->self, path) : sc_error_no_memory();
         is_undone &= !e;
@@ -261,7 +278,7 @@ static enum sc_commit_outcome undo(struct sc_commit *c) {
 }
 
 struct sc_error *sc_commit_apply(struct sc_commit *c) {
-    struct sc_error *e = sc_journal_apply(c->a, c->storage, c->path, &c->journal, c->durable != SC_VOLATILE, false);
+    struct sc_error *e = c->is_direct ? sc_uploads_put(c) : sc_journal_apply(c->a, c->storage, c->path, &c->journal, c->durable != SC_VOLATILE, false);
     c->applied = !e;
     c->outcome = SC_COMMITTED;
     if (!e)

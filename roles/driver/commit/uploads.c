@@ -23,14 +23,26 @@ static struct sc_str relative_to(struct sc_str table, struct sc_str path) {
 }
 
 struct targets {
-    const struct sc_storage *storage;
+    const struct sc_commit *commit;
     struct sc_map directories; /* of the partitions that get files */
 };
 
-static struct sc_error *check_directory(struct sc_arena *a, void *arg, size_t i) {
+static struct sc_error *check_staged(struct sc_arena *a, const struct sc_commit *c) {
+    struct sc_str owner = sc_path_join(a, c->folder, SC_STR(SC_STAGING_OWNER));
+    bool is_intact;
+    SC_TRY_ALLOC(owner.p);
+    SC_TRY(sc_path_exists(c->storage, owner, &is_intact));
+    return is_intact ? NULL : conflict(c, "its staged files were removed");
+}
+
+/* The first item is the table's own directory, which a write that stages has made already. */
+static struct sc_error *check_target(struct sc_arena *a, void *arg, size_t i) {
     const struct targets *t = arg;
-    (void)a;
-    return t->storage->make_dir(t->storage->self, t->directories.entries[i].key); /* fails for a file */
+    const struct sc_commit *c = t->commit;
+    if (!i && !c->is_direct)
+        return check_staged(a, c);
+    return c->storage->make_dir(c->storage->self,
+                                i ? t->directories.entries[i - 1].key : c->path); /* fails for a file */
 }
 
 static struct sc_error *plan_upload(struct sc_commit *c, const struct sc_commit_file *f, struct targets *t) {
@@ -48,13 +60,7 @@ static struct sc_error *plan_upload(struct sc_commit *c, const struct sc_commit_
 }
 
 struct sc_error *sc_uploads_plan(struct sc_commit *c) {
-    struct sc_str owner = sc_path_join(c->a, c->folder, SC_STR(SC_STAGING_OWNER));
-    struct targets targets = {c->storage};
-    bool is_intact;
-    SC_TRY_ALLOC(owner.p);
-    SC_TRY(sc_path_exists(c->storage, owner, &is_intact));
-    if (!is_intact)
-        return conflict(c, "its staged files were removed");
+    struct targets targets = {c};
     c->journal.has_uploads = true;
     for (size_t i = 0; i < c->removals.n; i++) {
         if (!sc_str_eq(sc_uri_root(c->removals.v[i]), sc_uri_root(c->path)))
@@ -64,7 +70,7 @@ struct sc_error *sc_uploads_plan(struct sc_commit *c) {
     }
     for (size_t i = 0; i < c->files.n; i++)
         SC_TRY(plan_upload(c, &c->files.v[i], &targets));
-    return sc_storage_for_each(c->a, c->storage, c->path, targets.directories.n, check_directory, &targets);
+    return sc_storage_for_each(c->a, c->storage, c->path, targets.directories.n + 1, check_target, &targets);
 }
 
 /* ---- applying ---- */
@@ -94,17 +100,21 @@ static struct sc_error *check_present(struct sc_arena *a, void *arg, size_t i) {
     return exists ? NULL : SC_ERR(PATH_NOT_FOUND, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))});
 }
 
+struct sc_error *sc_uploads_remove_added(struct sc_arena *a, const struct sc_storage *s, struct sc_str table,
+                                         const struct sc_journal *j) {
+    struct sc_str *added = SC_NEW_N(a, struct sc_str, j->moves.n);
+    SC_TRY_ALLOC(added);
+    for (size_t i = 0; i < j->moves.n; i++)
+        SC_TRY_ALLOC((added[i] = sc_path_join(a, table, j->moves.v[i].to)).p);
+    return s->remote->remove_files(s->self, added, j->moves.n);
+}
+
 /* An upload that the store has dropped can never be completed. Nothing is removed before all uploads are complete, so
  * the commit can still be undone; that is checked, because the missing file may instead have been deleted since. */
 static struct sc_error *roll_back(struct sc_arena *a, struct applier *x, struct sc_error *cause) {
     const struct sc_journal *j = x->journal;
-    struct sc_str *added = SC_NEW_N(a, struct sc_str, j->moves.n);
-    struct sc_error *e = added ? NULL : sc_error_no_memory();
-    for (size_t i = 0; i < j->moves.n && !e; i++)
-        if (!(added[i] = sc_path_join(a, x->table, j->moves.v[i].to)).p)
-            e = sc_error_no_memory();
-    e = e ? e : sc_storage_for_each(a, x->storage, x->table, j->removals.n, check_present, x);
-    e = e ? e : x->storage->remote->remove_files(x->storage->self, added, j->moves.n);
+    struct sc_error *e = sc_storage_for_each(a, x->storage, x->table, j->removals.n, check_present, x);
+    e = e ? e : sc_uploads_remove_added(a, x->storage, x->table, j);
     e = e ? e : j->removals.n ? sc_marks_write(a, x->storage, x->table, j) : NULL;
     if (e) {
         sc_error_free(e);
@@ -138,6 +148,25 @@ struct sc_error *sc_uploads_apply(struct sc_arena *a, const struct sc_storage *s
         return e->cls == SC_E_PATH_NOT_FOUND ? roll_back(a, &x, e) : e;
     SC_TRY(s->remote->remove_files(s->self, old, n));
     return sc_marks_write(a, s, table, j);
+}
+
+static struct sc_error *put_one(struct sc_arena *a, void *arg, size_t i) {
+    const struct applier *x = arg;
+    const struct sc_storage *s = x->storage;
+    const struct sc_journal_move *file = &x->journal->moves.v[i];
+    struct sc_str path = sc_path_join(a, x->table, file->to);
+    struct sc_sink *sink;
+    SC_TRY_ALLOC(path.p);
+    SC_TRY(s->create(s->self, path, &sink));
+    struct sc_error *e = s->write(s->self, sink, file->from.p, file->from.n);
+    if (e)
+        s->abort(s->self, sink);
+    return e ? e : s->commit(s->self, sink, SC_DURABLE);
+}
+
+struct sc_error *sc_uploads_put(const struct sc_commit *c) {
+    struct applier x = {c->storage, c->path, &c->journal};
+    return sc_storage_for_each(c->a, c->storage, c->path, c->journal.moves.n, put_one, &x);
 }
 
 /* ---- aborting ---- */

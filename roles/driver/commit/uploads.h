@@ -15,5 +15,10 @@ struct sc_error *sc_uploads_apply(struct sc_arena *a, const struct sc_storage *s
 /* Aborts the uploads of a staging directory, other than those of `completed`. */
 struct sc_error *sc_uploads_abort(struct sc_arena *a, const struct sc_storage *s, struct sc_str staging,
                                   const struct sc_commit_file *completed, size_t n_completed);
+/* Deletes the files that the journal adds, if they exist. */
+struct sc_error *sc_uploads_remove_added(struct sc_arena *a, const struct sc_storage *s, struct sc_str table,
+                                         const struct sc_journal *j);
+/* In place of sc_uploads_apply, after sc_commit_begin_direct. */
+struct sc_error *sc_uploads_put(const struct sc_commit *c);
 
 #endif

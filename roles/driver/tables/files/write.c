@@ -1,5 +1,6 @@
 #include "write.h"
 
+#include "base/remote.h"
 #include "committer.h"
 #include "relations.h"
 #include "base/names/name.h"
@@ -12,6 +13,8 @@
 #include "hive_avro.h"
 #include "serde.h"
 #include "files.h"
+
+#define DIRECT_ROWS_MAX 100u
 
 enum sc_durable sc_run_durable(const struct sc_run *x, const struct sc_table *t) {
     return t->external || sc_catalog_lasts(x->s->env.catalog) ? SC_CONTENTS : SC_VOLATILE;
@@ -227,6 +230,23 @@ static struct sc_error *schema_of(struct sc_run *x, const struct sc_logical *pla
     return NULL;
 }
 
+/* Only then is it known beforehand that the files are few and small. */
+static bool has_few_rows(const struct sc_logical *plan) {
+    while (plan->op == SC_L_PROJECT || plan->op == SC_L_FILTER || plan->op == SC_L_SORT || plan->op == SC_L_REPARTITION || plan->op == SC_L_HINT)
+        plan = plan->children[0];
+    return plan->op == SC_L_VALUES && plan->values.n_rows <= DIRECT_ROWS_MAX;
+}
+
+static struct sc_error *begin_commit(struct sc_run *x, struct files_write *w) {
+    struct sc_output *o = &w->output;
+    if (!o->publisher || !o->publisher->may_write_directly || !has_few_rows(w->job.plan) ||
+        sc_storage_kind(x->reader.storage, o->path) != SC_STORAGE_OBJECTS)
+        return sc_run_write_begin(x, o, &w->commit);
+    sc_txn_unlock(&x->txn);
+    SC_TRY(sc_commit_begin_direct(x->a, &x->txn.locker, o->path, &w->commit));
+    return sc_options_append(x->a, &o->options, &o->n_options, SC_STR(SC_DIRECT_OPTION), SC_STR("true"));
+}
+
 struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o,
                                       struct sc_table_write **ret) {
     const struct sc_format *f = sc_format_find(o->format);
@@ -244,7 +264,7 @@ struct sc_error *sc_files_begin_write(struct sc_run *x, const struct sc_logical 
     if (x->txn.external)
         SC_TRY(sc_hive_avro_prepare(x->a, &w->schema, &w->output));
     SC_TRY(f->suffix(x->a, &w->schema, o->options, o->n_options, &w->suffix));
-    struct sc_error *e = sc_run_write_begin(x, o, &w->commit);
+    struct sc_error *e = begin_commit(x, w);
     if (!e)
         e = describe_job(x, w);
     return e ? sc_files_abort(x, &w->job, e) : NULL;

@@ -9,7 +9,8 @@
 /* Commits a write's staged files in place of sc_run_write_commit. */
 struct sc_publisher {
     struct sc_error *(*publish)(struct sc_publisher *p, struct sc_run *x, struct sc_commit *c, const char *suffix);
-    bool may_forgo_leases; /* a table bucket refuses their names; see sc_commit_forgo_leases */
+    bool may_forgo_leases;   /* a table bucket refuses their names; see sc_commit_forgo_leases */
+    bool may_write_directly; /* its files count only once its log lists them; see sc_commit_begin_direct */
 };
 
 /* ---- write.c ---- */

@@ -6,6 +6,7 @@
 #include "base/remote.h"
 #include "base/vec.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/serde/forms.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/upload.h"
@@ -63,6 +64,10 @@ struct write_state {
     uint32_t first_ending, n_endings;
     uint64_t ending_bytes;
     struct sc_cancel cancel; /* of the uploads */
+    /* With SC_DIRECT_OPTION the sink is `content`, which env.storage, a copy of the task's, writes to. */
+    bool is_direct;
+    struct sc_storage in_memory;
+    struct sc_buf content;
     struct sc_frame frame; /* as a source */
     size_t next;
 };
@@ -74,6 +79,13 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     s->op = (struct write *)node;
     s->w = w;
     return NULL;
+}
+
+static struct sc_error *append_content(void *self, struct sc_sink *sink, const void *bytes, size_t n) {
+    struct sc_buf *content = (struct sc_buf *)sink;
+    (void)self;
+    sc_put_bytes(content, bytes, n);
+    return content->failed ? sc_error_no_memory() : NULL;
 }
 
 /* A share of the memory there is decides how large row groups get. */
@@ -88,7 +100,12 @@ static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, voi
     }
     s->env = (struct sc_writer_env){x->spec->storage, &x->cancel, x->spec->time_zone, bytes, &s->statistics};
     SC_TRY(sc_storage_with_options(&s->mem, s->env.storage, node->plan->write.options, node->plan->write.n_options, &x->cancel, &s->env.storage));
-    if (node->plan->write.table.n && s->env.storage->remote) {
+    s->is_direct = node->plan->write.table.n && sc_option_find(node->plan->write.options, node->plan->write.n_options, SC_DIRECT_OPTION);
+    if (s->is_direct) {
+        s->in_memory = *s->env.storage;
+        s->in_memory.write = append_content;
+        s->env.storage = &s->in_memory;
+    } else if (node->plan->write.table.n && s->env.storage->remote) {
         s->cancel.parent = &x->cancel;
         SC_TRY(s->env.storage->remote->bind(s->env.storage->self, &s->mem, NULL, 0, &s->cancel, &s->env.storage));
         SC_TRY_ALLOC(s->endings = SC_NEW_N(&s->mem, struct ending, ENDING_MAX));
@@ -120,7 +137,10 @@ static struct sc_error *start_upload(struct write_state *s) {
             location = plan->options[i].value;
     }
     SC_TRY_ALLOC((name.directory = sc_path_join(&s->mem, plan->table, location)).p);
-    return sc_upload_create(&s->mem, s->env.storage, &name, &s->path, &s->sink);
+    if (!s->is_direct) return sc_upload_create(&s->mem, s->env.storage, &name, &s->path, &s->sink);
+    s->content.n = 0;
+    s->sink = (struct sc_sink *)&s->content;
+    return sc_upload_path(&s->mem, &name, &s->path);
 }
 
 static struct sc_error *file_open(struct write_state *s) {
@@ -198,10 +218,10 @@ static struct sc_error *file_finish(void *state) {
     s->statistics.n = 0;
     SC_TRY(op->format->finish(writer, &w)); /* the sink is aborted at the end */
     if (s->statistics.failed) return sc_error_no_memory();
-    const struct done d = {s->order, w.rows, w.bytes, sc_str_c(s->name), text_of(&s->partition), s->path, SC_STR(""), text_of(&s->statistics)};
-    if (s->path.n) return start_ending(s, d);
+    const struct done d = {s->order, w.rows, w.bytes, sc_str_c(s->name), text_of(&s->partition), s->path, text_of(&s->content), text_of(&s->statistics)};
+    if (s->endings) return start_ending(s, d);
     s->sink = NULL;
-    SC_TRY(storage->commit(storage->self, sink, (enum sc_durable)op->node.plan->write.durable));
+    if (!s->is_direct) SC_TRY(storage->commit(storage->self, sink, (enum sc_durable)op->node.plan->write.durable));
     return add_done(op, d);
 }
 
@@ -278,11 +298,12 @@ static void close(void *state) {
     if (s->n_endings) sc_cancel_set(&s->cancel, SC_CANCEL_FAILED_ELSEWHERE);
     while (s->n_endings) sc_error_free(await_ending(s));
     if (s->writer) s->op->format->discard(s->writer);
-    if (s->sink) s->env.storage->abort(s->env.storage->self, s->sink);
+    if (s->sink && !s->is_direct) s->env.storage->abort(s->env.storage->self, s->sink);
     bank->give(bank, s->env.memory_bytes);
     sc_buf_free(&s->partition);
     sc_buf_free(&s->folder);
     sc_buf_free(&s->statistics);
+    sc_buf_free(&s->content);
     sc_arena_free(&s->mem);
     free(s);
 }

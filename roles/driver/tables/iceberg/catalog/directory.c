@@ -15,6 +15,7 @@ struct versions {
     int64_t newest;     /* negative: there is none */
     struct sc_str path; /* of that */
     bool has_twin;      /* it exists with two codecs */
+    struct sc_file_info listed;
 };
 
 /* Negative for other names than vN.metadata.json, vN.gz.metadata.json and vN.metadata.json.gz. */
@@ -45,7 +46,8 @@ static struct sc_error *list_versions(struct sc_arena *a, const struct sc_storag
     for (size_t i = 0; i < files.n; i++) {
         const int64_t number = files.v[i].is_dir ? -1 : number_of(sc_path_base(files.v[i].path));
         if (number > ret->newest)
-            *ret = (struct versions){number, sc_path_join(a, metadata, sc_path_base(files.v[i].path))};
+            *ret = (struct versions){number, sc_path_join(a, metadata, sc_path_base(files.v[i].path)),
+                                     .listed = files.v[i]};
         else if (number >= 0 && number == ret->newest)
             ret->has_twin = true;
     }
@@ -94,7 +96,7 @@ struct sc_error *sc_iceberg_directory_load(struct sc_run *x, struct sc_iceberg_v
         }
         SC_TRY_ALLOC((v->path = sc_arena_str(x->a, found.path)).p);
         v->number = found.newest;
-        struct sc_error *e = sc_iceberg_read_metadata(x, v);
+        struct sc_error *e = sc_iceberg_read_metadata(x, v, &found.listed);
         if (!e || e->cls != SC_E_PATH_NOT_FOUND || attempt == LOAD_ATTEMPTS)
             return e;
         sc_error_free(e);

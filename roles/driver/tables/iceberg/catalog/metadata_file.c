@@ -1,6 +1,7 @@
 #include "metadata_file.h"
 
 #include "base/buf_arena.h"
+#include "base/remote.h"
 #include "roles/common/formats/io/pack.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/value/text.h"
@@ -58,11 +59,15 @@ static struct sc_error *read_whole(struct sc_run *x, struct sc_file *file, struc
     return s->read(s->self, file, 0, bytes, (size_t)size, x->r->cancel);
 }
 
-struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_version *v) {
+struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_version *v,
+                                          const struct sc_file_info *listed) {
+    const struct sc_storage *s = v->storage;
     struct sc_file *file;
-    SC_TRY(v->storage->open(v->storage->self, v->path, x->r->cancel, &file));
+    SC_TRY(listed && sc_storage_kind(s, v->path) == SC_STORAGE_OBJECTS
+               ? s->remote->open_listed(s->self, listed, &file)
+               : s->open(s->self, v->path, x->r->cancel, &file));
     struct sc_error *e = read_whole(x, file, v);
-    v->storage->close(v->storage->self, file);
+    s->close(s->self, file);
     return !e && sc_str_starts(v->json, SC_STR("\x1f\x8b")) ? decompress(v->a, v) : e;
 }
 

@@ -7,8 +7,10 @@
 
 #define SC_ICEBERG_METADATA_SUFFIX ".metadata.json"
 
-/* Sets v->json from v->path and v->storage, in v->a, whatever the file's compression. PATH_NOT_FOUND. */
-struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_version *v);
+/* Sets v->json from v->path and v->storage, in v->a, whatever the file's compression. PATH_NOT_FOUND.
+ * `listed`, that file's entry in a listing, saves a request; it may be NULL. */
+struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_version *v,
+                                          const struct sc_file_info *listed);
 /* A property of the table, in `a`; empty if it has none. */
 struct sc_error *sc_iceberg_version_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
                                              struct sc_str *ret);

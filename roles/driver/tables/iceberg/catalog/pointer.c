@@ -39,7 +39,7 @@ static struct sc_error *load_path(struct sc_run *x, const struct sc_table *t, st
     if (!names_file(v->path))
         return sc_iceberg_directory_load(x, v);
     v->number = SC_ICEBERG_FIXED_VERSION;
-    struct sc_error *e = sc_iceberg_read_metadata(x, v);
+    struct sc_error *e = sc_iceberg_read_metadata(x, v, NULL);
     if (!e || e->cls != SC_E_PATH_NOT_FOUND)
         return e;
     sc_error_free(e);

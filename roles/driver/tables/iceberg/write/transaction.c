@@ -1,3 +1,4 @@
+#include "base/remote.h"
 #include "base/uuid.h"
 #include "private.h"
 #include "roles/common/serde/forms.h"
@@ -58,7 +59,9 @@ struct sc_error *sc_iceberg_put_files(struct sc_iceberg_transaction *t, const st
     const struct sc_str directory = sc_path_parent(files->resolved);
     for (size_t i = 0; i < n; i++)
         SC_TRY_ALLOC(sc_vec_push(t->a, &t->written, files[i].resolved));
-    SC_TRY(p.storage->make_dir(p.storage->self, directory));
+    const bool is_known = !t->is_new && sc_str_eq(directory, sc_path_parent(t->table.version.path));
+    if (!is_known || sc_storage_kind(p.storage, directory) != SC_STORAGE_OBJECTS)
+        SC_TRY(p.storage->make_dir(p.storage->self, directory));
     return sc_storage_for_each(t->a, p.storage, directory, n, put_file, &p);
 }
 

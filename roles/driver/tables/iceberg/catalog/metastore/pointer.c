@@ -43,7 +43,7 @@ struct sc_error *sc_iceberg_metastore_load(struct sc_run *x, const struct sc_nam
             return SC_ERR(METASTORE_TABLE, {"tableName", sc_table_name(x->a, t)}, {"metastore", d.metastore->name},
                           {"reason", "it has no absolute " SC_METASTORE_METADATA});
         v->number = number_of(v->path);
-        e = sc_iceberg_read_metadata(x, v);
+        e = sc_iceberg_read_metadata(x, v, NULL);
         if (!e || e->cls != SC_E_PATH_NOT_FOUND || sc_str_eq(missing, v->path))
             break;
     }
