@@ -9,3 +9,7 @@ $(CONNECT_VENV)/ready: tests/python/requirements.txt tests/python/requirements-u
 .PHONY: pyspark
 pyspark: all $(CONNECT_VENV)/ready ## PySpark's own tests and doctests; ONLY="doctests parity:group" picks some, SHOW=1 shows failures
 	$(RUN_TESTS) --command $(CONNECT_VENV)/bin/python tests/python/suites.py $(if $(SHOW),-v) $(ONLY)
+
+.PHONY: request-chains
+request-chains: all $(CONNECT_VENV)/ready ## the longest chain of requests to a store, for each statement on 10 and 1,000 files; ONLY='delta/ insert' picks some
+	$(RUN_TESTS) --command $(CONNECT_VENV)/bin/python tests/python/request_chains.py $(ONLY)

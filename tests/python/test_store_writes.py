@@ -1,5 +1,7 @@
 """What is written to an object store can be read back, or the write fails."""
 
+from urllib.parse import unquote
+
 import pytest
 from stores import azure, gcs, hierarchical_azure, overwrite, read, s3
 
@@ -193,3 +195,66 @@ def test_conflict_modes_of_the_staging_committers(tmp_path):
 def test_a_commit_protocol_of_the_user_causes_a_warning(tmp_path):
     done = s3(tmp_path).attempt(overwrite("out"), {"spark.sql.sources.commitProtocolClass": "com.example.Protocol"})
     assert done.returncode == 0 and "JVM classes cannot be loaded" in done.stderr, done.stderr
+
+
+def data_files(store):
+    return sorted(name for name in store.mock.objects if name.endswith(".parquet"))
+
+
+def test_one_failed_upload_among_many(tmp_path):
+    store = s3(tmp_path)
+    store.mock.refuse = lambda request: "partNumber" in request.path and "p=20/" in unquote(request.path)
+    create = "CREATE TABLE t USING parquet PARTITIONED BY (p) LOCATION '@/t'"
+    store.refuses(f"{create} AS SELECT id, id AS p FROM range(0, 100, 1, 1)", "STORAGE_ACCESS_DENIED")
+    assert not store.mock.objects
+
+
+@every_store
+@pytest.mark.parametrize("using", ["delta", "iceberg"])
+def test_a_few_rows_are_put_without_staging(tmp_path, make, using):
+    store, table = make(tmp_path), f"{using}.`@/t`"
+    store.sql(f"CREATE TABLE t (id INT, p INT) USING {using} PARTITIONED BY (p) LOCATION '@/t'")
+    store.mock.server.requests.clear()
+    assert store.sql(f"INSERT INTO {table} VALUES (1, 1), (2, 2); SELECT sum(id) FROM {table}") == ["3"]
+    assert not [r.path for r in store.mock.server.requests if "_temporary" in r.path or "sparkc-lease" in r.path]
+
+
+@pytest.mark.parametrize("using", ["delta", "iceberg"])
+@pytest.mark.parametrize("refused", ["p=2/part-", ".json"])
+def test_a_few_rows_that_fail_leave_no_file(tmp_path, using, refused):
+    store, table = s3(tmp_path), f"{using}.`@/t`"
+    create = f"CREATE TABLE t (id INT, p INT) USING {using} PARTITIONED BY (p) LOCATION '@/t'"
+    store.sql(f"{create}; INSERT INTO t VALUES (5, 1)")
+    before = data_files(store)
+    store.mock.refuse = lambda request: request.command == "PUT" and refused in unquote(request.path)
+    store.refuses(f"INSERT INTO {table} VALUES (1, 1), (2, 2), (3, 3)", "STORAGE_ACCESS_DENIED")
+    assert data_files(store) == before and store.sql(f"SELECT sum(id) FROM {table}") == ["5"]
+
+
+@pytest.mark.parametrize(
+    "definition",
+    [
+        "delta TBLPROPERTIES (delta.enableDeletionVectors = true)",
+        "iceberg TBLPROPERTIES ('format-version' = '2', 'write.delete.mode' = 'merge-on-read')",
+        "iceberg TBLPROPERTIES ('format-version' = '3', 'write.delete.mode' = 'merge-on-read')",
+    ],
+)
+def test_deletes_in_many_files_add_up(tmp_path, definition):
+    found = s3(tmp_path).sql(f"""
+        CREATE TABLE t (id BIGINT, p BIGINT) USING {definition} PARTITIONED BY (p) LOCATION '@/t';
+        INSERT INTO t SELECT id, id % 70 FROM range(350);
+        DELETE FROM t WHERE id % 3 = 0; DELETE FROM t WHERE id % 4 = 0 OR id % 70 = 1;
+        SELECT array_join(sort_array(collect_list(id)), ' ') FROM t""")
+    assert found[-1].split() == [str(i) for i in range(350) if i % 3 and i % 4 and i % 70 != 1]
+
+
+def test_the_rows_of_many_partitions_are_counted(tmp_path):
+    found = s3(tmp_path).sql("""
+        CREATE TABLE t (v INT, p INT, q STRING) USING parquet PARTITIONED BY (p, q) LOCATION '@/t';
+        INSERT INTO t VALUES (1, 1, 'a'), (2, 1, 'a'), (3, 1, 'a'), (4, 1, "it's"), (5, 2, NULL), (6, 2, NULL);
+        ALTER TABLE t ADD PARTITION (p = 3, q = 'a');
+        ANALYZE TABLE t PARTITION (p = 1, q) COMPUTE STATISTICS; DESCRIBE EXTENDED t PARTITION (p = 1, q = 'a');
+        ANALYZE TABLE t PARTITION (p, q) COMPUTE STATISTICS; DESCRIBE EXTENDED t PARTITION (p = 1, q = "it's");
+        DESCRIBE EXTENDED t PARTITION (p = 2, q = NULL); DESCRIBE EXTENDED t PARTITION (p = 3, q = 'a')""")
+    counts = [line.split()[-2] for line in found if line.startswith("Partition Statistics")]
+    assert counts == ["3", "1", "2", "0"]

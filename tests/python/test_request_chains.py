@@ -1,0 +1,20 @@
+"""No statement waits for a request for each of its files. `make request-chains` has all statements and 1,000 files."""
+
+from request_chains import INSERT_ROW_LIMITS, measure_all
+
+FILES = 50
+SAMPLE = ["parquet/overwrite-dynamic", "csv/read", "delta-vectors/restore", "iceberg-v2-deletes/delete"]
+
+
+def exceeded(limits, files, least_requests):
+    found = dict(measure_all(limits, files, len(limits)))
+    assert all(sum(map(len, found[name])) >= least_requests for name in limits)
+    return {name: len(rounds) for name, rounds in found.items() if len(rounds) > limits[name]}
+
+
+def test_a_chain_has_fewer_requests_than_the_table_has_files():
+    assert exceeded(dict.fromkeys(SAMPLE, FILES - 1), FILES, least_requests=FILES) == {}
+
+
+def test_an_insert_of_one_row():
+    assert exceeded(INSERT_ROW_LIMITS, 2, least_requests=2) == {}
