@@ -9,6 +9,7 @@
 
 #define CHECKSUM_AT 24u
 #define ZSTD_LEVEL 1
+#define COMPRESSED_BYTES_MIN 512u /* fewer hardly shrink, and a codec takes longer to start than to read them */
 
 enum { ONE = 1, VALID = 2, DICT = 4, NULLS = 8 };
 
@@ -40,13 +41,10 @@ static uint32_t at(const struct rows *r, uint32_t i) { return r->sel ? r->sel[i]
     } while (0)
 #define PACK(T)                                                                                                     \
     static void pack_##T(struct sc_buf *b, const T *x, uint32_t n) {                                                \
-        T lo = 0, hi = 0;                                                                                           \
-        for (uint32_t i = 0; i < n; i++) {                                                                          \
-            lo = x[i] < lo ? x[i] : lo;                                                                             \
-            hi = x[i] > hi ? x[i] : hi;                                                                             \
-        }                                                                                                           \
-        unsigned w = 1;                                                                                             \
-        while (w < sizeof(T) && (lo < -((sc_i128)1 << (8 * w - 1)) || hi >= (sc_i128)1 << (8 * w - 1))) w *= 2;     \
+        T bits = 0; /* that differ from a value's sign */                                                           \
+        for (uint32_t i = 0; i < n; i++) bits = (T)(bits | (x[i] ^ x[i] >> (8 * sizeof(T) - 1)));                   \
+        const sc_i128 most = bits;                                                                                  \
+        const unsigned w = most >> 63 ? 16 : most >> 31 ? 8 : most >> 15 ? 4 : most >> 7 ? 2 : 1;                   \
         sc_put_u8(b, (uint8_t)w);                                                                                   \
         unsigned char *to = sc_buf_reserve(b, (size_t)n * w);                                                       \
         if (!to) return;                                                                                            \
@@ -245,7 +243,7 @@ static struct sc_error *write_block(struct sc_buf *out, const struct sc_batch *b
     if (raw->failed) return raw->n > SC_BLOCK_MAX / 2 ? too_large() : sc_error_no_memory();
     unsigned char h[SC_BLOCK_HEADER] = {0};
     sc_put_bytes(out, h, sizeof h);
-    SC_TRY(put_body(out, raw, codec, &codec));
+    SC_TRY(put_body(out, raw, raw->n < COMPRESSED_BYTES_MIN ? SC_CODEC_NONE : codec, &codec));
     memcpy(h, magic, 4);
     le(h + 4, out->n - start - SC_BLOCK_HEADER, 4);
     le(h + 8, raw->n, 4);
@@ -257,12 +255,19 @@ static struct sc_error *write_block(struct sc_buf *out, const struct sc_batch *b
     return NULL;
 }
 
-struct sc_error *sc_block_write(struct sc_buf *out, const struct sc_batch *b, enum sc_block_codec codec) {
-    struct sc_buf raw = {.limit = SC_BLOCK_MAX};
+struct sc_error *sc_block_write_using(struct sc_buf *scratch, struct sc_buf *out, const struct sc_batch *b, enum sc_block_codec codec) {
     size_t start = out->n;
-    struct sc_error *e = write_block(out, b, codec, &raw);
+    scratch->n = 0;
+    scratch->limit = SC_BLOCK_MAX;
+    struct sc_error *e = write_block(out, b, codec, scratch);
     if (e) out->n = start;
-    sc_buf_free(&raw);
+    return e;
+}
+
+struct sc_error *sc_block_write(struct sc_buf *out, const struct sc_batch *b, enum sc_block_codec codec) {
+    struct sc_buf scratch = {0};
+    struct sc_error *e = sc_block_write_using(&scratch, out, b, codec);
+    sc_buf_free(&scratch);
     return e;
 }
 

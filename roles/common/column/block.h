@@ -21,6 +21,8 @@ enum sc_block_codec { SC_CODEC_NONE, SC_CODEC_LZ4, SC_CODEC_ZSTD };
 
 /* Appends one block with the selected rows of b. */
 struct sc_error *sc_block_write(struct sc_buf *out, const struct sc_batch *b, enum sc_block_codec codec);
+/* The same for many blocks in turn. `scratch` starts zeroed, and the caller frees it. */
+struct sc_error *sc_block_write_using(struct sc_buf *scratch, struct sc_buf *out, const struct sc_batch *b, enum sc_block_codec codec);
 
 /* Bytes of the whole block that starts at p, known from its header; 0 when n < SC_BLOCK_HEADER or it is no block. */
 size_t sc_block_size(const void *p, size_t n);

@@ -12,6 +12,9 @@
 
 #define WRITE_BYTES ((size_t)256 << 10)
 #define BUFFER_BYTES_MIN ((uint64_t)256 << 10)
+/* So little is in the page cache or read ahead, and new memory costs more than further reads. */
+#define CACHED_BYTES ((uint64_t)512 << 20)
+#define CACHED_BUFFER_BYTES ((uint64_t)4 << 20)
 
 struct input {
     const char *path;
@@ -61,7 +64,7 @@ static struct sc_error *prepare(struct sc_arena *a, struct merger *m) {
         return sc_error_no_memory();
     for (uint32_t i = 0; i < spec->n_inputs; i++)
         SC_TRY(load_index(a, m, i, lengths));
-    m->capacity = SC_MIN(spec->buffer_bytes, m->total);
+    m->capacity = SC_MIN(spec->buffer_bytes, m->total < CACHED_BYTES ? SC_MIN(m->total, CACHED_BUFFER_BYTES) : m->total);
     while (!(m->buffer = sc_arena_alloc(a, (size_t)m->capacity + 1)) && m->capacity > BUFFER_BYTES_MIN)
         m->capacity /= 2;
     SC_TRY_ALLOC(m->buffer);

@@ -45,6 +45,7 @@ struct sc_map_writer {
     uint32_t *pauses;          /* by column: dictionary.h */
     uint64_t next_robin;
     uint64_t checksum;
+    struct sc_buf scratch;     /* of blocks, during a run */
     uint64_t n_rows, *data_bytes; /* written; by partition */
     const char *path;          /* of the data file */
     int fd, runs_fd;
@@ -185,7 +186,7 @@ static struct sc_error *write_partition(struct sc_map_writer *w, struct sc_arena
             if (w->spec.compress && col->phys == SC_P_STR) SC_TRY(sc_shuffle_try_dictionary(heap, &b->cols[c], b->rows, &w->pauses[c], &saved));
         }
         size_t start = buf->n;
-        SC_TRY(sc_block_write(buf, b, w->spec.compress ? SC_CODEC_LZ4 : SC_CODEC_NONE));
+        SC_TRY(sc_block_write_using(&w->scratch, buf, b, w->spec.compress ? SC_CODEC_LZ4 : SC_CODEC_NONE));
         *ret_data_bytes += SC_MAX((uint64_t)b->rows * SC_MAX(w->layout->row_bytes - HEAD, 1u), sc_block_raw_size(buf->p + start) + saved);
         if (w->spec.env->cipher) SC_TRY(sc_cipher_encrypt_block(w->spec.env->cipher, &w->spec.id, buf, start));
         *ret_size += buf->n - start;
@@ -214,6 +215,7 @@ static struct sc_error *write_run(struct sc_map_writer *w, int fd, uint64_t *siz
     }
     if (!e && buf.n) e = sc_file_append(fd, w->path, buf.p, buf.n);
     sc_buf_free(&buf);
+    sc_buf_free(&w->scratch);
     sc_arena_free(&a);
     if (e) return e;
     sc_rows_free(&w->rows);
