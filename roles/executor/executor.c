@@ -284,6 +284,7 @@ static void driver_message(struct sc_link *l, uint32_t type, const void *msg, si
         case SC_MSG_MapOutputs: e = take_places(x, (Sc__MapOutputs *)m); break;
         case SC_MSG_LaunchTasks: e = take_launch(x, (Sc__LaunchTasks *)m); break;
         case SC_MSG_CancelTasks: take_cancel(x, (Sc__CancelTasks *)m); break;
+        case SC_MSG_ResumeTask: sc_executor_take_resume(x, (Sc__ResumeTask *)m); break;
         case SC_MSG_BarrierReply: sc_executor_take_barrier_reply(x, (Sc__BarrierReply *)m); break;
         case SC_MSG_PeekResult: e = sc_executor_take_peek(x, (Sc__PeekResult *)m); break;
         case SC_MSG_SampleStacks: sc_executor_take_sample_request(x, (Sc__SampleStacks *)m); break;
@@ -360,7 +361,7 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     SC_TRY_ALLOC(x);
     x->o = *o;
     x->queue_end = &x->queue;
-    x->threads = calloc((size_t)o->slots + SC_EXPRESS_TASKS, sizeof *x->threads);
+    x->threads = calloc((size_t)2 * o->slots + SC_EXPRESS_TASKS, sizeof *x->threads);
     struct sc_error *e = x->threads ? sc_shard_store_new(o->memory, o->local_dirs, &x->shards) : sc_error_no_memory();
     if (!e && o->memory) e = sc_state_registry_new(o->memory, o->local_dirs, &x->states);
     if (!e) e = new_artifact_store(x);

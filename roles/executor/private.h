@@ -13,6 +13,7 @@
 #include "roles/common/formats/format.h"
 #include "roles/executor/dataset/store.h"
 #include "roles/executor/operators/join/broadcast.h"
+#include "suspension.h"
 
 /* Open files and their footers, which the tasks of one job would otherwise each parse again. */
 struct job_files {
@@ -57,8 +58,9 @@ struct task {
     uint32_t skew_input;
     uint32_t union_branch;     /* as in TaskDescriptor */
     struct sc_cancel cancel;
-    struct sc_cancel fetches;  /* below `cancel`: the task ends only if it has more input to fetch */
+    struct sc_cancel fetches;  /* below `cancel`: it stops only what the task has yet to fetch */
     struct sc_barrier barrier;
+    struct sc_suspension suspension;
     struct sc_result_writer *result; /* while the driver may peek at it; under x->lock */
     const struct sc_storage *storage; /* its plan's, with `cancel` */
     struct sc_usage_account *account; /* NULL: there was no memory for it */
@@ -84,11 +86,11 @@ struct sc_executor {
 
     pthread_mutex_t lock;      /* of all below */
     pthread_cond_t wake;
-    pthread_cond_t answered;   /* a barrier's call */
+    pthread_cond_t answered;   /* a barrier's call, or a suspended task */
     struct task *queue, **queue_end, *running, *done;
     uint32_t n_threads, n_idle, n_running, n_queued;
-    uint32_t n_express;        /* of those that run */
-    pthread_t *threads;        /* o.slots + SC_EXPRESS_TASKS of them at most */
+    uint32_t n_express, n_suspended; /* of those that run */
+    pthread_t *threads;        /* 2 * o.slots + SC_EXPRESS_TASKS of them at most */
     bool had_express;          /* only then are there more threads than slots */
     struct sc_post report;     /* posted while `flushing` */
     bool stopping, flushing;   /* flushing: a call that reports `done` is on its way */

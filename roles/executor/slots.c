@@ -22,6 +22,7 @@ void sc_executor_plan_unref(struct sc_executor *x, struct plan *p) {
 
 void sc_executor_task_free(struct task *t) {
     for (uint32_t i = 0; t->places && i < t->n_places; i++) sc_places_unref(t->places[i]);
+    for (size_t i = 0; i < t->suspension.superseded.n; i++) sc_places_unref(t->suspension.superseded.v[i]);
     if (t->plan) sc_executor_plan_unref(t->x, t->plan);
     sc_account_unref(t->account);
     sc_buf_free(&t->barrier.bytes);
@@ -80,7 +81,7 @@ void sc_executor_enqueue(struct sc_executor *x, struct task *t) {
     if (!t->next) x->queue_end = &t->next;
     x->n_queued++;
     x->had_express |= t->express;
-    uint32_t most = x->o.slots + (x->had_express ? SC_EXPRESS_TASKS : 0);
+    uint32_t most = x->o.slots + (x->had_express ? SC_EXPRESS_TASKS + SC_MIN(x->n_suspended, x->o.slots) : 0);
     if (x->n_queued > x->n_idle && x->n_threads < most && pthread_create(&x->threads[x->n_threads], NULL, slot, x) == 0) x->n_threads++;
     bool served = x->n_threads > 0;
     pthread_cond_signal(&x->wake);

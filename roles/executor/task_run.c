@@ -76,6 +76,23 @@ static struct sc_error *keep_branch(struct task *t, const struct sc_stage **st) 
     return sc_plan_keep_branch(&t->mem, t->union_branch - 1, &copy->root);
 }
 
+struct inputs {
+    struct task *t;
+    struct sc_places **places; /* what it reads of each stage */
+};
+
+static void list_inputs(const struct inputs *in) {
+    const struct task *t = in->t;
+    for (uint32_t i = 0; i < t->n_places; i++) in->places[i] = t->skewed && i == t->skew_input ? t->skewed : t->places[i];
+}
+
+static bool await_inputs(void *arg, const struct sc_lost *lost, const struct sc_error *why) {
+    const struct inputs *in = arg;
+    if (!sc_executor_suspend(in->t, lost, why)) return false;
+    list_inputs(in);
+    return true;
+}
+
 static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, struct sc_task_output *out) {
     const struct sc_executor_options *o = &t->x->o;
     struct sc_shuffle_source *source = NULL;
@@ -88,12 +105,13 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
     SC_TRY(keep_branch(t, &st));
     const struct sc_stage *with_splits;
     SC_TRY(sc_stage_with_splits(&t->mem, st, t->splits, t->n_splits, &with_splits));
-    struct sc_places **places = SC_NEW_N(&t->mem, struct sc_places *, t->n_places);
-    SC_TRY_ALLOC(places);
-    for (uint32_t i = 0; i < t->n_places; i++) places[i] = t->skewed && i == t->skew_input ? t->skewed : t->places[i];
+    struct inputs inputs = {t, SC_NEW_N(&t->mem, struct sc_places *, t->n_places)};
+    SC_TRY_ALLOC(inputs.places);
+    list_inputs(&inputs);
     struct sc_fetch_limits limits = t->plan->fetch;
     limits.stop = &t->fetches;
-    SC_TRY(sc_shuffle_source_new(&o->shuffle, places, t->n_places, limits, &source));
+    SC_TRY(sc_shuffle_source_new(&o->shuffle, inputs.places, t->n_places, limits, &source));
+    if (t->width == 1) sc_shuffle_source_set_recovery(source, await_inputs, &inputs);
     struct sc_task_spec spec = {
         .stage = with_splits ? with_splits : st, .splits = st->gang || with_splits ? NULL : t->splits,
         .n_splits = t->n_splits, .broadcasts = t->plan->broadcasts, .files = st->gang ? NULL : t->plan->files->cache,
@@ -106,21 +124,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
     sc_task_warnings_begin(&warnings);
     struct sc_error *e = sc_task_warnings_end(&warnings, run_with_accumulators(t, &spec), &t->mem, &t->status);
     t->status.committed_nothing = !atomic_load(&may_have_committed);
-    const struct sc_lost *lost = sc_shuffle_source_lost(source);
-    if (e && lost->set) {
-        t->status.lost_stage = lost->stage;
-        t->status.lost_place = lost->unreachable;
-        t->status.lost_maps = SC_NEW(&t->mem, uint32_t);
-        t->status.lost_attempts = SC_NEW(&t->mem, uint32_t);
-        t->status.lost_storage = sc_arena_strdup(&t->mem, lost->storage_id);
-        if (t->status.lost_maps && t->status.lost_attempts && t->status.lost_storage) {
-            t->status.lost_maps[0] = lost->map;
-            t->status.lost_attempts[0] = lost->attempt;
-            t->status.n_lost_maps = t->status.n_lost_attempts = 1;
-        } else {
-            t->status.lost_storage = (char *)protobuf_c_empty_string;
-        }
-    }
+    if (e) sc_executor_describe_loss(t, sc_shuffle_source_lost(source), &t->status);
     sc_shuffle_source_add_metrics(source, &t->metrics);
     sc_shuffle_source_free(source);
     if (!e) e = report_figures(t, metrics, n_metrics);

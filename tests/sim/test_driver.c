@@ -217,6 +217,7 @@ static void finish(struct run *r, struct sc_error *e) {
     while (*at != t) at = &(*at)->next;
     *at = t->next;
     x->n_running--;
+    x->n_express -= t->express;
     t->next = x->done;
     x->done = t;
     if (!x->flushing) sim_after(r->b->x->node, 0, report, r->b);
@@ -295,6 +296,49 @@ static void commit(void *arg) {
 }
 
 static void next_input(struct run *r);
+static void note_input(void *arg, const struct sc_plan *read);
+
+static uint32_t tasks_resumed; /* over all seeds */
+
+/* A real task goes on at the map that it has missed, but here a merged output does not tell its maps apart. */
+static void await_resume(void *arg) {
+    struct run *r = arg;
+    struct task *t = r->t;
+    if (t->suspension.phase == SC_SUSPENSION_SENT && !sc_cancelled(&t->cancel)) {
+        sim_after(r->b->x->node, 50, await_resume, r);
+        return;
+    }
+    struct sc_error *why = sc_error_from_proto(t->status.error);
+    const bool is_resumed = t->suspension.phase == SC_SUSPENSION_RESUMED;
+    t->suspension.phase = SC_SUSPENSION_NONE;
+    t->status.error = NULL;
+    if (!is_resumed) {
+        finish(r, why);
+        return;
+    }
+    sc_error_free(why);
+    tasks_resumed++;
+    t->status.n_lost_maps = t->status.n_lost_attempts = 0;
+    *r = (struct run){r->began, t, r->b};
+    sim_plan_reads(t->plan->stage->root, note_input, r);
+    next_input(r);
+}
+
+static void suspend(struct run *r, struct sc_error *why) {
+    struct task *t = r->t;
+    Sc__TaskStatus *list = &t->status;
+    Sc__StatusUpdate m = SC__STATUS_UPDATE__INIT;
+    if (sc_cancelled(&t->cancel) || !r->b->e->driver || t->width > 1) {
+        finish(r, why);
+        return;
+    }
+    t->status.error = sc_error_to_proto(&t->mem, why);
+    sc_error_free(why);
+    t->suspension.phase = SC_SUSPENSION_SENT;
+    m.epoch = r->b->e->o.epoch, m.tasks = &list, m.n_tasks = 1;
+    (void)sc_msg_send(r->b->e->driver, SC_MSG_StatusUpdate, &m.base);
+    await_resume(r);
+}
 
 /* As roles/executor/shuffle/reader.c and task_run.c tell what was lost. */
 static void on_input(void *arg, const struct output *o, struct sc_error *why) {
@@ -310,7 +354,7 @@ static void on_input(void *arg, const struct output *o, struct sc_error *why) {
         t->status.lost_storage = sc_arena_strdup(&t->mem, p->v[r->place].storage_id);
     }
     if (why) {
-        finish(r, why);
+        suspend(r, why);
         return;
     }
     uint32_t n = r->in[r->at].whole ? 1 : t->n_partitions;
@@ -373,8 +417,9 @@ static void start_task(struct body *b, struct task *t) {
 
 static void pump(struct body *b) {
     struct sc_executor *x = b->e;
-    while (x->queue && x->n_running < x->o.slots) {
+    while (x->queue && (x->queue->express || x->n_running - x->n_express < x->o.slots)) {
         struct task *t = x->queue;
+        x->n_express += t->express;
         if (!(x->queue = t->next)) x->queue_end = &x->queue;
         x->n_queued--;
         t->next = x->running;
@@ -394,9 +439,10 @@ static uint32_t slots_wanted(const struct task *t) {
 
 void sc_executor_enqueue(struct sc_executor *x, struct task *t) {
     struct body *b = x->o.arg;
-    t->next = NULL;
-    *x->queue_end = t;
-    x->queue_end = &t->next;
+    struct task **at = t->express ? &x->queue : x->queue_end;
+    t->next = *at;
+    *at = t;
+    if (!t->next) x->queue_end = &t->next;
     x->n_queued++;
     uint32_t wanted = slots_wanted(x->queue) + slots_wanted(x->running);
     if (wanted > x->o.slots * 64) sim_fail(world_at(b)->s, "executor %" PRIu32 " has %" PRIu32 " slots and work for %" PRIu32, x->o.id, x->o.slots, wanted);
@@ -412,6 +458,7 @@ void sc_executor_plan_unref(struct sc_executor *x, struct plan *p) {
 
 void sc_executor_task_free(struct task *t) {
     for (uint32_t i = 0; t->places && i < t->n_places; i++) sc_places_unref(t->places[i]);
+    for (size_t i = 0; i < t->suspension.superseded.n; i++) sc_places_unref(t->suspension.superseded.v[i]);
     if (t->plan) sc_executor_plan_unref(t->x, t->plan);
     sc_arena_free(&t->mem);
     free(t);
@@ -849,7 +896,7 @@ static void every_job_ends_right_or_with_a_reason_whatever_crashes(void **state)
     bool ok = sim_seeds(500, live_through_faults);
     print_message("%" PRIu32 " jobs gave the right rows, %" PRIu32 " failed with a reason\n", jobs_right, jobs_failed);
     assert_true(ok);
-    assert_true(outputs_merged || getenv("SC_SIM_SEED"));
+    assert_true((outputs_merged && tasks_resumed) || getenv("SC_SIM_SEED"));
     assert_true(jobs_failed <= 5 + jobs_right / 50); /* a reason is not an excuse */
 }
 

@@ -13,6 +13,7 @@ enum { INLINE_ALL = 64 << 20, INLINE_MIN = 4 << 10, INLINE_MAX = 1 << 20 }; /* b
 static uint32_t depth(const struct sc_sched *s, const struct stage *st) {
     if (s->limits.fair.is_on) return 1; /* a queue would keep the slot from other jobs */
     if (s->forbids_queues) return 1; /* an executor would run them in slots that are taken or reserved */
+    if (st->was_read) return 1; /* the task before it may be waiting for it */
     if (st->plan->gang || st->dataset || !st->n_ran) return 1; /* splits of a dataset may carry its rows */
     uint64_t more = QUEUE_MS * st->n_ran / SC_MAX(st->ran_ms, (uint64_t)1), share = (st->n_tasks - st->n_done - st->n_on) / (2 * SC_MAX(s->counts.slots, 1u));
     return 1 + (uint32_t)SC_MIN(SC_MIN(more, share), (uint64_t)QUEUE_MAX - 1);
@@ -93,8 +94,7 @@ static bool widen(struct sc_arena *a, void **v, size_t *n, size_t *cap, uint32_t
     return true;
 }
 
-/* What an executor must know before it can run a task of the stage: the plan, and where its inputs lie. */
-static bool prepare(struct sc_sched *s, struct job *j, struct stage *st, uint32_t exec) {
+bool sc_sched_prepare(struct sc_sched *s, struct job *j, struct stage *st, uint32_t exec) {
     for (uint32_t i = 0; i < st->n_inputs; i++) {
         struct stage *in = &j->stages[st->inputs[i]];
         uint32_t *known = BY_EXECUTOR(&j->mem, &in->places_sent, exec);
@@ -196,7 +196,7 @@ static bool start_attempt(struct sc_sched *s, sc_ms now, struct round *to, struc
         to->repeating = j;
         return false;
     }
-    if (!prepare(s, j, st, x)) return false;
+    if (!sc_sched_prepare(s, j, st, x)) return false;
     struct executor *e = &s->execs.v[x];
     Sc__TaskDescriptor *d = SC_NEW(&to->mem, Sc__TaskDescriptor);
     struct task next = *t;
@@ -205,7 +205,7 @@ static bool start_attempt(struct sc_sched *s, sc_ms now, struct round *to, struc
     next.executor = x;
     next.slots = express ? 0 : st->plan->gang ? e->slots - e->busy : SC_MIN(st->cpus, e->slots);
     next.label = (struct attempt_label){s->next_attempt, next.slots, next.rival.is_on};
-    next.started = now;
+    next.started = next.informed = now;
     next.state = TASK_ON;
     struct task was = *t;
     *t = next;
@@ -230,7 +230,8 @@ static bool place_task(struct sc_sched *s, sc_ms now, struct round *to, struct j
     const struct task *t = &st->tasks[index];
     uint32_t x = to->is_reserved ? SC_NO_EXECUTOR : choose(s, st, t, j->is_small && !st->n_on ? 1 : each);
     bool express = x == SC_NO_EXECUTOR;
-    if (express && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_express(s, j, t);
+    if (express && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_lender(s, st, t);
+    if (x == SC_NO_EXECUTOR && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_express(s, j, t);
     if (x == SC_NO_EXECUTOR) return false;
     if (start_attempt(s, now, to, j, st, index, x, express)) return true;
     to->starved = j;
@@ -323,6 +324,7 @@ static struct sc_error *start_stage(struct sc_sched *s, sc_ms now, struct job *j
     st->state = STAGE_RUNNING;
     st->scan_from = 0;
     sc_sched_emit_stage_start(s, now, j, st);
+    sc_sched_resume_stage(s, j, st);
     return NULL;
 }
 
@@ -367,12 +369,18 @@ static void send_launches(struct sc_sched *s, struct round *round) {
     sc_arena_free(&round->mem);
 }
 
+/* These are the job's own, whoever's turn it is. */
+static void fill_lent_slots(struct sc_sched *s, sc_ms now, struct round *round, struct job *j) {
+    for (struct stage *st = j->stages; st < j->stages + j->n_stages; st++)
+        if (st->state == STAGE_RUNNING && st->was_read) fill(s, now, round, j, st);
+}
+
 /* One task at a time, since each changes whose turn it is. */
 static void assign_fairly(struct sc_sched *s, sc_ms now, struct round *round) {
     bool room = true;
     for (struct job *j = s->jobs, *next; j; j = next) {
         next = j->next;
-        if (!j->ended) start_stages(s, now, j);
+        if (!j->ended && start_stages(s, now, j) && sc_sched_has_suspended(j)) fill_lent_slots(s, now, round, j);
     }
     sc_sched_count_usage(s);
     for (struct job *j; (j = sc_sched_next_in_line(s, room));) {
@@ -388,7 +396,8 @@ static void assign_in_order(struct sc_sched *s, sc_ms now, struct round *round) 
     bool room = true;
     for (struct job *j = s->jobs, *next; j; j = next) {
         next = j->next;
-        if (j->ended || !(room || j->is_small) || !start_stages(s, now, j)) continue;
+        if (j->ended || !(room || j->is_small || sc_sched_has_suspended(j)) || !start_stages(s, now, j)) continue;
+        if (sc_sched_has_suspended(j)) fill_lent_slots(s, now, round, j);
         for (uint32_t i = 0; i < j->n_stages && (room || j->is_small); i++)
             if (j->stages[i].state == STAGE_RUNNING) room &= fill(s, now, round, j, &j->stages[i]);
     }
@@ -460,5 +469,6 @@ void sc_sched_tick(struct sc_sched *s, sc_ms now) {
     for (struct job *j = s->jobs; j && idle; j = j->next)
         for (uint32_t i = 0; i < j->n_stages && !j->ended; i++) recall(s, now, j, &j->stages[i], idle);
     sc_sched_assign(s, now);
+    for (struct job *j = s->jobs; j; j = j->next) sc_sched_watch_suspended(s, j);
     sc_sched_speculate(s, now);
 }

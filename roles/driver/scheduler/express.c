@@ -41,7 +41,7 @@ uint32_t sc_sched_choose_express(const struct sc_sched *s, const struct job *j, 
     const uint32_t holder = t->affinity.waits ? sc_sched_preferred(s, t) : SC_NO_EXECUTOR;
     for (uint32_t i = 0; i < s->execs.n; i++) {
         const struct executor *e = &s->execs.v[i];
-        if (!e->up || e->is_draining || e->express == SC_EXPRESS_TASKS ||
+        if (!e->up || e->is_draining || e->express >= SC_EXPRESS_TASKS ||
             s->places.v[e->place].state != SC_STORAGE_ALIVE)
             continue;
         if (holder != SC_NO_EXECUTOR && i != holder)

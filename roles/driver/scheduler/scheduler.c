@@ -193,6 +193,7 @@ struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_
 
 void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t) {
     if (t->state != TASK_ON) return;
+    sc_sched_end_suspension(s, st, t);
     s->execs.v[t->executor].busy -= t->slots;
     s->execs.v[t->executor].express -= !t->slots;
     sc_sched_refresh(s, t->executor);

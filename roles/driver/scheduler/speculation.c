@@ -6,7 +6,7 @@ void sc_sched_swap_attempts(struct task *t) {
     const struct rival was = {t->rival.is_on, t->attempt, t->executor, t->started, t->label};
     t->attempt = t->rival.attempt;
     t->executor = t->rival.executor;
-    t->started = t->rival.started;
+    t->started = t->informed = t->rival.started;
     t->label = t->rival.label;
     t->rival = was;
 }

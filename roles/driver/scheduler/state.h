@@ -75,6 +75,8 @@ struct task {
     uint32_t part_from, part_to;
     struct skew_piece piece;
     sc_ms started;
+    sc_ms informed;    /* when it was last told where its inputs lie */
+    bool is_suspended; /* TASK_ON: it waits for lost input */
     uint32_t place;    /* TASK_DONE: index of the storage that has its output; SC_NO_PLACE: it came with the status, or is empty */
     struct merged_output merged;
     uint32_t merging;  /* the attempt of the last merge that it was given to; 0: none */
@@ -144,6 +146,7 @@ struct stage {
     bool wrote;           /* there may be files of it */
     bool was_read;        /* later stages may have work that rests on its output */
     uint32_t n_tasks, n_done, n_on;
+    uint32_t n_suspended; /* of those that are on; none while it is STAGE_RUNNING */
     uint32_t scan_from;   /* no pending task below this one */
     uint64_t n_ran, ran_ms; /* tasks that have ended, and how long they took */
     struct task *tasks;
@@ -225,6 +228,7 @@ struct id_set { /* from malloc */
 struct executor { /* an entry that is not up is used again */
     uint32_t id, slots, busy;
     uint32_t express; /* tasks that run beyond the slots */
+    uint32_t suspended; /* tasks, each of which lends its slot to an express one */
     uint32_t merges;  /* that it is asked for */
     bool up;
     uint32_t place; /* storage */
@@ -291,6 +295,17 @@ static inline uint32_t sc_sched_output_attempt(const struct task *t) { return t-
 static inline bool sc_sched_names_output(const struct stage *st, const struct task *t) {
     return t->state == TASK_DONE && t->place != SC_NO_PLACE && (!t->merged.attempt || st->tasks + t->merged.map == t);
 }
+
+/* suspension.c */
+/* A task that is on asks to wait for its input. `is_curable`: what it misses is being computed again, or lies elsewhere by now. */
+void sc_sched_suspend(struct sc_sched *s, struct job *j, struct stage *st, struct task *t, bool is_curable);
+void sc_sched_end_suspension(struct sc_sched *s, struct stage *st, struct task *t); /* if it has one; sends nothing */
+void sc_sched_resume_stage(struct sc_sched *s, struct job *j, struct stage *st);
+bool sc_sched_has_suspended(const struct job *j);
+/* For a task that has found no free slot: an executor where it may borrow one, or SC_NO_EXECUTOR. */
+uint32_t sc_sched_choose_lender(const struct sc_sched *s, const struct stage *st, const struct task *t);
+bool sc_sched_free_suspended_memory(struct sc_sched *s, uint32_t executor); /* ends its suspended tasks; false: it has none */
+void sc_sched_watch_suspended(struct sc_sched *s, struct job *j); /* after a round: ends them if nothing is being computed for them */
 
 /* merges.c */
 void sc_sched_offer_for_merging(struct sc_sched *s, struct job *j, struct stage *st, const struct task *t); /* it has finished */
@@ -382,6 +397,8 @@ bool sc_sched_stands_for(const struct executor *e, uint32_t id); /* it has the s
 /* assign.c: starts stages that can start and fills free slots. Every event ends with it. */
 void sc_sched_assign(struct sc_sched *s, sc_ms now);
 
+/* Sends what an executor must know to run a task of the stage: the plan, and where its inputs lie. False: out of memory. */
+bool sc_sched_prepare(struct sc_sched *s, struct job *j, struct stage *st, uint32_t executor);
 /* Starts a second attempt of a running task in a free slot of this executor, unless out of memory. */
 void sc_sched_launch_rival(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, uint32_t index, uint32_t executor);
 /* Cancels the attempt of a task that is TASK_ON, and unplaces it. */
@@ -460,7 +477,7 @@ void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error 
 void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t); /* a task that is TASK_ON gives its slots back; a rival goes on in its place */
 /* All tasks of the stage that run go back to the queue, and their executors are told to stop them. */
 void sc_sched_stop_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const char *reason);
-/* Executors stop its tasks that have input left to fetch, and report them. The others go on. */
+/* Its tasks that have input left to fetch stop that, and ask to be suspended. The others go on. */
 void sc_sched_stop_fetches(struct sc_sched *s, struct job *j, const struct stage *st, const char *reason);
 uint32_t sc_sched_find_place(const struct sc_sched *s, const char *storage_id); /* UINT32_MAX: unknown */
 struct stage *sc_sched_stage_by_wire(struct sc_sched *s, uint32_t wire, struct job **ret_job);

@@ -114,18 +114,37 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     if (st->n_done == st->n_tasks) finish_stage(s, now, j, st);
 }
 
-/* A block that the task needed is gone: not the task's fault. What was made again in the meantime, or is served at another address
- * since the task began, is not lost: the next attempt knows where it is. False: no such block was ever made. */
-static bool fetch_failed(struct sc_sched *s, sc_ms now, struct job *j, sc_ms began, uint32_t from, const struct sc_error *e, const Sc__TaskStatus *u) {
+/* The stage of the block that a task could not read; NULL: no such block was ever made. */
+static struct stage *lost_stage(struct sc_sched *s, const struct job *j, const Sc__TaskStatus *u) {
     struct job *owner = NULL;
-    struct stage *in = sc_sched_stage_by_wire(s, u->lost_stage, &owner);
-    uint32_t map = u->lost_maps[0], place = sc_sched_find_place(s, u->lost_storage);
-    if (!in || owner != j || map >= in->n_tasks || place == SC_NO_PLACE || !u->n_lost_attempts) return false;
-    const struct task *t = &in->tasks[map];
-    if (t->state != TASK_DONE || sc_sched_output_attempt(t) != u->lost_attempts[0] || s->places.v[place].moved > began) return true;
-    if (s->places.v[place].vacated && t->place != place) return true; /* it was handed over */
-    if (!u->lost_place || sc_sched_judge_link(s, now, from, place, e)) sc_sched_lose_map(s, now, j, in, map, u->lost_place);
-    return true;
+    struct stage *in = u->n_lost_maps && u->n_lost_attempts ? sc_sched_stage_by_wire(s, u->lost_stage, &owner) : NULL;
+    return in && owner == j && u->lost_maps[0] < in->n_tasks && sc_sched_find_place(s, u->lost_storage) != SC_NO_PLACE ? in : NULL;
+}
+
+/* What was made again in the meantime, or is served at another address since the task was informed, is not lost. */
+static bool is_still_expected(const struct sc_sched *s, const struct stage *in, sc_ms informed, const Sc__TaskStatus *u) {
+    const struct task *t = &in->tasks[u->lost_maps[0]];
+    const uint32_t place = sc_sched_find_place(s, u->lost_storage);
+    if (t->state != TASK_DONE || sc_sched_output_attempt(t) != u->lost_attempts[0] || s->places.v[place].moved > informed) return false;
+    return !s->places.v[place].vacated || t->place == place; /* else it was handed over */
+}
+
+/* A block that the task needed is gone: not the task's fault. False: no such block was ever made. */
+static bool fetch_failed(struct sc_sched *s, sc_ms now, struct job *j, sc_ms informed, uint32_t from, const struct sc_error *e, const Sc__TaskStatus *u) {
+    struct stage *in = lost_stage(s, j, u);
+    if (in && is_still_expected(s, in, informed, u) && (!u->lost_place || sc_sched_judge_link(s, now, from, sc_sched_find_place(s, u->lost_storage), e)))
+        sc_sched_lose_map(s, now, j, in, u->lost_maps[0], u->lost_place);
+    return in != NULL;
+}
+
+/* The task misses some input, or was told to stop fetching, and asks to wait. */
+static void interrupted(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t, const Sc__TaskStatus *u) {
+    struct sc_error *e = sc_error_from_proto(u->error);
+    bool is_curable = !u->n_lost_maps;
+    if (u->n_lost_maps && e && fetch_failed(s, now, j, t->informed, s->execs.v[t->executor].place, e, u))
+        is_curable = !is_still_expected(s, lost_stage(s, j, u), t->informed, u);
+    sc_error_free(e);
+    if (!j->ended && t->state == TASK_ON && t->attempt == u->attempt) sc_sched_suspend(s, j, st, t, is_curable);
 }
 
 /* It says nothing of the executor. A task may have many partitions, each of which would be a task in Spark, so its count starts again when
@@ -142,7 +161,7 @@ static bool retries_exception(const struct sc_sched *s, struct task *t, const st
 static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, struct task *t, const Sc__TaskStatus *u) {
     struct sc_error *e = sc_error_from_proto(u->error);
     const uint32_t executor = t->executor, place = s->execs.v[executor].place;
-    const sc_ms began = t->started;
+    const sc_ms informed = t->informed;
     const bool may_recover = sc_sched_judge_disk(s, now, place, e) && (!is_final(e) || is_python_worker_failure(e));
     sc_sched_emit_task_end(s, now, j, st, t, u, e);
     sc_sched_unplace(s, st, t);
@@ -153,8 +172,12 @@ static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *s
         sc_sched_end(s, now, j, e);
         return;
     }
-    if (e->cls == SC_E_FETCH_FAILED && u->n_lost_maps && fetch_failed(s, now, j, began, place, e, u)) {
+    if (e->cls == SC_E_FETCH_FAILED && u->n_lost_maps && fetch_failed(s, now, j, informed, place, e, u)) {
         if (t->pin.scan && s->places.v[place].is_isolated) sc_sched_give_up_shards(s, now, place);
+        sc_error_free(e);
+        return;
+    }
+    if (e->cls == SC_E_MEMORY_LIMIT && sc_sched_free_suspended_memory(s, executor)) {
         sc_error_free(e);
         return;
     }
@@ -199,6 +222,10 @@ void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc_
         struct task *t = &st->tasks[u->task];
         if (t->rival.is_on && t->rival.attempt == u->attempt) sc_sched_swap_attempts(t);
         if (t->state != TASK_ON || t->attempt != u->attempt || s->execs.v[t->executor].id != executor) continue; /* an older attempt */
+        if (u->state == SC__TASK_STATE__TASK_RUNNING) {
+            interrupted(s, now, j, st, t, u);
+            continue;
+        }
         st->n_ran++;
         st->ran_ms += SC_MIN(u->run_ms, (uint64_t)UINT32_MAX);
         if (u->state == SC__TASK_STATE__TASK_FINISHED)

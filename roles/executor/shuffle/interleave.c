@@ -32,6 +32,10 @@ struct sc_error *sc_interleaver_new(const struct sc_places *places, struct sc_sh
     return NULL;
 }
 
+uint32_t sc_interleaver_failed_at(const struct sc_interleaver *il) {
+    return SC_MAX(il->places->v[il->n_taken - 1].map, il->places->map_from);
+}
+
 static void free_held(struct held *h) {
     if (h) {
         struct sc_arena arena = h->arena;

@@ -15,6 +15,8 @@ struct sc_error *sc_interleaver_new(const struct sc_places *places, struct sc_sh
  * output that it is from, or that has failed. Not to be called after an error. */
 struct sc_error *sc_interleaver_next(struct sc_interleaver *il, struct sc_segment *segment, uint32_t *ret_at,
                                      bool *ret_has_ended);
+/* After an error: all maps below this one have been given whole, and nothing of any other. */
+uint32_t sc_interleaver_failed_at(const struct sc_interleaver *il);
 void sc_interleaver_free(struct sc_interleaver *il); /* NULL is fine */
 
 #endif

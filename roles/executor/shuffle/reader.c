@@ -9,6 +9,8 @@ struct sc_shuffle_source {
     struct sc_places *const *places;
     uint32_t n_places;
     struct sc_fetch_limits limits;
+    sc_input_recovery *recover;
+    void *recover_arg;
     pthread_mutex_t lock; /* of lost */
     struct sc_lost lost;
     _Atomic uint64_t local_bytes, remote_bytes;
@@ -16,7 +18,9 @@ struct sc_shuffle_source {
 
 struct sc_block_reader {
     struct sc_shuffle_source *source;
+    uint32_t stage, first, count;
     const struct sc_places *places;
+    struct sc_arena slices;    /* of places, after a recovery */
     struct sc_shuffle_prefetch *prefetch;
     struct sc_interleaver *order; /* NULL: nothing is left */
     const struct sc_place *at; /* whose output is being read; NULL before the first */
@@ -45,6 +49,37 @@ static struct sc_error *lost(struct sc_block_reader *r, struct sc_error *why) {
     return e;
 }
 
+static struct sc_error *start_reading(struct sc_block_reader *r) {
+    const struct sc_prefetch_spec spec = {r->source->env, r->places, r->first, r->count, r->source->limits, r->segment.cancel};
+    SC_TRY(sc_prefetch_new(&spec, &r->prefetch));
+    return sc_interleaver_new(r->places, r->prefetch, &r->order);
+}
+
+static void stop_reading(struct sc_block_reader *r) {
+    sc_segment_borrow(&r->segment, NULL, 0);
+    sc_interleaver_free(r->order);
+    sc_prefetch_free(r->prefetch);
+    r->order = NULL;
+    r->prefetch = NULL;
+    r->at = NULL;
+}
+
+/* The next output could not be had. Owns why. */
+static struct sc_error *recover(struct sc_block_reader *r, struct sc_error *why) {
+    struct sc_shuffle_source *s = r->source;
+    const uint32_t from = sc_interleaver_failed_at(r->order);
+    const bool is_curable = why->cls == SC_E_FETCH_FAILED || (why->cls == SC_E_CANCELLED && !sc_cancelled(r->segment.cancel));
+    why = lost(r, why);
+    stop_reading(r);
+    if (!is_curable || !s->recover || !s->recover(s->recover_arg, &s->lost, why)) return why;
+    sc_error_free(why);
+    s->lost = (struct sc_lost){0};
+    const struct sc_places *all = s->places[r->stage];
+    sc_arena_reset(&r->slices);
+    SC_TRY_ALLOC(r->places = sc_places_slice(&r->slices, all, from, all->map_to ? all->map_to : all->n_maps));
+    return start_reading(r);
+}
+
 static struct sc_error *reader_open(struct sc_block_source *b, uint32_t stage, uint32_t first, uint32_t count,
                                     const struct sc_cancel *cancel, struct sc_block_reader **ret) {
     struct sc_shuffle_source *s = SC_CONTAINER_OF(b, struct sc_shuffle_source, blocks);
@@ -57,9 +92,10 @@ static struct sc_error *reader_open(struct sc_block_source *b, uint32_t stage, u
     sc_segment_init(&r->segment, s->env, cancel);
     *ret = r;
     if (first >= r->places->partitions || !count) return NULL; /* another input has more partitions */
-    const struct sc_prefetch_spec spec = {s->env, r->places, first, SC_MIN(count, r->places->partitions - first), s->limits, cancel};
-    SC_TRY(sc_prefetch_new(&spec, &r->prefetch));
-    return sc_interleaver_new(r->places, r->prefetch, &r->order);
+    r->stage = stage;
+    r->first = first;
+    r->count = SC_MIN(count, r->places->partitions - first);
+    return start_reading(r);
 }
 
 static struct sc_error *reader_next(struct sc_block_reader *r, const void **ret, size_t *ret_n) {
@@ -75,21 +111,21 @@ static struct sc_error *reader_next(struct sc_block_reader *r, const void **ret,
         uint32_t at = 0;
         bool has_ended;
         struct sc_error *e = sc_interleaver_next(r->order, &r->segment, &at, &has_ended);
-        if (e || has_ended) {
-            sc_interleaver_free(r->order);
-            r->order = NULL;
+        if (has_ended) {
+            stop_reading(r);
+            return NULL;
         }
-        r->at = has_ended ? NULL : &r->places->v[at];
-        if (e || has_ended) return e ? lost(r, e) : NULL;
+        r->at = &r->places->v[at];
         r->is_remote = sc_prefetch_is_remote(r->prefetch, at);
+        if (e) SC_TRY(recover(r, e));
     }
 }
 
 static void reader_close(struct sc_block_reader *r) {
     if (!r) return;
+    stop_reading(r);
     sc_segment_free(&r->segment);
-    sc_interleaver_free(r->order);
-    sc_prefetch_free(r->prefetch);
+    sc_arena_free(&r->slices);
     free(r);
 }
 
@@ -105,6 +141,11 @@ struct sc_error *sc_shuffle_source_new(const struct sc_shuffle_env *env, struct 
     pthread_mutex_init(&s->lock, NULL);
     *ret = s;
     return NULL;
+}
+
+void sc_shuffle_source_set_recovery(struct sc_shuffle_source *s, sc_input_recovery *fn, void *arg) {
+    s->recover = fn;
+    s->recover_arg = arg;
 }
 
 struct sc_block_source *sc_shuffle_source_blocks(struct sc_shuffle_source *s) { return &s->blocks; }

@@ -96,6 +96,10 @@ struct sc_fetch_limits {
 struct sc_shuffle_source;
 struct sc_error *sc_shuffle_source_new(const struct sc_shuffle_env *env, struct sc_places *const *places, uint32_t n,
                                        struct sc_fetch_limits limits, struct sc_shuffle_source **ret);
+/* Called by a reader that cannot get its next output, or whose fetches were stopped; then `lost` is not set. True: `places` has new
+ * entries, with which the reader goes on at that map. The old ones must last as long as the source. */
+typedef bool sc_input_recovery(void *arg, const struct sc_lost *lost, const struct sc_error *why);
+void sc_shuffle_source_set_recovery(struct sc_shuffle_source *s, sc_input_recovery *recover, void *arg); /* if one thread reads */
 struct sc_block_source *sc_shuffle_source_blocks(struct sc_shuffle_source *s);
 const struct sc_lost *sc_shuffle_source_lost(const struct sc_shuffle_source *s);
 void sc_shuffle_source_add_metrics(const struct sc_shuffle_source *s, struct sc_task_metrics *to);
