@@ -98,6 +98,12 @@ static void on_release(struct sc_master *m, struct app *a, const Sc__ReleaseExec
         struct executor *e = executor_find(a, r->executor_ids[i]);
         if (e && e->phase < EXECUTOR_ENDING) executor_kill(m, a, e, "released by the driver");
     }
+    for (const struct worker *w = m->workers; w && r->started_on[0]; w = w->next) {
+        if (strcmp(w->id, r->started_on) != 0) continue;
+        note_start(m, a, w, false);
+        a->failures = 0;
+        a->not_before = 0;
+    }
     m->dirty = true;
 }
 

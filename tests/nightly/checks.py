@@ -47,7 +47,8 @@ def all_checks(seed):
         yield make(f"fuzz-{group[0]}-to-{group[-1]}", "fuzz", f"FUZZ={' '.join(group)}")
     for part in "files", "delta", "iceberg", "catalogs":
         yield make(f"sweep-{part}", "sweep", f"ONLY={part}", f"SWEEP_SECONDS={RANDOM_SECONDS}", f"SEED={seed}")
-    yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds", "bench-width"])
+    yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds", "bench-width", "bench-shuffle"])
+    yield make("losses", "test", "ONLY=python/test_losses", "SC_LOSSES=all")
     yield make("sim", "sim", "SEEDS=1000")
     yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")
     for name in "connect", "connect-cluster", "delta", "iceberg", "applications":

@@ -24,7 +24,6 @@ from support.ports import reserved_port
 
 IS_FULL = os.environ.get("SC_LOSSES") == "all"
 EXECUTORS, KILLS = 8, 10
-FEWEST_EXECUTORS = 4  # replacements come after longer and longer pauses
 FILES, ROWS = 64, 3_200_000 if IS_FULL else 640_000
 KEYS = ROWS // 2
 MOST_REPEATED = 1.5  # times what was lost
@@ -33,11 +32,14 @@ SETTINGS = {
     "spark.eventLog.enabled": "true",
     "spark.eventLog.compress": "false",
     "spark.eventLog.rolling.enabled": "false",
-    "spark.shuffle.readHostLocalDisk": "false",
-    "spark.sql.adaptive.enabled": "false",
     "spark.sql.autoBroadcastJoinThreshold": -1,
     "spark.sql.files.maxPartitionBytes": "1k",
-    "spark.sql.shuffle.partitions": FILES,
+}
+FIXED = {"spark.shuffle.readHostLocalDisk": "false", "spark.sql.adaptive.enabled": "false"}
+LAYOUTS = {
+    "many-tasks": FIXED | {"spark.sql.shuffle.partitions": FILES},
+    "few-tasks": FIXED | {"spark.sql.shuffle.partitions": 2 * EXECUTORS},
+    "adaptive": {},
 }
 
 # ---- the jobs: each prepares `path`, and returns what runs it, what it has written, and what that should be ----
@@ -158,15 +160,15 @@ class Cluster:
                 victim = victims.choice(sorted(self.active()))
                 self.signal(signal.SIGKILL, [victim])
                 until("the loss to be noticed", lambda v=victim: v not in self.active(), 0.002)
-                until("replacements", lambda: len(self.active()) >= FEWEST_EXECUTORS, 0.002)
+                until("the replacement", lambda: len(self.active()) == EXECUTORS, 0.002)
         finally:
             self.signal(signal.SIGCONT)
 
 
 @contextlib.contextmanager
-def started(directory):
+def started(directory, layout="many-tasks"):
     port = reserved_port()
-    conf = SETTINGS | {"spark.ui.port": port, "spark.eventLog.dir": directory}
+    conf = SETTINGS | LAYOUTS[layout] | {"spark.ui.port": port, "spark.eventLog.dir": directory}
     options = [f"--conf={key}={value}" for key, value in conf.items()]
     with connect_server("--master", f"local-cluster[{EXECUTORS},1,512]", *options) as server:
         cluster = Cluster(server, port)
@@ -229,9 +231,10 @@ class Work:
 @pytest.mark.parametrize(
     "job", [group_by, drop_duplicates, repartition, delta_merge, iceberg_merge] if IS_FULL else [drop_duplicates]
 )
-def test_little_more_is_repeated_than_was_lost(job, tmp_path):
+@pytest.mark.parametrize("layout", LAYOUTS if IS_FULL else ["many-tasks"])
+def test_little_more_is_repeated_than_was_lost(job, layout, tmp_path):
     (logs := tmp_path / "events").mkdir()
-    with started(logs) as cluster, ThreadPoolExecutor(1) as pool:
+    with started(logs, layout) as cluster, ThreadPoolExecutor(1) as pool:
         spark = cluster.app.spark
         undisturbed, _, _ = job(spark, tmp_path / "undisturbed")
         run, written, expected = job(spark, tmp_path / "disturbed")
@@ -248,7 +251,7 @@ def test_little_more_is_repeated_than_was_lost(job, tmp_path):
     (log,) = logs.iterdir()
     work = Work([json.loads(line) for line in log.read_text().splitlines()], jobs)
     figures = (
-        f"{job.__name__}: {len(work.tasks)} tasks; lost {work.lost} ({work.lost_running} running); repeated "
+        f"{job.__name__}, {layout}: {len(work.tasks)} tasks; lost {work.lost} ({work.lost_running} running); repeated "
         f"{work.repeated} ({work.stopped} stopped and {work.failed} failed on other executors)"
     )
     print(figures)

@@ -23,6 +23,7 @@ struct pool {
     struct sc_shuffle_cleanup cleanup;
     struct launched *first; /* the newest first */
     uint32_t streak;        /* of failures */
+    uint64_t tasks_done;    /* at the last of them */
     sc_ms last_failure, resume;
     sc_ms *failures; /* when those that count happened, oldest first */
     size_t n_failures;
@@ -103,10 +104,12 @@ static void reconcile(struct pool *p) {
 
 /* ---- failures ---- */
 
-static void back_off(struct pool *p) {
+static void back_off(struct pool *p, bool had_started) {
     const sc_ms now = p->roster->now.ms;
-    if (now - p->last_failure >= STREAK_MS)
+    const uint64_t tasks_done = sc_sched_counts(p->roster->sched).tasks_done;
+    if (now - p->last_failure >= STREAK_MS || (had_started && tasks_done > p->tasks_done))
         p->streak = 0;
+    p->tasks_done = tasks_done;
     /* Executors that were launched together and fail together are one attempt. */
     if (now >= p->resume && p->streak++)
         p->resume = now + SC_MIN((sc_ms)250 << SC_MIN(p->streak, 10u), (sc_ms)BACKOFF_MAX_MS);
@@ -173,7 +176,7 @@ void sc_pool_exited(struct sc_backend *b, struct sc_when now, uint32_t executor,
     else if (!has_failed)
         sc_roster_forgive(p->roster, x);
     if (has_failed || !has_registered)
-        back_off(p);
+        back_off(p, has_registered);
     const bool counts = has_failed && (p->o.max_failures || !has_registered);
     struct sc_error *why = counts ? count_failure(p, executor, reason) : NULL;
     if (why)

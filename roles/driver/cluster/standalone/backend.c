@@ -15,6 +15,7 @@ struct standalone {
     char master_id[128];
     bool is_registered; /* with this master */
     uint32_t told_total;
+    uint64_t told_tasks_done; /* when the master last heard of progress */
     bool is_removed;          /* the master has ended the application */
     char shortage[256];       /* why the master grants no executor; empty: it does */
     sc_ms report_shortage_at; /* 0: it has been, or there is none */
@@ -186,6 +187,17 @@ static void on_granted(struct standalone *s, const Sc__ExecutorGranted *m) {
     snprintf(x->worker_id, sizeof x->worker_id, "%s", m->worker_id);
 }
 
+/* The master takes any young executor that dies for one that cannot start. */
+static void report_progress(struct standalone *s, struct sc_roster_entry *lost) {
+    Sc__ReleaseExecutors m = SC__RELEASE_EXECUTORS__INIT;
+    const uint64_t tasks_done = sc_sched_counts(s->roster->sched).tasks_done;
+    m.app_id = s->roster->app_id;
+    m.started_on = lost->worker_id;
+    if (s->is_registered && tasks_done > s->told_tasks_done)
+        sc_outbox_send(&s->roster->out, s->master, SC_MSG_ReleaseExecutors, &m.base);
+    s->told_tasks_done = tasks_done;
+}
+
 static void on_removed(struct standalone *s, const Sc__ExecutorRemoved *m) {
     struct sc_roster *r = s->roster;
     struct sc_roster_entry *x = sc_roster_find(r, m->executor_id);
@@ -197,6 +209,8 @@ static void on_removed(struct standalone *s, const Sc__ExecutorRemoved *m) {
     /* The application fails only after ten of these, which takes minutes where a firewall drops packets. */
     if (crashed && x->phase == SC_EXECUTOR_GRANTED && m->exit_code >= 0)
         sc_warn(r->warner, "An executor failed to start: %s (on %s)", m->reason, w ? w->host : "its worker");
+    if (crashed && x->phase != SC_EXECUTOR_GRANTED)
+        report_progress(s, x);
     if (x->phase != SC_EXECUTOR_GONE)
         sc_roster_lose(r, x, m->reason[0] ? m->reason : "the master removed it", crashed);
     else if (!crashed)
