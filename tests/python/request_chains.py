@@ -32,8 +32,7 @@ CONF = {
     "spark.sql.catalog.lake.warehouse": "s3a://bucket/lake",
     "spark.databricks.delta.retentionDurationCheck.enabled": "false",
 }
-# A plain table has no log, so even one file needs the leases and the staging of docs/storage.md.
-INSERT_ROW_LIMITS = {"parquet/insert-row": 28, "csv/insert-row": 28, "delta/insert-row": 12, "iceberg/insert-row": 12}
+INSERT_ROW_LIMIT = 12
 START = "SELECT * FROM text.`@/start`"  # what precedes it in a case is not counted
 
 
@@ -315,7 +314,8 @@ def main():
     args = parser.parse_args()
     names = [name for name in CASES if any(word in name for word in args.words or [""])]
     few = {name: len(rounds) for name, rounds in measure_all(dict.fromkeys(names, math.inf), FEW_FILES, args.workers)}
-    limits = {name: INSERT_ROW_LIMITS.get(name, 3 * few[name] + args.files // 32) for name in names}
+    limits = {name: 3 * few[name] + args.files // 32 for name in names}
+    limits |= {name: INSERT_ROW_LIMIT for name in names if name.endswith("/insert-row")}
     print(f"{'chain for so many files':40}{FEW_FILES:6}{args.files:6} limit requests")
     failed = []
     for name, rounds in measure_all(limits, args.files, args.workers):

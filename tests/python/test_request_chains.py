@@ -1,6 +1,6 @@
 """No statement waits for a request for each of its files. `make request-chains` has all statements and 1,000 files."""
 
-from request_chains import INSERT_ROW_LIMITS, measure_all
+from request_chains import CASES, INSERT_ROW_LIMIT, measure_all
 
 FILES = 50
 SAMPLE = ["parquet/overwrite-dynamic", "csv/read", "delta-vectors/restore", "iceberg-v2-deletes/delete"]
@@ -17,4 +17,5 @@ def test_a_chain_has_fewer_requests_than_the_table_has_files():
 
 
 def test_an_insert_of_one_row():
-    assert exceeded(INSERT_ROW_LIMITS, 2, least_requests=2) == {}
+    limits = {name: INSERT_ROW_LIMIT for name in CASES if name.endswith("/insert-row")}
+    assert exceeded(limits, 2, least_requests=2) == {}

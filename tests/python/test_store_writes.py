@@ -231,6 +231,44 @@ def test_a_few_rows_that_fail_leave_no_file(tmp_path, using, refused):
     assert data_files(store) == before and store.sql(f"SELECT sum(id) FROM {table}") == ["5"]
 
 
+PLAIN = "CREATE TABLE t (id INT, p INT) USING csv PARTITIONED BY (p) LOCATION '@/t'; INSERT INTO t VALUES (1, 1)"
+KEPT = {"spark.sql.catalogImplementation": "hive", "fs.s3a.retry.limit": 1, "fs.s3a.retry.interval": "1ms"}
+
+
+@every_store
+def test_an_append_of_a_few_rows_is_staged_only_for_a_journal(tmp_path, make):
+    store = make(tmp_path)
+    store.sql(PLAIN, KEPT)
+    for values, is_staged in ("(2, 1)", False), ("(4, 2)", True), ("(8, 1), (16, 2)", True):
+        store.mock.server.requests.clear()
+        store.sql(f"INSERT INTO t VALUES {values}", KEPT)
+        writes = [unquote(r.path) for r in store.mock.server.requests if r.command in ("PUT", "POST")]
+        assert any("_temporary" in path for path in writes) == is_staged
+    nothing = (
+        "CREATE TABLE u (id INT) USING csv LOCATION '@/u'; INSERT INTO u SELECT * FROM VALUES (1) WHERE rand() > 1"
+    )
+    assert store.sql(f"{nothing}; TABLE u; SELECT sum(id), sum(p) FROM t", KEPT) == ["31\t7"]
+    assert not [name for name in store.mock.objects if "_temporary" in name or "sparkc-lease" in name]
+
+
+@pytest.mark.parametrize(
+    ("values", "refused", "status", "error"),
+    [
+        ("(2, 1)", "/part-", 403, "STORAGE_ACCESS_DENIED"),
+        ("(2, 1)", "/part-", 500, "COMMIT_STATE_UNKNOWN"),
+        ("(2, 1)", "_SUCCESS", 403, "STORAGE_ACCESS_DENIED"),
+        ("(2, 1), (2, 2)", "p=2/part-", 403, "STORAGE_ACCESS_DENIED"),
+    ],
+)
+def test_an_append_of_a_few_rows_that_fails(tmp_path, values, refused, status, error):
+    store = s3(tmp_path)
+    store.sql(PLAIN, KEPT)
+    store.mock.server.interfere = lambda r: (status, "") if r.command == "PUT" and refused in unquote(r.path) else None
+    store.refuses(f"INSERT INTO t VALUES {values}", error, conf=KEPT)
+    assert store.sql("TABLE t", KEPT) == ["1\t1"]
+    assert not [name for name in store.mock.objects if "_temporary" in name] and not store.mock.uploads
+
+
 @pytest.mark.parametrize(
     "definition",
     [

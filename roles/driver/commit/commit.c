@@ -41,8 +41,9 @@ static struct sc_error *set_up(struct sc_arena *a, const struct sc_locker *l, st
     return NULL;
 }
 
-struct sc_error *sc_commit_begin_direct(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, struct sc_commit *ret) {
-    SC_TRY(set_up(a, l, path, SC_DURABLE, SC_RECOVER_NEVER, ret));
+struct sc_error *sc_commit_begin_direct(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
+                                        enum sc_recovery recovery, struct sc_commit *ret) {
+    SC_TRY(set_up(a, l, path, durable, recovery, ret));
     ret->is_direct = true;
     return NULL;
 }
@@ -241,12 +242,25 @@ static bool withdraws_journal(struct sc_commit *c) {
     return !e;
 }
 
+/* A journal can only name uploads. The directory's lock is held, as create_staging has it. */
+static struct sc_error *stage_contents(struct sc_commit *c) {
+    const struct sc_str owner = sc_path_join(c->a, c->folder, SC_STR(SC_STAGING_OWNER));
+    SC_TRY_ALLOC(owner.p);
+    c->is_direct = false;
+    c->is_staged = true;
+    SC_TRY(sc_lock_acquire(&c->locker, owner, SC_LOCK_FILE | SC_LOCK_CREATE | SC_LOCK_EXCLUSIVE, &c->owner));
+    SC_TRY(sc_uploads_stage(c));
+    return sc_lock_check(c->storage, c->directory);
+}
+
 struct sc_error *sc_commit_decide(struct sc_commit *c, bool always) {
     const struct sc_storage *s = c->storage;
     SC_TRY(sc_lock_check(s, c->owner));
     SC_TRY(sc_lock_check(s, c->directory));
     if (c->durable == SC_VOLATILE || (!always && c->journal.removals.n + c->journal.moves.n <= 1))
         return NULL;
+    if (c->is_direct)
+        SC_TRY(stage_contents(c));
     struct sc_error *e = s->sync(s->self, c->path); /* the staging directory itself */
     if (!e && c->files.n && !c->uploads) /* a journal that survived without the staged names would commit only a part */
         e = s->sync(s->self, c->folder);
@@ -277,8 +291,24 @@ static enum sc_commit_outcome undo(struct sc_commit *c) {
     return is_undone && !unread ? SC_NOT_COMMITTED : SC_COMMIT_UNKNOWN;
 }
 
+/* Unlike an upload, a PUT cannot be aborted, so one without an answer may still arrive after its file has been deleted. */
+static struct sc_error *apply_directly(struct sc_commit *c) {
+    struct sc_error *e = sc_uploads_put(c);
+    const bool may_arrive = e && e->cls != SC_E_STORAGE_DENIED && !c->is_logged;
+    if (!e && !c->is_logged)
+        e = sc_marks_write(c->a, c->storage, c->path, &c->journal);
+    c->applied = !e;
+    c->outcome = e ? undo(c) : SC_COMMITTED;
+    if (!may_arrive)
+        return e;
+    c->outcome = SC_COMMIT_UNKNOWN;
+    return sc_commit_unknown(SC_F(SC_STR_FMT, SC_STR_ARG(c->path)), e);
+}
+
 struct sc_error *sc_commit_apply(struct sc_commit *c) {
-    struct sc_error *e = c->is_direct ? sc_uploads_put(c) : sc_journal_apply(c->a, c->storage, c->path, &c->journal, c->durable != SC_VOLATILE, false);
+    if (c->is_direct)
+        return apply_directly(c);
+    struct sc_error *e = sc_journal_apply(c->a, c->storage, c->path, &c->journal, c->durable != SC_VOLATILE, false);
     c->applied = !e;
     c->outcome = SC_COMMITTED;
     if (!e)

@@ -38,6 +38,7 @@ struct sc_commit {
     enum sc_durable durable;
     bool uploads;            /* the table is on an object store (uploads.h) */
     bool is_direct;          /* see sc_commit_begin_direct */
+    bool is_logged;          /* set by the caller: its files count only once a table's log lists them */
     /* Filled in by the caller before sc_commit_plan. */
     SC_VEC(struct sc_commit_file) files;
     SC_VEC(struct sc_str) removals;    /* whole paths */
@@ -58,10 +59,11 @@ struct sc_commit {
 /* Call sc_commit_end even if this fails. */
 struct sc_error *sc_commit_begin(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
                                  enum sc_recovery recovery, struct sc_commit *ret);
-/* In its place, on an object store, for a few small files that count only once a table's log lists them. The `upload` of each
- * is its content, which sc_commit_apply puts. Nothing is staged, so there are no leases and nothing to recover. It allows
- * neither sc_commit_lock, sc_commit_decide nor sc_commit_create_file. */
-struct sc_error *sc_commit_begin_direct(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, struct sc_commit *ret);
+/* In its place, on an object store, for a few small files and no removals. The `upload` of each is its content, which
+ * sc_commit_apply puts. Nothing is staged, unless sc_commit_decide finds that it needs a journal. It does not allow
+ * sc_commit_create_file. */
+struct sc_error *sc_commit_begin_direct(struct sc_arena *a, const struct sc_locker *l, struct sc_str path, enum sc_durable durable,
+                                        enum sc_recovery recovery, struct sc_commit *ret);
 /* After sc_commit_begin was denied on an object store, for a write that needs neither sc_commit_lock nor a journal: it
  * goes on without leases. Nobody can then tell whether its writer lives, and one who has leases would abort it. */
 struct sc_error *sc_commit_forgo_leases(struct sc_commit *c);

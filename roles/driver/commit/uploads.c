@@ -51,7 +51,7 @@ static struct sc_error *plan_upload(struct sc_commit *c, const struct sc_commit_
     struct sc_str name;
     if (!directory.p || (location.n && !sc_map_put(c->a, &t->directories, directory, t)))
         return sc_error_no_memory();
-    if (!f->upload.n || !sc_path_is_within(f->path, directory, &name) || memchr(name.p, '/', name.n))
+    if ((!f->upload.n && !c->is_direct) || !sc_path_is_within(f->path, directory, &name) || memchr(name.p, '/', name.n))
         return conflict(c, SC_F("the directory of the partition " SC_STR_FMT " is not the one that was written to",
                                 SC_STR_ARG(f->partition)));
     SC_TRY_ALLOC(
@@ -70,7 +70,9 @@ struct sc_error *sc_uploads_plan(struct sc_commit *c) {
     }
     for (size_t i = 0; i < c->files.n; i++)
         SC_TRY(plan_upload(c, &c->files.v[i], &targets));
-    return sc_storage_for_each(c->a, c->storage, c->path, targets.directories.n + 1, check_target, &targets);
+    const size_t n_checked =
+        c->is_logged ? 0 : targets.directories.n; /* a log finds its files whatever else is there */
+    return sc_storage_for_each(c->a, c->storage, c->path, n_checked + 1, check_target, &targets);
 }
 
 /* ---- applying ---- */
@@ -167,6 +169,26 @@ static struct sc_error *put_one(struct sc_arena *a, void *arg, size_t i) {
 struct sc_error *sc_uploads_put(const struct sc_commit *c) {
     struct applier x = {c->storage, c->path, &c->journal};
     return sc_storage_for_each(c->a, c->storage, c->path, c->journal.moves.n, put_one, &x);
+}
+
+static struct sc_error *stage_one(struct sc_arena *a, void *arg, size_t i) {
+    const struct sc_commit *c = arg;
+    const struct sc_storage *s = c->locker.storage;
+    struct sc_commit_file *file = &c->files.v[i];
+    const struct sc_str staged = sc_path_join(a, c->folder, file->name);
+    struct sc_sink *sink;
+    SC_TRY_ALLOC(staged.p);
+    SC_TRY(s->remote->create_upload(s->self, file->path, staged, &sink));
+    struct sc_error *e = s->write(s->self, sink, file->upload.p, file->upload.n);
+    if (e)
+        s->abort(s->self, sink);
+    SC_TRY(e ? e : s->remote->finish_upload(s->self, sink, a, &file->upload));
+    c->journal.moves.v[i].from = file->upload;
+    return NULL;
+}
+
+struct sc_error *sc_uploads_stage(struct sc_commit *c) {
+    return sc_storage_for_each(c->a, c->locker.storage, c->path, c->files.n, stage_one, c);
 }
 
 /* ---- aborting ---- */

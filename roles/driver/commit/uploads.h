@@ -18,7 +18,8 @@ struct sc_error *sc_uploads_abort(struct sc_arena *a, const struct sc_storage *s
 /* Deletes the files that the journal adds, if they exist. */
 struct sc_error *sc_uploads_remove_added(struct sc_arena *a, const struct sc_storage *s, struct sc_str table,
                                          const struct sc_journal *j);
-/* In place of sc_uploads_apply, after sc_commit_begin_direct. */
+/* After sc_commit_begin_direct and sc_uploads_plan: puts the files, or else makes uploads of them. */
 struct sc_error *sc_uploads_put(const struct sc_commit *c);
+struct sc_error *sc_uploads_stage(struct sc_commit *c);
 
 #endif

@@ -468,7 +468,7 @@ static struct sc_error *note_emptied(struct plan *p) {
     return NULL;
 }
 
-struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o, struct sc_commit *c) {
+static struct sc_error *begin(struct sc_run *x, const struct sc_output *o, bool is_direct, struct sc_commit *c) {
     enum sc_recovery how = sc_table_recovery(o->table) == SC_RECOVER_ANYWHERE ? SC_RECOVER_ANYWHERE : SC_RECOVER_INSIDE;
     const struct sc_table *now;
     struct sc_str marks_success;
@@ -484,15 +484,25 @@ struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o,
      * directory. */
     if (is_in_catalog(o->table) && !o->creates)
         SC_TRY(sc_run_unchanged(x, o->table, &now));
-    struct sc_error *e = sc_commit_begin(x->a, &x->txn.locker, o->path, o->durable, how, c);
+    struct sc_error *e =
+        (is_direct ? sc_commit_begin_direct : sc_commit_begin)(x->a, &x->txn.locker, o->path, o->durable, how, c);
     if (e && e->cls == SC_E_STORAGE_DENIED && c->uploads && o->publisher && o->publisher->may_forgo_leases) {
         sc_error_free(e);
         e = sc_commit_forgo_leases(c);
     }
+    c->is_logged = o->publisher && o->publisher->has_log;
     c->omits_success = sc_str_ieqc(marks_success, "false");
     if (o->replace != SC_REPLACE_REMOVALS)
         sc_txn_unlock(&x->txn);
     return e;
+}
+
+struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o, struct sc_commit *c) {
+    return begin(x, o, false, c);
+}
+
+struct sc_error *sc_run_write_begin_direct(struct sc_run *x, const struct sc_output *o, struct sc_commit *c) {
+    return begin(x, o, true, c);
 }
 
 struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o, struct sc_commit *c,

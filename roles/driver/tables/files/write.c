@@ -239,11 +239,10 @@ static bool has_few_rows(const struct sc_logical *plan) {
 
 static struct sc_error *begin_commit(struct sc_run *x, struct files_write *w) {
     struct sc_output *o = &w->output;
-    if (!o->publisher || !o->publisher->may_write_directly || !has_few_rows(w->job.plan) ||
-        sc_storage_kind(x->reader.storage, o->path) != SC_STORAGE_OBJECTS)
+    const bool only_adds = o->publisher ? o->publisher->has_log : o->replace == SC_REPLACE_NOTHING && !o->creates;
+    if (!only_adds || !has_few_rows(w->job.plan) || sc_storage_kind(x->reader.storage, o->path) != SC_STORAGE_OBJECTS)
         return sc_run_write_begin(x, o, &w->commit);
-    sc_txn_unlock(&x->txn);
-    SC_TRY(sc_commit_begin_direct(x->a, &x->txn.locker, o->path, &w->commit));
+    SC_TRY(sc_run_write_begin_direct(x, o, &w->commit));
     return sc_options_append(x->a, &o->options, &o->n_options, SC_STR(SC_DIRECT_OPTION), SC_STR("true"));
 }
 

@@ -9,8 +9,8 @@
 /* Commits a write's staged files in place of sc_run_write_commit. */
 struct sc_publisher {
     struct sc_error *(*publish)(struct sc_publisher *p, struct sc_run *x, struct sc_commit *c, const char *suffix);
-    bool may_forgo_leases;   /* a table bucket refuses their names; see sc_commit_forgo_leases */
-    bool may_write_directly; /* its files count only once its log lists them; see sc_commit_begin_direct */
+    bool may_forgo_leases; /* a table bucket refuses their names; see sc_commit_forgo_leases */
+    bool has_log;          /* its files count only once that lists them */
 };
 
 /* ---- write.c ---- */
@@ -22,6 +22,8 @@ struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struc
 /* ---- publish.c ---- */
 /* The frame around staging files in c->folder and listing them in c->files. Call sc_commit_end in every case. */
 struct sc_error *sc_run_write_begin(struct sc_run *x, const struct sc_output *o, struct sc_commit *c);
+/* The same with sc_commit_begin_direct. */
+struct sc_error *sc_run_write_begin_direct(struct sc_run *x, const struct sc_output *o, struct sc_commit *c);
 /* Commits the files with the table's partition list. WRITE_CONFLICT if concurrent statements leave no place for it. */
 struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o, struct sc_commit *c,
                                      const char *suffix);

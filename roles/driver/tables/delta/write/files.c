@@ -137,7 +137,7 @@ static struct sc_error *complete_options(const struct sc_delta_transaction *t, s
 
 struct sc_error *sc_delta_write_files(struct sc_delta_transaction *t, const struct sc_logical *plan,
                                       struct sc_delta_output to) {
-    struct job job = {{publish, .may_write_directly = true}, t, to.is_change_data ? &t->changes : &t->added};
+    struct job job = {{publish, .has_log = true}, t, to.is_change_data ? &t->changes : &t->added};
     const struct sc_table directory = {
         .external = t->change->table->external,
         .format = SC_STR("parquet"),

@@ -328,7 +328,7 @@ struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const s
                                        struct sc_iceberg_layout layout) {
     const struct sc_iceberg_field *lacking = t->table.metadata.schema->unsupported;
     const struct sc_str format = setting_of(t, "write-format", NULL, "write.format.default", "parquet");
-    struct job job = {{publish, .may_forgo_leases = true, .may_write_directly = true}, t, layout};
+    struct job job = {{publish, .may_forgo_leases = true, .has_log = true}, t, layout};
     struct sc_row_checks checks = {t->table.x};
     struct sc_output output;
     const char *details;
