@@ -109,7 +109,7 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python programs ml,$(SUITE)),,$(
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|jvm|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 QUERIES=1,6 MEMORY=512m ROWS=
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|jvm|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS=
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)
@@ -152,6 +152,10 @@ WIDTH_TPCH := $(BUILD)/tpch-$(if $(filter file,$(origin SCALE)),4,$(SCALE))
 bench-width: all $(BUILD)/connect-venv/ready $(WIDTH_TPCH)/ready $(BUILD)/bench-etl-$(SCALE)/ready ## the largest task's and thread's share of ordinary jobs on 16 cores; ONLY='sort-* tpch-q1' WHERE=cluster|local ROWS= SCALE=
 	set -f; $(BUILD)/connect-venv/bin/python tests/bench/bench_width.py $(BIN) $(ONLY) --where $(or $(WHERE),cluster$(comma)local) \
 	    --rows $(or $(ROWS),1000000) --tpch $(WIDTH_TPCH) --etl $(BUILD)/bench-etl-$(SCALE)
+
+.PHONY: bench-large-sort
+bench-large-sort: $(BIN) $(BENCH_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready ## sorts lineitem on four executors of 1 GB, and checks the result; SCALE=
+	$(BENCH_VENV)/bin/python tests/bench/bench_large_sort.py $(BIN) $(BUILD)/tpch-$(SCALE) $(BUILD)
 
 .PHONY: bench-shuffle
 bench-shuffle: $(BIN) ## the CPU time of one shuffle on 16 and 80 executors, and in 200 and 2,000 tasks; ONLY=numbers|strings MEGABYTES= RUNS=

@@ -90,10 +90,11 @@ def cluster(binary, tables, runs, queries, answers):
     """sparkc with a master and EXECUTORS workers, each with one executor of one core; a single executor has all."""
     from cluster import Cluster
     executors = int(os.environ.get("EXECUTORS") or 2)
-    c = Cluster(binary, workers=executors, cores=CORES if executors == 1 else 1, memory=MEMORY)
+    memory = os.environ.get("EXECUTOR_MEMORY") or MEMORY
+    c = Cluster(binary, workers=executors, cores=CORES if executors == 1 else 1, memory=memory)
     try:
         c.wait_for_workers(executors)
-        return sparkc(binary, tables, runs, queries, answers, ("--master", c.url, "--executor-memory", MEMORY), c.env)
+        return sparkc(binary, tables, runs, queries, answers, ("--master", c.url, "--executor-memory", memory), c.env)
     finally:
         c.stop()
 
