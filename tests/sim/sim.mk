@@ -6,7 +6,7 @@ sim: $(SIM_BIN) ## simulated clusters: make sim SEEDS=n; without it as many as `
 .PHONY: scale
 scale: $(BUILD)/tests/sim/test_scale $(BUILD)/tests/unit/net/block/test_block ## the driver with 1,000 simulated executors, the reads of a shuffle of 10 TB, and a block server with 1,000 clients
 	@SC_SIM_SCALE=full $<
-	@ulimit -n 65536 && $(word 2,$^)
+	@ulimit -n $$(ulimit -Hn) && $(word 2,$^)
 # The first simulation that fails ends the search, so the slow ones come last.
 SIM_SLOW := $(addprefix $(BUILD)/tests/sim/test_,driver scale gossip streaming)
 .PHONY: mutations

@@ -225,20 +225,22 @@ static void *crowd_thread(void *arg) {
     return NULL;
 }
 
-/* A thousand of them under `make scale`, which has the descriptors of the systemd units. */
+/* A thousand of them under `make scale`, each with as many connections as the descriptors of one process allow. */
 static void a_server_keeps_all_connections_that_many_executors_can_open(void **state) {
     (void)state;
-    struct crowd c = {.n = SC_MIN(sc_block_descriptor_limit() / 64, 1000u)};
+    const unsigned most = sc_block_descriptor_limit() / 4;
+    struct crowd c = {.n = most >= 1000 ? 1000 : most / 16};
+    const unsigned each = SC_MIN(most / c.n, SC_BLOCK_PEER_CONNECTIONS);
     struct sc_block_server *s = serve(&c.port);
     pthread_t t[SC_BLOCK_PEER_CONNECTIONS];
     assert_non_null(c.clients = calloc(c.n, sizeof *c.clients));
-    pthread_barrier_init(&c.all_there, NULL, SC_COUNTOF(t));
+    pthread_barrier_init(&c.all_there, NULL, each);
     for (unsigned i = 0; i < c.n; i++) c.clients[i] = client(w.cluster, 0);
-    for (unsigned i = 0; i < SC_COUNTOF(t); i++) pthread_create(&t[i], NULL, crowd_thread, &c);
-    for (unsigned i = 0; i < SC_COUNTOF(t); i++) pthread_join(t[i], NULL);
+    for (unsigned i = 0; i < each; i++) pthread_create(&t[i], NULL, crowd_thread, &c);
+    for (unsigned i = 0; i < each; i++) pthread_join(t[i], NULL);
     const struct sc_block_figures f = sc_block_server_figures(s);
     print_message("%u clients have %" PRIu64 " connections\n", c.n, f.connections);
-    assert_true(f.refused == 0 && f.accepted == c.n * SC_COUNTOF(t) && f.connections == f.accepted);
+    assert_true(f.refused == 0 && f.accepted == c.n * each && f.connections == f.accepted);
     for (unsigned i = 0; i < c.n; i++) sc_block_client_free(c.clients[i]);
     pthread_barrier_destroy(&c.all_there);
     free(c.clients);
