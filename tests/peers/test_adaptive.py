@@ -171,6 +171,17 @@ def runtime_filters_cross_stages(e):
     assert "RuntimeFilter" not in e.plan(outer, NO_BROADCAST)
 
 
+def a_runtime_filter_takes_millions_of_scattered_keys(e):
+    keys, rows = 2_200_000, 5_000_000
+    for name, count in (("many_keys", keys), ("many_rows", rows)):
+        path = e.directory / f"{name}.parquet"
+        e.duck.execute(f"COPY (SELECT i * 1000 AS id FROM range({count}) t(i)) TO '{path}' (PARQUET_VERSION v2)")
+    join = "parquet.`many_rows.parquet` a JOIN parquet.`many_keys.parquet` b ON a.id = b.id"
+    settings = {**NO_BROADCAST, "spark.sql.files.maxPartitionBytes": "128m"}
+    (plan,) = e.run([f"EXPLAIN ANALYZE SELECT count(*) FROM {join}"], settings)
+    assert keys <= figure(plan, "RuntimeFilter", "rows") < 1.05 * keys, plan
+
+
 def a_skewed_partition_is_divided(e):
     query = "SELECT count(*), sum(n), max(name) FROM skewed {} JOIN parts USING (part)"
     for plan in e.plans(query.format("INNER"), query.format("LEFT"), settings=NO_BROADCAST):
@@ -419,6 +430,7 @@ TESTS = (
     an_input_that_turns_out_small_is_broadcast,
     an_input_that_turns_out_large_is_shuffled,
     runtime_filters_cross_stages,
+    a_runtime_filter_takes_millions_of_scattered_keys,
     a_skewed_partition_is_divided,
     skew_is_divided_on_either_side_and_below_a_union,
     a_rebalancing_divides_a_frequent_key,

@@ -158,7 +158,9 @@ struct sc_error *sc_join_filters_init(struct sc_join *j) {
         f->bloom = !j->integer[f->key] || (min <= max && (uint64_t)max - (uint64_t)min >= BITS_MAX);
         f->n = f->bloom ? 64 : min <= max ? (uint64_t)max - (uint64_t)min + 1 : 0;
         while (f->bloom && f->n < j->rows * BLOOM_KEY_BITS) f->n *= 2;
-        if (f->bloom && f->n > BLOOM_BITS_MAX) continue;
+        /* Without its filter a join still drops the rows, but a runtime filter would let all of them into a shuffle. */
+        if (f->bloom && f->n > BLOOM_BITS_MAX && !j->filter_only) continue;
+        f->n = SC_MIN(f->n, BITS_MAX);
         SC_TRY(sc_mem_try_alloc(&j->node.mem, bytes_of(f), &p));
         f->bits = p;
     }
