@@ -56,6 +56,8 @@ struct sc_io_job {
     int state;
 };
 
+#define SC_REMOTE_WIDTH 96u /* jobs that run at a time, as by default in Hadoop's S3A */
+
 struct sc_prefetch; /* keeps the bytes of some ranges, for reads of any handle of that file */
 
 struct sc_remote_ops {

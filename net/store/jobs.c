@@ -87,7 +87,7 @@ static void *serve(void *arg) {
 }
 
 static void add_thread(struct sc_io_pool *p) {
-    if (p->n_idle > p->n_queued || p->n_threads == SC_IO_THREADS_MAX || p->is_stopping ||
+    if (p->n_idle > p->n_queued || p->n_threads == SC_REMOTE_WIDTH || p->is_stopping ||
         !sc_io_start_thread(&p->threads[p->n_threads], serve, p))
         return;
     p->n_threads++;

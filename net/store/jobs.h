@@ -6,7 +6,6 @@
 
 #include "base/remote.h"
 
-#define SC_IO_THREADS_MAX 64u
 #define SC_IO_WAIT_MS 50 /* between two looks at a cancel token */
 
 struct sc_io_pool {
@@ -15,7 +14,7 @@ struct sc_io_pool {
     struct sc_io_job *first, *last;
     uint32_t n_queued, n_idle, n_threads;
     bool is_stopping;
-    pthread_t threads[SC_IO_THREADS_MAX];
+    pthread_t threads[SC_REMOTE_WIDTH];
 };
 
 void sc_io_pool_init(struct sc_io_pool *p);

@@ -48,6 +48,7 @@ def all_checks(seed):
     for part in "files", "delta", "iceberg", "catalogs":
         yield make(f"sweep-{part}", "sweep", f"ONLY={part}", f"SWEEP_SECONDS={RANDOM_SECONDS}", f"SEED={seed}")
     yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds", "bench-width", "bench-shuffle"])
+    yield make("request-chains")
     yield make("losses", "test", "ONLY=python/test_losses", "SC_LOSSES=all")
     yield make("sim", "sim", "SEEDS=1000")
     yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")

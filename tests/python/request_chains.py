@@ -153,6 +153,7 @@ TABLES = {
         {
             "read": READ,
             "infer": "CREATE TEMPORARY VIEW v USING csv OPTIONS (path '@/t', inferSchema true); DESCRIBE v",
+            "header": "CREATE TEMPORARY VIEW v USING csv OPTIONS (path '@/t', header true); DESCRIBE v",
             "insert": SMALL_FILES,
             "insert-row": WRITES["insert-row"],
         },

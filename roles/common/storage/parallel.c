@@ -2,8 +2,6 @@
 
 #include "base/remote.h"
 
-#define WIDTH_MAX 64u /* as many as the storage has threads */
-
 struct work {
     sc_storage_item_fn *fn;
     void *arg;
@@ -31,8 +29,8 @@ static void run_lane(struct sc_io_job *job) {
 struct sc_error *sc_storage_for_each(struct sc_arena *a, const struct sc_storage *s, struct sc_str example, size_t n,
                                      sc_storage_item_fn *fn, void *arg) {
     struct work work = {fn, arg, n};
-    struct lane lanes[WIDTH_MAX];
-    size_t width = n > 1 && sc_storage_is_remote(s, example) ? SC_MIN(n, (size_t)WIDTH_MAX) : 1;
+    struct lane lanes[SC_REMOTE_WIDTH];
+    size_t width = n > 1 && sc_storage_is_remote(s, example) ? SC_MIN(n, (size_t)SC_REMOTE_WIDTH) : 1;
     for (size_t i = 0; i < width; i++) {
         lanes[i] = (struct lane){{run_lane}, &work, i ? sc_arena_child(a) : a};
         SC_TRY_ALLOC(lanes[i].mem);

@@ -7,6 +7,9 @@
 #include "roles/common/formats/xml/xml.h"
 #include "roles/common/serde/forms.h"
 
+#define HEAD_BYTES ((uint64_t)512 << 10)   /* the first read of a text */
+#define FOOTER_BYTES ((uint64_t)256 << 10) /* a larger footer takes a second request */
+
 enum sc_inference_extent sc_inference_extent_of(const struct sc_format *f, const struct sc_option *options,
                                                 uint32_t n) {
     if (f->flags & SC_FORMAT_STATISTICS)
@@ -153,9 +156,14 @@ static void reader_close(struct sc_scan_reader *base) {
 static struct sc_error *prefetch(const struct sc_scan *scan, const struct sc_split *splits, uint32_t n,
                                  const struct sc_reader_env *env, struct sc_prefetch **ret) {
     const struct sc_format *f = inferred_format(scan);
-    if (!f || sc_inference_extent_of(f, scan->options, scan->n_options) == SC_INFERENCE_HEAD)
+    if (!f)
         return NULL;
-    return sc_prefetch_bytes(splits, n, env, ret);
+    if (sc_inference_extent_of(f, scan->options, scan->n_options) != SC_INFERENCE_HEAD)
+        return sc_prefetch_bytes(splits, n, env, ret);
+    if (!(f->flags & SC_FORMAT_STATISTICS))
+        return sc_prefetch_range(splits, (struct sc_byte_range){0, HEAD_BYTES}, env, ret);
+    const uint64_t tail = SC_MIN(splits->file_size, FOOTER_BYTES);
+    return sc_prefetch_range(splits, (struct sc_byte_range){splits->file_size - tail, tail}, env, ret);
 }
 
 const struct sc_format sc_format_inference = {

@@ -3,7 +3,6 @@
 #include <pthread.h>
 
 #include "base/map.h"
-#include "base/remote.h"
 
 #define BYTES_BEFORE_SPLIT 64u            /* a line end tells whether a record begins with the split */
 #define BYTES_AFTER_SPLIT ((uint64_t)1 << 20) /* the last record ends there, and readers read ahead */
@@ -184,17 +183,46 @@ struct sc_error *sc_table_file_get(const struct sc_reader_env *env, struct sc_fi
     return NULL;
 }
 
-struct sc_error *sc_prefetch_bytes(const struct sc_split *splits, uint32_t n, const struct sc_reader_env *env,
+/* Marks the entries of sc_immutable_file_get in a cache. */
+static struct sc_error *load_nothing(struct sc_table_file *f, const struct sc_cancel *cancel) {
+    (void)f, (void)cancel;
+    return NULL;
+}
+
+struct sc_error *sc_immutable_file_get(const struct sc_reader_env *env, struct sc_str path, struct sc_table_file **ret) {
+    const struct sc_storage *s = env->storage;
+    const bool is_kept = env->files && sc_storage_is_remote(s, path);
+    const uint64_t hash = sc_hash_bytes(path.p, path.n);
+    if (is_kept && (*ret = look_up(env->files, hash, (struct sc_file_info){path}, load_nothing))) return NULL;
+    struct sc_table_file *f = calloc(1, sizeof *f + path.n + 1);
+    SC_TRY_ALLOC(f);
+    *f = (struct sc_table_file){.storage = s->remote ? s->remote->root(s->self) : s, .path = {memcpy(f + 1, path.p, path.n), path.n}, .refs = 1};
+    struct sc_error *e = s->open(s->self, path, env->cancel, &f->file);
+    if (e) {
+        free(f);
+        return e;
+    }
+    if (is_kept) keep(env->files, hash, load_nothing, f);
+    *ret = f;
+    return NULL;
+}
+
+struct sc_error *sc_prefetch_range(const struct sc_split *split, struct sc_byte_range range, const struct sc_reader_env *env,
                                    struct sc_prefetch **ret) {
     const struct sc_storage *s = env->storage;
-    const struct sc_file_info file = sc_split_file(splits);
-    uint64_t from = splits->off - SC_MIN(splits->off, (uint64_t)BYTES_BEFORE_SPLIT);
-    const struct sc_byte_range range = {from, splits[n - 1].off + splits[n - 1].len + BYTES_AFTER_SPLIT - from};
+    const struct sc_file_info file = sc_split_file(split);
     struct sc_file *f;
     SC_TRY(s->remote->open_listed(s->self, &file, &f));
     struct sc_error *e = s->remote->prefetch(s->self, f, &range, 1, SC_PREFETCH_GAP, ret);
     s->close(s->self, f);
     return e;
+}
+
+struct sc_error *sc_prefetch_bytes(const struct sc_split *splits, uint32_t n, const struct sc_reader_env *env,
+                                   struct sc_prefetch **ret) {
+    uint64_t from = splits->off - SC_MIN(splits->off, (uint64_t)BYTES_BEFORE_SPLIT);
+    const struct sc_byte_range range = {from, splits[n - 1].off + splits[n - 1].len + BYTES_AFTER_SPLIT - from};
+    return sc_prefetch_range(splits, range, env, ret);
 }
 
 struct sc_error *sc_format_prefetch(const struct sc_format *format, const struct sc_scan *scan, const struct sc_split *splits,

@@ -4,6 +4,7 @@
 
 #include <stdatomic.h>
 
+#include "base/remote.h"
 #include "roles/common/formats/format.h"
 
 struct sc_table_file {
@@ -27,6 +28,8 @@ typedef struct sc_error *sc_file_load_fn(struct sc_table_file *f, const struct s
 /* Opens the file, or takes it from env->files when it is there with this size, time and `load`'s kind of meta. A file that is
  * no longer as planned is an error. Give it back with sc_table_file_put. */
 struct sc_error *sc_table_file_get(const struct sc_reader_env *env, struct sc_file_info file, sc_file_load_fn *load, struct sc_table_file **ret);
+/* Likewise for a file of unknown size that never changes, so that a store is asked for that once. Only `file` is set. */
+struct sc_error *sc_immutable_file_get(const struct sc_reader_env *env, struct sc_str path, struct sc_table_file **ret);
 void sc_table_file_put(struct sc_table_file *f); /* NULL is fine */
 
 #define SC_PREFETCH_GAP ((uint64_t)1 << 20) /* fewer bytes cost less than another request */
@@ -39,6 +42,9 @@ static inline struct sc_file_info sc_split_file(const struct sc_split *s) {
 struct sc_error *sc_format_prefetch(const struct sc_format *format, const struct sc_scan *scan, const struct sc_split *splits,
                                     uint32_t n, const struct sc_reader_env *env, struct sc_prefetch **ret);
 struct sc_error *sc_prefetch_bytes(const struct sc_split *splits, uint32_t n, const struct sc_reader_env *env,
+                                   struct sc_prefetch **ret);
+/* Of the split's file; the range may go beyond its end. */
+struct sc_error *sc_prefetch_range(const struct sc_split *split, struct sc_byte_range range, const struct sc_reader_env *env,
                                    struct sc_prefetch **ret);
 
 #endif

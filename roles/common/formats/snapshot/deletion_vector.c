@@ -6,6 +6,7 @@
 
 #include "base/lazy.h"
 #include "roaring_encode.h"
+#include "roles/common/formats/scan/files.h"
 #include "sonames.h"
 
 #define PORTABLE_MAGIC 1681511377u
@@ -116,13 +117,13 @@ static struct sc_error *read_frame(struct sc_arena *a, const struct decoder *d, 
 struct sc_error *sc_deletion_vector_fetch(struct sc_arena *a, const struct sc_reader_env *env, struct sc_str data_path,
                                           struct sc_deletion_vector *v) {
     const struct decoder d = {v, data_path};
-    struct sc_file *f;
+    struct sc_table_file *f;
     if (v->is_inline || !v->location.n)
         return NULL;
-    struct sc_error *e = env->storage->open(env->storage->self, v->location, env->cancel, &f);
+    struct sc_error *e = sc_immutable_file_get(env, v->location, &f); /* it may have the vectors of many files */
     if (!e) {
-        e = read_frame(a, &d, env, f, &v->location);
-        env->storage->close(env->storage->self, f);
+        e = read_frame(a, &d, env, f->file, &v->location);
+        sc_table_file_put(f);
     }
     v->is_inline = !e;
     if (!e || (e->cls != SC_E_PATH_NOT_FOUND && e->cls != SC_E_IO && e->cls != SC_E_FILE_CORRUPT))

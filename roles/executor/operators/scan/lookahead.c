@@ -9,7 +9,6 @@
 
 #define BATCH_BYTES ((uint64_t)32 << 20) /* of a file, with all its columns */
 #define WINDOW_BYTES ((uint64_t)1 << 30)
-#define WINDOW_BATCHES 64u
 
 struct batch {
     struct sc_io_job job;
@@ -115,9 +114,9 @@ static void submit_window(struct sc_lookahead *l, size_t at) {
     const struct sc_storage *s = l->env.storage;
     struct batch *batches = l->batches.v;
     pthread_mutex_lock(&l->lock);
-    if (!l->submitted && at > WINDOW_BATCHES) /* earlier threads of the scan have come and gone */
+    if (!l->submitted && at > SC_REMOTE_WIDTH) /* earlier threads of the scan have come and gone */
         l->submitted = at;
-    while (l->submitted < SC_MIN(l->batches.n, at + WINDOW_BATCHES) &&
+    while (l->submitted < SC_MIN(l->batches.n, at + SC_REMOTE_WIDTH) &&
            batches[l->submitted].bytes_before < batches[at].bytes_before + WINDOW_BYTES)
         s->remote->submit(s->self, &batches[l->submitted++].job);
     pthread_mutex_unlock(&l->lock);

@@ -16,7 +16,7 @@
 
 #define BUFFER_MIN ((size_t)1 << 20) /* what a file's writer may keep in memory */
 #define BUFFER_MAX ((size_t)512 << 20)
-#define ENDING_MAX 64u                           /* uploads that a thread lets end while it writes further files */
+#define ENDING_MAX SC_REMOTE_WIDTH               /* uploads that a thread lets end while it writes further files */
 #define ENDING_BYTES_MAX ((uint64_t)16 << 20)    /* of their files together */
 
 struct done { /* a finished file */
