@@ -18,11 +18,11 @@ struct sc_block_pool;
 struct sc_error *sc_block_pool_new(unsigned capacity, const struct sc_clock *clock, struct sc_block_pool **ret);
 void sc_block_pool_free(struct sc_block_pool *pool); /* when nothing is taken; NULL is fine */
 
-/* An idle connection, or the right to open one, for which the fd is -1. Unless it fails or *ret_is_late, either must be
- * returned. */
-struct sc_error *sc_block_pool_take(struct sc_block_pool *pool, const char *peer, const struct sc_cancel *cancel,
+/* An idle connection to the peer of this name, or the right to open one, for which the fd is -1. Unless it fails or
+ * *ret_is_late, either must be returned. */
+struct sc_error *sc_block_pool_take(struct sc_block_pool *pool, const char *name, const struct sc_cancel *cancel,
                                     sc_ms deadline, struct sc_block_link *ret, bool *ret_is_late);
-void sc_block_pool_return(struct sc_block_pool *pool, const char *peer, struct sc_block_link link);
+void sc_block_pool_return(struct sc_block_pool *pool, const char *name, struct sc_block_link link);
 
 /* How many descriptors the process may have. */
 unsigned sc_block_descriptor_limit(void);

@@ -29,7 +29,10 @@ ORDERED = (
     "SELECT count(*), sum(hash(id, s, n)) FROM "
     f"(SELECT id, s, lead(id) OVER (PARTITION BY k ORDER BY k) n FROM {FACTS});"
 )
-SKEWED = f"SELECT count(*), sum(hash(f.id, s, r.id)) FROM {FACTS} f JOIN range({ROWS}) r ON if(f.id % 4 > 0, 0, f.id) = r.id;"
+SKEWED = (
+    "SELECT count(*), sum(hash(f.id, s, r.id)) "
+    f"FROM {FACTS} f JOIN range({ROWS}) r ON if(f.id % 4 > 0, 0, f.id) = r.id;"
+)
 
 
 def read(daemon, path):

@@ -332,7 +332,9 @@ def retry(e, cluster):
     rows = 2_200_000
     query = f"SELECT id FROM range({rows}) DISTRIBUTE BY aes_encrypt('x', '0123456789abcdef')"
     ids = [i for f in write_with_loss(e, "retried", query, cluster.processes["worker-2"].kill) for i in f]
-    check("a partitioning that differs in each run has every row once after it", (len(ids), len(set(ids))), (rows, rows))
+    check(
+        "a partitioning that differs in each run has every row once after it", (len(ids), len(set(ids))), (rows, rows)
+    )
 
 
 def main():

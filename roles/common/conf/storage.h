@@ -24,4 +24,11 @@ struct sc_error *sc_storage_with_options(struct sc_arena *a, const struct sc_sto
 struct sc_error *sc_storage_setting(struct sc_arena *a, const struct sc_storage *storage, const char *key,
                                     struct sc_str *ret);
 
+/* Adds those of `options` that are for storage to the settings of a job whose tasks write a dataset's files. They
+ * travel under a prefix, so that they do not apply to what the same job reads. */
+struct sc_error *sc_retention_options_put(struct sc_conf *job, const struct sc_option *options, uint32_t n);
+/* A task's storage with those options: a view in `a`, or `storage` itself. */
+struct sc_error *sc_retention_storage(struct sc_arena *a, const struct sc_storage *storage,
+                                      const struct sc_cancel *cancel, const struct sc_storage **ret);
+
 #endif

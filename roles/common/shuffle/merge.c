@@ -64,7 +64,8 @@ static struct sc_error *prepare(struct sc_arena *a, struct merger *m) {
         return sc_error_no_memory();
     for (uint32_t i = 0; i < spec->n_inputs; i++)
         SC_TRY(load_index(a, m, i, lengths));
-    m->capacity = SC_MIN(spec->buffer_bytes, m->total < CACHED_BYTES ? SC_MIN(m->total, CACHED_BUFFER_BYTES) : m->total);
+    m->capacity =
+        SC_MIN(spec->buffer_bytes, m->total < CACHED_BYTES ? SC_MIN(m->total, CACHED_BUFFER_BYTES) : m->total);
     while (!(m->buffer = sc_arena_alloc(a, (size_t)m->capacity + 1)) && m->capacity > BUFFER_BYTES_MIN)
         m->capacity /= 2;
     SC_TRY_ALLOC(m->buffer);

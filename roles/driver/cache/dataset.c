@@ -2,7 +2,7 @@
 #include "private.h"
 #include "ranges.h"
 #include "reuse.h"
-#include "roles/common/conf/retention.h"
+#include "roles/common/conf/storage.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/pinning/pinning.h"
 #include "roles/driver/tables/provider.h"

@@ -5,7 +5,7 @@
 #include <pthread.h>
 
 #include "roles/common/column/build.h"
-#include "roles/common/conf/retention.h"
+#include "roles/common/conf/storage.h"
 
 #define SMALL_ROWS (SC_BATCH_ROWS / 4)
 #define SMALL_BYTES ((size_t)64 << 10)

@@ -9,7 +9,7 @@
 #define CACHED_TABLES 256u
 #define CACHED_LISTS 8u /* of one table */
 #define PRUNING_SLACK_BYTES ((size_t)1 << 20)
-#define FETCHED_FILES_MAX 256u           /* that wait to be parsed */
+#define FETCHED_FILES_MAX 256u /* that wait to be parsed */
 #define FETCHED_BYTES_MAX ((int64_t)64 << 20)
 
 enum kind { LIST, MANIFEST, UNLISTED_MANIFEST };
