@@ -167,8 +167,10 @@ struct sc_store_backend {
     /* Object stores. */
     size_t part_bytes;
     struct sc_error *(*put_marker)(struct sc_remote_call *c); /* without it, a directory's marker is "key/" */
-    struct sc_error *(*remove_batch)(struct sc_remote_call *c, const struct sc_str *keys, size_t n); /* n <= 1,000 */
-    struct sc_error *(*begin_upload)(struct sc_remote_call *c, struct sc_upload *u);                 /* sets the id */
+    /* n <= 1,000. *ret_is_refused: they must be removed one by one. */
+    struct sc_error *(*remove_batch)(struct sc_remote_call *c, const struct sc_str *keys, size_t n,
+                                     bool *ret_is_refused);
+    struct sc_error *(*begin_upload)(struct sc_remote_call *c, struct sc_upload *u); /* sets the id */
     /* Parts count from 0, and several are sent at once: only u->id and u->staged may be read. */
     struct sc_error *(*put_part)(struct sc_remote_call *c, const struct sc_upload *u, uint32_t part,
                                  struct sc_str bytes, struct sc_str *ret_tag);

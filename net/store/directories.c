@@ -90,6 +90,7 @@ struct sc_error *sc_remote_mark_directory(void *self, struct sc_str path) {
 struct removal {
     struct sc_str *keys;
     size_t n;
+    struct sc_stores *stores;
 };
 
 static struct sc_error *remove_one(struct sc_remote_call *c, void *arg, size_t i) {
@@ -99,19 +100,30 @@ static struct sc_error *remove_one(struct sc_remote_call *c, void *arg, size_t i
 
 static struct sc_error *remove_batch(struct sc_remote_call *c, void *arg, size_t i) {
     const struct removal *r = arg;
-    return c->client->backend->remove_batch(c, r->keys + i * BATCH_KEYS,
-                                            SC_MIN(r->n - i * BATCH_KEYS, (size_t)BATCH_KEYS));
+    struct removal batch = {r->keys + i * BATCH_KEYS, SC_MIN(r->n - i * BATCH_KEYS, (size_t)BATCH_KEYS)};
+    bool is_refused = false;
+    SC_TRY(c->client->backend->remove_batch(c, batch.keys, batch.n, &is_refused));
+    return is_refused ? sc_store_call_fan_out(r->stores, c, batch.n, remove_one, &batch) : NULL;
+}
+
+static size_t depth_of(struct sc_str key) {
+    size_t depth = 0;
+    for (size_t i = 0; i < key.n; i++)
+        depth += key.p[i] == '/';
+    return depth;
 }
 
 static int deepest_first(const void *left, const void *right) {
-    return sc_str_cmp(*(const struct sc_str *)right, *(const struct sc_str *)left);
+    const size_t l = depth_of(*(const struct sc_str *)left), r = depth_of(*(const struct sc_str *)right);
+    return (l < r) - (l > r);
 }
 
-/* Markers go last and in order, since Azure's hierarchical namespace removes only empty directories. */
+/* Markers go last and level by level, since Azure's hierarchical namespace removes only empty directories. */
 static struct sc_error *remove_keys(struct sc_stores *s, struct sc_remote_call *c, struct sc_str *keys, size_t n) {
     struct removal files = {keys, 0};
     if (n > 1 && c->client->backend->remove_batch)
-        return sc_store_call_fan_out(s, c, (n + BATCH_KEYS - 1) / BATCH_KEYS, remove_batch, &(struct removal){keys, n});
+        return sc_store_call_fan_out(s, c, (n + BATCH_KEYS - 1) / BATCH_KEYS, remove_batch,
+                                     &(struct removal){keys, n, s});
     for (size_t i = 0; i < n; i++) {
         struct sc_str key = keys[i];
         if (sc_str_ends(key, SC_STR("/")))
@@ -122,8 +134,11 @@ static struct sc_error *remove_keys(struct sc_stores *s, struct sc_remote_call *
     SC_TRY(sc_store_call_fan_out(s, c, files.n, remove_one, &files));
     if (n > files.n)
         qsort(keys + files.n, n - files.n, sizeof *keys, deepest_first);
-    for (size_t i = files.n; i < n; i++)
-        SC_TRY(sc_store_call_fan_out(s, c, 1, remove_one, &(struct removal){keys + i, 1}));
+    for (size_t from = files.n, to = from; from < n; from = to) {
+        while (to < n && depth_of(keys[to]) == depth_of(keys[from]))
+            to++;
+        SC_TRY(sc_store_call_fan_out(s, c, to - from, remove_one, &(struct removal){keys + from, to - from}));
+    }
     return NULL;
 }
 

@@ -1,8 +1,6 @@
 /* Many small requests at once. */
 #include "private.h"
 
-#define WIDTH_MAX 32u
-
 struct fan_out {
     const struct sc_remote_call *like;
     struct sc_error *(*fn)(struct sc_remote_call *c, void *arg, size_t i);
@@ -33,8 +31,8 @@ struct sc_error *sc_store_call_fan_out(struct sc_stores *s, const struct sc_remo
                                        struct sc_error *(*fn)(struct sc_remote_call *c, void *arg, size_t i),
                                        void *arg) {
     struct fan_out all = {c, fn, arg, n};
-    struct lane lanes[WIDTH_MAX];
-    size_t width = SC_MIN(n, (size_t)WIDTH_MAX);
+    struct lane lanes[SC_REMOTE_WIDTH];
+    size_t width = SC_MIN(n, (size_t)SC_REMOTE_WIDTH);
     struct sc_error *first = NULL;
     for (size_t i = 0; i < width; i++) {
         lanes[i] = (struct lane){{run_lane}, &all};

@@ -18,7 +18,7 @@ import time
 from pathlib import Path
 from urllib.parse import unquote
 
-from stores import s3
+from stores import hierarchical_azure, readable_hdfs, s3
 
 LATENCY_S = 0.03
 FEW_FILES = 10
@@ -114,6 +114,14 @@ def commits(statement):
     return lambda n: "; ".join(statement.replace("{i}", str(i)) for i in range(min(n, COMMITS_MAX)))
 
 
+def add_located(n):
+    return "ALTER TABLE t ADD " + " ".join(f"{p} LOCATION '@/elsewhere/{i}'" for i, p in enumerate(partitions(n)))
+
+
+MANAGED = [
+    "CREATE DATABASE d LOCATION '@/d'; CREATE TABLE d.t (id BIGINT, p INT) USING parquet PARTITIONED BY (p)",
+    f"INSERT INTO d.t {ROWS}",
+]
 SMALL_FILES = f"SET spark.sql.files.maxRecordsPerFile=3; {INSERT}"
 REWRITE_ALL = ", options => map('rewrite-all', 'true')"
 # For each table: the steps that make it, and its cases. A step or a case is SQL, or a function of {n} that gives it.
@@ -137,10 +145,7 @@ TABLES = {
         },
     ),
     "managed": (
-        [
-            "CREATE DATABASE d LOCATION '@/d'; CREATE TABLE d.t (id BIGINT, p INT) USING parquet PARTITIONED BY (p)",
-            f"INSERT INTO d.t {ROWS}",
-        ],
+        MANAGED,
         {
             "truncate": "TRUNCATE TABLE d.t",
             "drop": "DROP TABLE d.t",
@@ -148,6 +153,28 @@ TABLES = {
             "drop-database": "DROP DATABASE d CASCADE",
         },
     ),
+    "hive": (
+        [
+            "CREATE TABLE t (id BIGINT) PARTITIONED BY (p INT) STORED AS PARQUET LOCATION '@/t'",
+            "SET spark.sql.files.maxRecordsPerFile=1; "
+            "INSERT OVERWRITE DIRECTORY '@/source' USING parquet SELECT id FROM range(0, {n}, 1, 1)",
+        ],
+        {
+            "load": "LOAD DATA INPATH '@/source' INTO TABLE t PARTITION (p = 1)",
+            "add-located": add_located,
+            "insert-located": lambda n: f"{add_located(n)}; {START}; {INSERT}",
+        },
+    ),
+    "hdfs": (
+        [create("parquet"), INSERT],
+        {name: WRITES[name] for name in ("read", "insert", "overwrite", "overwrite-dynamic")},
+    ),
+    "hdfs-delta": (
+        [create("delta"), INSERT],
+        {"insert": INSERT, "vacuum": f"DELETE FROM t; {START}; VACUUM t RETAIN 0 HOURS"},
+    ),
+    "azure": (MANAGED, {"drop": "DROP TABLE d.t", "overwrite": f"INSERT OVERWRITE d.t {ROWS}"}),
+    "single-deletes": (MANAGED, {"drop": "DROP TABLE d.t"}),
     "csv": (
         [create("csv", partitioned=False), SMALL_FILES],
         {
@@ -242,6 +269,7 @@ TABLES = {
         },
     ),
 }
+STORES = {"hdfs": readable_hdfs, "hdfs-delta": readable_hdfs, "azure": hierarchical_azure}
 CASES = [f"{table}/{case}" for table, (_, cases) in TABLES.items() for case in cases]
 
 
@@ -252,9 +280,10 @@ def text_of(step, table, n):
 
 def run_case(store, saved, text):
     """With a new process, and so nothing cached, and its own copy of the table."""
-    directory, objects, times = saved
+    directory, state = saved
     shutil.copytree(directory, store.directory, symlinks=True)
-    store.mock.objects, store.mock.times, rounds = dict(objects), dict(times), Rounds()
+    vars(store.mock).update({name: value.copy() for name, value in state.items()})
+    rounds = Rounds()
     store.mock.server.requests.clear()
     store.mock.server.interfere = rounds.hold
     store.sql(text if START in text else f"{START}; {text}", CONF)
@@ -271,12 +300,15 @@ def measure(table, limits, n):
     sys.setswitchinterval(1)  # else the mock's many threads mostly wake each other
     steps, statements = TABLES[table]
     with tempfile.TemporaryDirectory(prefix="sc-chains-") as directory:
-        store, found = s3(Path(directory) / "in-use"), {}
+        store, found = STORES.get(table, s3)(Path(directory) / "in-use"), {}
+        if table == "single-deletes":
+            store.conf["fs.s3a.multiobjectdelete.enable"] = "false"
         store.directory.mkdir()
         store.mock.server.socket.listen(1024)  # a connection that is dropped would come again in a round of its own
         store.mock.objects["start"] = b"start"
         store.sql("; ".join(text_of(step, table, n) for step in steps), CONF)
-        saved = store.directory.rename(Path(directory) / "saved"), store.mock.objects, store.mock.times
+        state = {name: value for name, value in vars(store.mock).items() if name in ("objects", "times", "directories")}
+        saved = store.directory.rename(Path(directory) / "saved"), state
         for name, limit in limits.items():
             text, runs = text_of(statements[name.split("/")[1]], table, n), []
             while len(runs) < ATTEMPTS and (not runs or len(runs[-1]) > limit):

@@ -69,7 +69,7 @@ static struct sc_error *stage_file(struct world *w, struct sc_commit *c, unsigne
                                   .partition = partition_name(w, partition),
                                   .bucket = SC_STR(""),
                                   .order = number};
-    SC_TRY(sc_commit_create_file(c, &file, SC_STR(TABLE), ".bin", &sink));
+    SC_TRY(sc_commit_create_file(c->a, c, &file, SC_STR(TABLE), ".bin", &sink));
     assert_null(w->storage->write(w->storage->self, sink, &byte, 1));
     return sc_commit_add_file(c, &file, sink);
 }

@@ -112,15 +112,8 @@ static struct sc_error *remove_object(struct sc_remote_call *c) {
     return sc_ignore_not_found(sc_s3_send(c, &o));
 }
 
-static struct sc_error *remove_singly(struct sc_remote_call *c, const struct sc_str *keys, size_t n) {
-    for (size_t i = 0; i < n; i++) {
-        c->key = keys[i];
-        SC_TRY(remove_object(c));
-    }
-    return NULL;
-}
-
-static struct sc_error *remove_batch(struct sc_remote_call *c, const struct sc_str *keys, size_t n) {
+static struct sc_error *remove_batch(struct sc_remote_call *c, const struct sc_str *keys, size_t n,
+                                     bool *ret_is_refused) {
     struct sc_remote_operation o = sc_s3_operation(c, "POST", SC_STR(""), "delete=");
     const struct sc_element *result;
     unsigned char md5[SC_MD5_BYTES];
@@ -135,8 +128,9 @@ static struct sc_error *remove_batch(struct sc_remote_call *c, const struct sc_s
     sc_put_fmt(&xml, "</Delete>");
     struct sc_str body = sc_text_take(&c->text, &xml);
     SC_TRY(sc_digest_md5(c->client->libraries, body, md5, &has_md5));
-    if (!has_md5 || sc_setting_is_false(sc_s3_setting(c->client, "multiobjectdelete.enable")))
-        return remove_singly(c, keys, n);
+    *ret_is_refused = !has_md5 || sc_setting_is_false(sc_s3_setting(c->client, "multiobjectdelete.enable"));
+    if (*ret_is_refused)
+        return NULL;
     o.request.body = sc_body_of(body);
     sc_add_header(&o.request, "content-md5", sc_text_base64(&c->text, md5, sizeof md5));
     sc_add_header(&o.request, "content-type", "application/xml");
@@ -144,7 +138,8 @@ static struct sc_error *remove_batch(struct sc_remote_call *c, const struct sc_s
     if (e &&
         (o.response.status == 400 || o.response.status == 501)) { /* a key that XML cannot hold, or no such request */
         sc_error_free(e);
-        return remove_singly(c, keys, n);
+        *ret_is_refused = true;
+        return NULL;
     }
     SC_TRY(e);
     /* Keys fail one by one; alone, each is retried or explained. */
@@ -153,7 +148,10 @@ static struct sc_error *remove_batch(struct sc_remote_call *c, const struct sc_s
         size_t i = 0;
         while (i < n && !sc_str_eq(keys[i], key))
             i++;
-        SC_TRY(i < n ? remove_singly(c, &keys[i], 1) : sc_store_call_invalid_response(c));
+        if (i == n)
+            return sc_store_call_invalid_response(c);
+        c->key = keys[i];
+        SC_TRY(remove_object(c));
     }
     return NULL;
 }

@@ -4,6 +4,7 @@
 #include "base/uuid.h"
 #include "marks.h"
 #include "net/store/store.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/table_formats.h"
 #include "roles/common/storage/upload.h"
@@ -71,19 +72,23 @@ struct sc_error *sc_commit_forgo_leases(struct sc_commit *c) {
     return s->commit(s->self, sink, c->durable);
 }
 
-struct sc_error *sc_commit_create_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_str directory,
-                                       const char *suffix, struct sc_sink **ret) {
+struct sc_error *sc_commit_create_file(struct sc_arena *a, const struct sc_commit *c, struct sc_commit_file *f,
+                                       struct sc_str directory, const char *suffix, struct sc_sink **ret) {
     const struct sc_storage *s = c->locker.storage;
     const struct sc_upload_name name = {directory, c->folder, f->name, .order = f->order, .bucket = SC_STR(""),
                                         .is_partitioned = f->partition.n > 0, .suffix = sc_str_c(suffix)};
-    struct sc_str staged = sc_path_join(c->a, c->folder, f->name);
+    struct sc_str staged = sc_path_join(a, c->folder, f->name);
     SC_TRY_ALLOC(staged.p);
-    return c->uploads ? sc_upload_create(c->a, s, &name, &f->path, ret) : s->create(s->self, staged, ret);
+    return c->uploads ? sc_upload_create(a, s, &name, &f->path, ret) : s->create(s->self, staged, ret);
+}
+
+struct sc_error *sc_commit_finish_file(struct sc_arena *a, const struct sc_commit *c, struct sc_commit_file *f, struct sc_sink *sink) {
+    const struct sc_storage *s = c->storage;
+    return c->uploads ? s->remote->finish_upload(s->self, sink, a, &f->upload) : s->commit(s->self, sink, c->durable);
 }
 
 struct sc_error *sc_commit_add_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_sink *sink) {
-    const struct sc_storage *s = c->storage;
-    SC_TRY(c->uploads ? s->remote->finish_upload(s->self, sink, c->a, &f->upload) : s->commit(s->self, sink, c->durable));
+    SC_TRY(sc_commit_finish_file(c->a, c, f, sink));
     SC_TRY_ALLOC(sc_vec_push(c->a, &c->files, *f));
     return NULL;
 }
@@ -114,9 +119,13 @@ static struct sc_error *remove_staging(struct sc_commit *c) {
         SC_TRY(sc_uploads_abort(c->a, s, c->folder, c->files.v, c->applied ? c->files.n : 0));
     else
         SC_TRY(sc_list_if_exists(c->a, s, c->folder, &v, &n));
+    struct sc_str *left = SC_NEW_N(c->a, struct sc_str, n);
+    size_t n_left = 0;
+    SC_TRY_ALLOC(left || !n ? c : NULL);
     for (size_t i = 0; i < n; i++)
         if (!sc_str_eqc(sc_path_base(v[i].path), SC_STAGING_OWNER))
-            SC_TRY(s->remove(s->self, v[i].path));
+            left[n_left++] = v[i].path;
+    SC_TRY(sc_storage_for_each_path(s, left, n_left, s->remove));
     s->unlock(s->self, c->owner); /* NFS cannot remove a directory with an open file */
     c->owner = NULL;
     return s->remove(s->self, c->folder);
@@ -139,10 +148,12 @@ static int by_order(const void *p, const void *q) {
 }
 
 /* A directory that takes no files must stop the write before the commit point, not after it. */
-static struct sc_error *check_writable(struct sc_commit *c, struct sc_str location) {
+static struct sc_error *check_writable(struct sc_arena *a, void *arg, size_t i) {
+    const struct sc_commit *c = arg;
     const struct sc_storage *s = c->storage;
-    struct sc_str directory = sc_path_join(c->a, c->path, location);
-    struct sc_str probe = directory.p ? sc_path_join(c->a, directory, SC_STR("_probe")) : directory;
+    const struct sc_str location = c->journal.directories.v[i];
+    struct sc_str directory = sc_path_join(a, c->path, location);
+    struct sc_str probe = directory.p ? sc_path_join(a, directory, SC_STR("_probe")) : directory;
     struct sc_sink *sink = NULL;
     SC_TRY_ALLOC(probe.p);
     if ((sc_storage_is_remote(s, directory) || sc_storage_is_remote(s, c->path)) && !sc_str_eq(sc_uri_root(directory), sc_uri_root(c->path)))
@@ -159,7 +170,6 @@ static struct sc_error *add_directory(struct sc_commit *c, struct sc_map *seen, 
     for (; location.n && !sc_map_get(seen, location); location = sc_path_parent(location)) {
         SC_TRY_ALLOC(sc_map_put(c->a, seen, location, c) ? c : NULL);
         SC_TRY_ALLOC(sc_vec_push(c->a, &c->journal.directories, location));
-        SC_TRY(check_writable(c, location));
         if (sc_path_is_absolute(location))
             break;
     }
@@ -219,7 +229,7 @@ static struct sc_error *plan_renames(struct sc_commit *c, const char *suffix) {
             return sc_error_no_memory();
         SC_TRY(add_directory(c, &seen, location));
     }
-    return NULL;
+    return sc_storage_for_each(c->a, c->storage, c->path, c->journal.directories.n, check_writable, c);
 }
 
 struct sc_error *sc_commit_plan(struct sc_commit *c, const char *suffix) {
@@ -286,7 +296,7 @@ static enum sc_commit_outcome undo(struct sc_commit *c) {
         is_undone &= !e;
         sc_error_free(e);
     }
-    struct sc_error *unread = is_undone && c->removals.n ? sc_path_exists(s, c->removals.v[0], &is_undone) : NULL; /* they go in order */
+    struct sc_error *unread = is_undone && c->removals.n ? sc_path_exists(s, c->removals.v[0], &is_undone) : NULL; /* it goes first */
     sc_error_free(unread);
     return is_undone && !unread ? SC_NOT_COMMITTED : SC_COMMIT_UNKNOWN;
 }

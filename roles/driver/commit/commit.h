@@ -67,10 +67,13 @@ struct sc_error *sc_commit_begin_direct(struct sc_arena *a, const struct sc_lock
 /* After sc_commit_begin was denied on an object store, for a write that needs neither sc_commit_lock nor a journal: it
  * goes on without leases. Nobody can then tell whether its writer lives, and one who has leases would abort it. */
 struct sc_error *sc_commit_forgo_leases(struct sc_commit *c);
-/* For a file that the driver writes itself; `f` has its name, partition and order, and `directory` is where it will go. */
-struct sc_error *sc_commit_create_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_str directory,
-                                       const char *suffix, struct sc_sink **ret);
-/* Adds it to c->files. Frees the sink, also when it fails. */
+/* For a file that the driver writes itself; `f` has its name, partition and order, and `directory` is where it will go.
+ * Any thread may call these two, with an arena of its own that lives as long as c->a. */
+struct sc_error *sc_commit_create_file(struct sc_arena *a, const struct sc_commit *c, struct sc_commit_file *f,
+                                       struct sc_str directory, const char *suffix, struct sc_sink **ret);
+/* Frees the sink, also when it fails. */
+struct sc_error *sc_commit_finish_file(struct sc_arena *a, const struct sc_commit *c, struct sc_commit_file *f, struct sc_sink *sink);
+/* Finishes it, and adds it to c->files. */
 struct sc_error *sc_commit_add_file(struct sc_commit *c, struct sc_commit_file *f, struct sc_sink *sink);
 struct sc_error *sc_commit_lock(struct sc_commit *c);
 /* `suffix`: ".snappy.parquet". WRITE_CONFLICT if somebody has removed staged files. */

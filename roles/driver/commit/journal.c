@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "marks.h"
 #include "record.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "uploads.h"
 
@@ -108,15 +109,21 @@ struct applier {
     struct sc_arena *a;
     const struct sc_storage *s;
     struct sc_str table;
+    const struct sc_journal *journal;
+    bool is_replay;
+    sc_storage_item_fn *step; /* of in_parallel, which does the items from `offset` on */
+    size_t offset;
+    atomic_bool has_moved;
     struct sc_map changed; /* directories whose entries have changed since the last sync */
 };
 
-static struct sc_error *resolve(struct applier *x, struct sc_str path, struct sc_str *ret) {
-    *ret = sc_path_join(x->a, x->table, path);
+static struct sc_error *resolve(struct sc_arena *a, const struct applier *x, struct sc_str path, struct sc_str *ret) {
+    *ret = sc_path_join(a, x->table, path);
     return ret->p ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *note_parent(struct applier *x, struct sc_str path) {
+    SC_TRY(resolve(x->a, x, path, &path));
     return sc_map_put(x->a, &x->changed, sc_path_parent(path), x) ? NULL : sc_error_no_memory();
 }
 
@@ -127,17 +134,60 @@ static struct sc_error *sync_changed(struct applier *x, bool durable) {
     return NULL;
 }
 
-/* Moves start when every removal is durable. After that, removing a directory again would take the new files with it.
- */
-static struct sc_error *has_started_moving(struct applier *x, const struct sc_journal *j, bool *ret) {
-    bool staged = true;
-    for (size_t i = 0; i < j->moves.n && staged; i++) {
-        struct sc_str from;
-        SC_TRY(resolve(x, j->moves.v[i].from, &from));
-        SC_TRY(sc_path_exists(x->s, from, &staged));
-    }
-    *ret = !staged;
+static struct sc_error *do_step(struct sc_arena *a, void *arg, size_t i) {
+    struct applier *x = arg;
+    return x->step(a, x, x->offset + i);
+}
+
+static struct sc_error *in_parallel(struct applier *x, sc_storage_item_fn *step, size_t from, size_t to) {
+    x->step = step;
+    x->offset = from;
+    return from < to ? sc_storage_for_each(x->a, x->s, x->table, to - from, do_step, x) : NULL;
+}
+
+static struct sc_error *look_for_staged(struct sc_arena *a, void *arg, size_t i) {
+    struct applier *x = arg;
+    struct sc_str from;
+    bool is_staged = true;
+    if (atomic_load(&x->has_moved))
+        return NULL;
+    SC_TRY(resolve(a, x, x->journal->moves.v[i].from, &from));
+    SC_TRY(sc_path_exists(x->s, from, &is_staged));
+    if (!is_staged)
+        atomic_store(&x->has_moved, true);
     return NULL;
+}
+
+static struct sc_error *remove_one(struct sc_arena *a, void *arg, size_t i) {
+    const struct applier *x = arg;
+    struct sc_str path;
+    SC_TRY(resolve(a, x, x->journal->removals.v[i], &path));
+    return x->s->remove(x->s->self, path);
+}
+
+static struct sc_error *make_directory(struct sc_arena *a, void *arg, size_t i) {
+    const struct applier *x = arg;
+    struct sc_str path;
+    SC_TRY(resolve(a, x, x->journal->directories.v[i], &path));
+    return x->journal->directories.v[i].n ? x->s->make_dir(x->s->self, path) : NULL;
+}
+
+static struct sc_error *move_one(struct sc_arena *a, void *arg, size_t i) {
+    const struct applier *x = arg;
+    struct sc_str from, to;
+    SC_TRY(resolve(a, x, x->journal->moves.v[i].from, &from));
+    SC_TRY(resolve(a, x, x->journal->moves.v[i].to, &to));
+    struct sc_error *e = x->s->move(x->s->self, from, to);
+    return x->is_replay ? sc_ignore_not_found(e) : e;
+}
+
+/* By the first item others tell whether a phase has begun, and by the last whether it has ended. */
+static struct sc_error *run_phase(struct applier *x, sc_storage_item_fn *step, size_t n) {
+    SC_TRY(n ? step(x->a, x, 0) : NULL);
+    if (n < 2)
+        return NULL;
+    SC_TRY(in_parallel(x, step, 1, n - 1));
+    return step(x->a, x, n - 1);
 }
 
 struct sc_error *sc_journal_is_applied(struct sc_arena *a, const struct sc_storage *s, struct sc_str table,
@@ -152,12 +202,12 @@ struct sc_error *sc_journal_is_applied(struct sc_arena *a, const struct sc_stora
     }
     if (sc_journal_leaves_table(j)) /* a directory's files must not send its readers elsewhere */
         return NULL;
-    if (j->moves.n) { /* they are done in order, after the removals */
-        SC_TRY(resolve(&x, j->moves.v[j->moves.n - 1].to, &path));
+    if (j->moves.n) { /* the last one is done after all else */
+        SC_TRY(resolve(a, &x, j->moves.v[j->moves.n - 1].to, &path));
         return sc_path_exists(s, path, ret);
     }
     for (size_t i = 0; i < j->removals.n && !is_left; i++) {
-        SC_TRY(resolve(&x, j->removals.v[i], &path));
+        SC_TRY(resolve(a, &x, j->removals.v[i], &path));
         if (!sc_is_mark(path))
             SC_TRY(sc_path_exists(s, path, &is_left));
     }
@@ -167,33 +217,22 @@ struct sc_error *sc_journal_is_applied(struct sc_arena *a, const struct sc_stora
 
 struct sc_error *sc_journal_apply(struct sc_arena *a, const struct sc_storage *s, struct sc_str table,
                                   const struct sc_journal *j, bool durable, bool replay) {
-    struct applier x = {a, s, table};
-    struct sc_str from, to;
-    bool removed = false;
+    struct applier x = {a, s, table, j, replay};
     if (j->has_uploads)
         return sc_uploads_apply(a, s, table, j);
-    if (replay)
-        SC_TRY(has_started_moving(&x, j, &removed));
-    for (size_t i = 0; i < j->removals.n && !removed; i++) {
-        SC_TRY(resolve(&x, j->removals.v[i], &from));
-        SC_TRY(s->remove(s->self, from));
-        SC_TRY(note_parent(&x, from));
-    }
+    /* Moves start when every removal is durable. After that, removing a directory again would take the new files. */
+    SC_TRY(in_parallel(&x, look_for_staged, 0, replay ? j->moves.n : 0));
+    const size_t n_removals = atomic_load(&x.has_moved) ? 0 : j->removals.n;
+    SC_TRY(run_phase(&x, remove_one, n_removals));
+    for (size_t i = 0; i < n_removals; i++)
+        SC_TRY(note_parent(&x, j->removals.v[i]));
     SC_TRY(sync_changed(&x, durable));
-    for (size_t i = 0; i < j->directories.n; i++) {
-        if (!j->directories.v[i].n)
-            continue;
-        SC_TRY(resolve(&x, j->directories.v[i], &to));
-        SC_TRY(s->make_dir(s->self, to));
-        SC_TRY(note_parent(&x, to));
-    }
-    for (size_t i = 0; i < j->moves.n; i++) {
-        SC_TRY(resolve(&x, j->moves.v[i].from, &from));
-        SC_TRY(resolve(&x, j->moves.v[i].to, &to));
-        struct sc_error *e = s->move(s->self, from, to);
-        SC_TRY(replay ? sc_ignore_not_found(e) : e);
-        SC_TRY(note_parent(&x, to));
-    }
+    SC_TRY(in_parallel(&x, make_directory, 0, j->directories.n));
+    for (size_t i = 0; i < j->directories.n; i++)
+        SC_TRY(j->directories.v[i].n ? note_parent(&x, j->directories.v[i]) : NULL);
+    SC_TRY(run_phase(&x, move_one, j->moves.n));
+    for (size_t i = 0; i < j->moves.n; i++)
+        SC_TRY(note_parent(&x, j->moves.v[i].to));
     SC_TRY(sc_marks_write(a, s, table, j));
     return sync_changed(&x, durable);
 }

@@ -92,8 +92,9 @@ static struct sc_error *locate(struct alter *c, struct sc_str name, struct sc_st
         SC_TRY(sc_run_locate(c->x, &location));
     struct sc_str directory = sc_path_join(c->x->a, c->old->path, location);
     SC_TRY_ALLOC(directory.p);
-    SC_TRY(sc_path_exists(fs, directory, &in_table));
-    if (!in_table && !sc_storage_is_remote(fs, directory))
+    if (!sc_storage_is_remote(fs, directory))
+        SC_TRY(sc_path_exists(fs, directory, &in_table));
+    if (!in_table)
         SC_TRY(sc_path_exists(fs, location, &here));
     if (here)
         directory = location;

@@ -1,4 +1,5 @@
 /* LOAD DATA: files are copied into a commit's staging directory and published like those of an INSERT. */
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
@@ -13,7 +14,9 @@ struct load {
     struct sc_commit commit;
     struct sc_file_info *sources;
     size_t n_sources;
-    char *buffer;
+    struct sc_commit_file *files; /* by source */
+    struct sc_str directory;      /* where they will go */
+    bool *is_kept;                /* by source: it could not be deleted */
 };
 
 static struct sc_error *check_target(struct sc_run *x, const struct sc_ast_load *s, const struct sc_table *t) {
@@ -34,32 +37,45 @@ static struct sc_error *check_target(struct sc_run *x, const struct sc_ast_load 
                   {"reason", "a PARTITION clause must give a value for each partition column"});
 }
 
-static struct sc_error *copy_bytes(struct load *l, struct sc_file *from, struct sc_sink *to) {
+static struct sc_error *copy_bytes(const struct load *l, struct sc_file *from, struct sc_sink *to) {
     const struct sc_storage *s = l->commit.storage;
+    const struct sc_cancel *cancel = l->x->r->cancel;
     const uint64_t size = s->size(s->self, from);
-    for (uint64_t at = 0; at < size; at += COPY_BYTES) {
-        size_t n = (size_t)SC_MIN(size - at, (uint64_t)COPY_BYTES);
-        SC_TRY(sc_cancel_check(l->x->r->cancel));
-        SC_TRY(s->read(s->self, from, at, l->buffer, n, l->x->r->cancel));
-        SC_TRY(s->write(s->self, to, l->buffer, n));
+    char *buffer = malloc((size_t)SC_MIN(size + 1, (uint64_t)COPY_BYTES));
+    struct sc_error *e = buffer ? NULL : sc_error_no_memory();
+    for (uint64_t at = 0; !e && at < size; at += COPY_BYTES) {
+        const size_t n = (size_t)SC_MIN(size - at, (uint64_t)COPY_BYTES);
+        e = sc_cancel_check(cancel);
+        e = e ? e : s->read(s->self, from, at, buffer, n, cancel);
+        e = e ? e : s->write(s->self, to, buffer, n);
     }
-    return NULL;
+    free(buffer);
+    return e;
 }
 
-static struct sc_error *copy_file(struct load *l, struct sc_str source, struct sc_commit_file *file,
-                                  struct sc_str directory) {
+static struct sc_error *copy_file(struct sc_arena *a, const struct load *l, size_t i) {
     const struct sc_storage *s = l->commit.storage;
+    struct sc_commit_file *file = &l->files[i];
     struct sc_file *from;
     struct sc_sink *to = NULL;
-    SC_TRY(s->open(s->self, source, l->x->r->cancel, &from));
-    struct sc_error *e = sc_commit_create_file(&l->commit, file, directory, file->suffix, &to);
+    SC_TRY(s->open(s->self, l->sources[i].path, l->x->r->cancel, &from));
+    struct sc_error *e = sc_commit_create_file(a, &l->commit, file, l->directory, file->suffix, &to);
     if (!e)
         e = copy_bytes(l, from, to);
     s->close(s->self, from);
     if (!e)
-        return sc_commit_add_file(&l->commit, file, to);
+        return sc_commit_finish_file(a, &l->commit, file, to);
     s->abort(s->self, to);
     return e;
+}
+
+/* Many large files at once would take too much memory, and the parts of each overlap anyway. */
+static bool is_small(const struct load *l, size_t i) {
+    return l->sources[i].size <= COPY_BYTES;
+}
+
+static struct sc_error *copy_if_small(struct sc_arena *a, void *arg, size_t i) {
+    return is_small(arg, i) ? copy_file(a, arg, i) : NULL;
 }
 
 /* A file keeps the end of its name, which tells how it is compressed. */
@@ -80,30 +96,47 @@ static struct sc_error *stage(struct load *l) {
     const struct sc_partition *known = sc_partition_find(t->partitions, t->n_partitions, l->output.under);
     struct sc_str location = sc_partition_location(a, t->path, l->output.under);
     SC_TRY_ALLOC(location.p);
-    struct sc_str directory = known ? sc_partition_directory(a, t, known) : sc_path_join(a, t->path, location);
+    l->directory = known ? sc_partition_directory(a, t, known) : sc_path_join(a, t->path, location);
+    SC_TRY_ALLOC(l->directory.p);
     for (size_t i = 0; i < l->n_sources; i++) {
-        struct sc_commit_file file = {.name = sc_str_c(sc_arena_printf(a, "load-%zu", i)),
-                                      .partition = l->output.under,
-                                      .order = i,
-                                      .bytes = l->sources[i].size,
-                                      .suffix = suffix_of(a, l->sources[i].path)};
-        if (!file.name.p || !file.suffix || !directory.p)
+        l->files[i] = (struct sc_commit_file){.name = sc_str_c(sc_arena_printf(a, "load-%zu", i)),
+                                              .partition = l->output.under,
+                                              .order = i,
+                                              .bytes = l->sources[i].size,
+                                              .suffix = suffix_of(a, l->sources[i].path)};
+        if (!l->files[i].name.p || !l->files[i].suffix)
             return sc_error_no_memory();
-        SC_TRY(copy_file(l, l->sources[i].path, &file, directory));
+    }
+    const struct sc_storage *s = l->commit.storage;
+    const bool is_source_remote = l->n_sources && sc_storage_is_remote(s, l->sources->path);
+    SC_TRY(sc_storage_for_each(a, s, is_source_remote ? l->sources->path : t->path, l->n_sources, copy_if_small, l));
+    for (size_t i = 0; i < l->n_sources; i++) {
+        SC_TRY(is_small(l, i) ? NULL : copy_file(a, l, i));
+        SC_TRY_ALLOC(sc_vec_push(l->commit.a, &l->commit.files, l->files[i]));
     }
     return NULL;
 }
 
-/* The rows are committed by now: an error would invite the user to load them twice. */
-static void remove_sources(const struct load *l) {
+static struct sc_error *remove_source(struct sc_arena *a, void *arg, size_t i) {
+    const struct load *l = arg;
     const struct sc_storage *s = l->x->reader.storage;
-    for (size_t i = 0; i < l->n_sources; i++) {
-        struct sc_error *e = s->remove(s->self, l->sources[i].path);
-        if (e)
+    struct sc_error *e = s->remove(s->self, l->sources[i].path);
+    (void)a;
+    l->is_kept[i] = e != NULL;
+    sc_error_free(e);
+    return NULL;
+}
+
+/* The rows are committed by now: an error would invite the user to load them twice. */
+static void remove_sources(struct load *l) {
+    memset(l->is_kept, true, l->n_sources * sizeof *l->is_kept);
+    if (l->n_sources)
+        sc_error_free(
+            sc_storage_for_each(l->x->a, l->x->reader.storage, l->sources->path, l->n_sources, remove_source, l));
+    for (size_t i = 0; i < l->n_sources; i++)
+        if (l->is_kept[i])
             sc_warn(l->x->s->env.warner, "LOAD DATA loaded " SC_STR_FMT " but could not delete it; delete it yourself.",
                     SC_STR_ARG(l->sources[i].path));
-        sc_error_free(e);
-    }
 }
 
 static struct sc_error *prepare(struct load *l, const struct sc_ast_load *s) {
@@ -126,8 +159,9 @@ static struct sc_error *prepare(struct load *l, const struct sc_ast_load *s) {
     }
     SC_TRY(s->local ? sc_run_absolute(x, &path) : sc_run_locate(x, &path));
     SC_TRY(sc_storage_expand(x->a, x->reader.storage, path, &l->sources, &l->n_sources));
-    l->buffer = SC_NEW_N(x->a, char, COPY_BYTES);
-    return l->buffer ? NULL : sc_error_no_memory();
+    l->files = SC_NEW_N(x->a, struct sc_commit_file, l->n_sources);
+    l->is_kept = SC_NEW_N(x->a, bool, l->n_sources);
+    return l->files && l->is_kept ? NULL : sc_error_no_memory();
 }
 
 struct sc_error *sc_run_load(struct sc_run *x, const struct sc_ast_load *s) {

@@ -224,14 +224,21 @@ struct plan {
     struct sc_map written; /* names of partitions */
     struct sc_map cleared; /* locations */
     SC_VEC(struct sc_str) cleared_directories;
+    SC_VEC(struct sc_str) touched; /* the other locations that get or lose files */
     SC_VEC(struct sc_partition) partitions;
 };
 
 /* sc_run_write_begin has checked the table's directory, but a partition may be located elsewhere. */
-static struct sc_error *check_outside(struct sc_run *x, const struct sc_commit *c, struct sc_str location) {
+static struct sc_error *check_outside(struct sc_arena *a, const struct sc_storage *s, const struct sc_commit *c,
+                                      struct sc_str location) {
     if (!sc_path_is_absolute(location) || sc_path_is_within(location, c->path, NULL))
         return NULL;
-    return sc_table_formats_check_write(x->a, x->reader.storage, location);
+    return sc_table_formats_check_write(a, s, location);
+}
+
+static struct sc_error *check_touched(struct sc_arena *a, void *arg, size_t i) {
+    const struct plan *p = arg;
+    return check_outside(a, p->x->reader.storage, p->c, p->touched.v[i]);
 }
 
 struct clearing {
@@ -246,6 +253,7 @@ static struct sc_error *list_to_clear(struct sc_arena *a, void *arg, size_t i) {
     const struct clearing *w = arg;
     const struct sc_storage *s = w->storage;
     const struct sc_str directory = w->directories[i];
+    SC_TRY(check_outside(a, s, w->commit, directory));
     if (!w->commit->uploads)
         return sc_list_if_exists(a, w->commit->storage, directory, &w->found[i].v, &w->found[i].n);
     if (sc_storage_kind(s, directory) != SC_STORAGE_OBJECTS)
@@ -269,8 +277,6 @@ struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, const struc
         return NULL;
     struct clearing w = {x->reader.storage, c, directories, SC_NEW_N(x->a, struct sc_listing, n)};
     SC_TRY_ALLOC(w.found);
-    for (size_t i = 0; i < n; i++)
-        SC_TRY(check_outside(x, c, directories[i]));
     SC_TRY(sc_storage_for_each(x->a, w.storage, c->path, n, list_to_clear, &w));
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < w.found[i].n; k++)
@@ -315,7 +321,7 @@ static struct sc_error *note_written(struct plan *p, struct sc_str name, struct 
         SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->partitions, added));
     if (p->o->replace == SC_REPLACE_ALL || p->o->replace == SC_REPLACE_PARTITIONS)
         return clear(p, *ret_location);
-    return check_outside(p->x, p->c, *ret_location);
+    return sc_vec_push(p->x->a, &p->touched, *ret_location) ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *shared_directory(struct plan *p, const struct sc_partition *victim) {
@@ -342,7 +348,7 @@ static struct sc_error *carry_over(struct plan *p, bool *ret_changed) {
             *ret_changed = true;
             if (is_cleared(p, location_of(old)))
                 continue;
-            SC_TRY(check_outside(p->x, p->c, location_of(old)));
+            SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->touched, location_of(old)));
             struct sc_str directory = sc_partition_directory(p->x->a, &p->table, old);
             SC_TRY_ALLOC(directory.p ? sc_vec_push(p->x->a, &p->change.obsolete, directory) : NULL);
         } else if (taken || (!written && is_cleared(p, location_of(old)))) {
@@ -395,6 +401,7 @@ static struct sc_error *plan_changes(struct plan *p) {
     SC_TRY(sc_run_clear(p->x, p->c, p->cleared_directories.v, p->cleared_directories.n));
     if (p->table.tracks_partitions)
         SC_TRY(carry_over(p, &changed));
+    SC_TRY(sc_storage_for_each(p->x->a, p->x->reader.storage, p->c->path, p->touched.n, check_touched, p));
     if (changed)
         SC_TRY(sc_run_set_partitions(p->x, &p->table, p->partitions.v, p->partitions.n));
     if (changed || (o->creates && is_in_catalog(&p->table)))

@@ -19,6 +19,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/avro/type.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "files.h"
 #include "roles/driver/catalog/caches.h"
@@ -274,34 +275,53 @@ static struct sc_error *complete_options(struct entry *x, const struct sc_scope 
     return sc_detect(a, s->env, &table, &r->options, &r->n_options);
 }
 
-/* Merges the schemas of Parquet's summary files in one directory into the relation's. */
-static struct sc_error *merge_summaries(struct entry *x, const struct sc_scope *s, struct sc_str directory) {
-    struct sc_arena *a = &x->shared.mem;
+struct summarized {
+    struct sc_str directory;
+    uint32_t n;
+    struct sc_schema schemas[2];
+};
+
+struct summaries {
+    const struct sc_reader_env *env;
+    const struct sc_relation *relation;
+    SC_VEC(struct summarized) all;
+};
+
+/* Reads the schemas of Parquet's summary files in one directory. */
+static struct sc_error *read_summaries(struct sc_arena *a, void *arg, size_t item) {
+    const struct summaries *w = arg;
+    struct summarized *d = &w->all.v[item];
     struct sc_file_info *files;
     size_t n;
-    SC_TRY(sc_list_if_exists(a, s->env->storage, directory, &files, &n));
-    for (size_t i = 0; i < n; i++) {
+    SC_TRY(sc_list_if_exists(a, w->env->storage, d->directory, &files, &n));
+    for (size_t i = 0; i < n && d->n < SC_COUNTOF(d->schemas); i++) {
         struct sc_str path = files[i].path;
         if (!sc_str_ends(path, SC_STR("/_metadata")) && !sc_str_ends(path, SC_STR("/_common_metadata")))
             continue;
         struct sc_file_facts facts;
-        SC_TRY(sc_inspect_file(a, s->env, &x->rel, &files[i], &facts));
-        SC_TRY(merge(a, s, &x->rel.schema, &facts.schema));
+        SC_TRY(sc_inspect_file(a, w->env, w->relation, &files[i], &facts));
+        d->schemas[d->n++] = facts.schema;
     }
     return NULL;
 }
 
 /* The summary files at the table's root and beside its data files stand for all data files. */
 static struct sc_error *summarized_schema(struct entry *x, const struct sc_scope *s, const struct sc_table *t) {
+    struct sc_arena *a = &x->shared.mem;
+    struct summaries w = {s->env, &x->rel};
     struct sc_str last = t->path;
     if (x->n_files && !sc_str_eq(x->files[0].path, t->path))
-        SC_TRY(merge_summaries(x, s, t->path));
+        SC_TRY_ALLOC(sc_vec_push(a, &w.all, ((struct summarized){t->path})));
     for (uint32_t i = 0; i < x->n_files; i++) {
         struct sc_str directory = sc_path_parent(x->files[i].path);
         if (!sc_str_eq(directory, last) && !sc_str_eq(x->files[i].path, t->path))
-            SC_TRY(merge_summaries(x, s, directory));
+            SC_TRY_ALLOC(sc_vec_push(a, &w.all, ((struct summarized){directory})));
         last = directory;
     }
+    SC_TRY(sc_storage_for_each(a, s->env->storage, t->path, w.all.n, read_summaries, &w));
+    for (size_t i = 0; i < w.all.n; i++)
+        for (uint32_t k = 0; k < w.all.v[i].n; k++)
+            SC_TRY(merge(a, s, &x->rel.schema, &w.all.v[i].schemas[k]));
     if (x->rel.schema.n)
         return NULL;
     return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", "Parquet summary files (" RESPECT_SUMMARIES ")"},

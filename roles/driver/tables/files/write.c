@@ -206,7 +206,7 @@ static struct sc_error *write_nothing(struct sc_run *x, const struct sc_format *
     struct sc_file_writer *writer = NULL;
     struct sc_written written;
     struct sc_sink *sink;
-    SC_TRY(sc_commit_create_file(c, &file, c->path, suffix, &sink));
+    SC_TRY(sc_commit_create_file(c->a, c, &file, c->path, suffix, &sink));
     struct sc_error *e = f->create(&env, schema, o->options, o->n_options, sink, &writer);
     if (!e) e = f->finish(writer, &written);
     else f->discard(writer);

@@ -31,39 +31,64 @@ static bool may_be_link(const struct sc_table_walker *w, struct sc_str path) {
     return !name || lstat(name, &st) != 0 || S_ISLNK(st.st_mode);
 }
 
-static struct sc_error *shows_table(const struct sc_table_walker *w, struct sc_listing entries, bool *ret) {
+static struct sc_error *shows_table(struct sc_arena *a, const struct sc_table_walker *w, struct sc_listing entries,
+                                    bool *ret) {
     *ret = false;
     for (size_t i = 0; i < entries.n && !*ret; i++) {
         const struct sc_str name = sc_path_base(entries.v[i].path);
         struct sc_listing metadata = {0};
         *ret = sc_str_eqc(name, SC_DELTA_LOG_DIRECTORY);
         if (sc_str_eqc(name, SC_ICEBERG_METADATA_DIRECTORY))
-            SC_TRY(sc_list_if_exists(w->a, w->storage, entries.v[i].path, &metadata.v, &metadata.n));
+            SC_TRY(sc_list_if_exists(a, w->storage, entries.v[i].path, &metadata.v, &metadata.n));
         for (size_t k = 0; k < metadata.n; k++)
             *ret |= sc_marks_iceberg_table(sc_path_base(metadata.v[k].path));
     }
     return NULL;
 }
 
+struct directory {
+    struct sc_file_info info;
+    struct sc_listing entries;
+    bool is_other_table;
+};
+
+struct level {
+    const struct sc_table_walker *walker;
+    struct directory *directories;
+    bool is_top;
+};
+
+static struct sc_error *list_directory(struct sc_arena *a, void *arg, size_t i) {
+    const struct level *l = arg;
+    struct directory *d = &l->directories[i];
+    SC_TRY(sc_cancel_check(l->walker->cancel));
+    SC_TRY(sc_list_if_exists(a, l->walker->storage, d->info.path, &d->entries.v, &d->entries.n));
+    return l->is_top ? NULL : shows_table(a, l->walker, d->entries, &d->is_other_table);
+}
+
 static struct sc_error *walk_directories(const struct sc_table_walker *w, struct sc_str top,
                                          struct sc_table_entries *to) {
-    SC_VEC(struct sc_file_info) queue = {0};
-    SC_TRY_ALLOC(sc_vec_push(w->a, &queue, ((struct sc_file_info){top})));
-    for (size_t at = 0; at < queue.n; at++) {
-        struct sc_listing all = {0};
-        SC_TRY(sc_cancel_check(w->cancel));
-        SC_TRY(sc_list_if_exists(w->a, w->storage, queue.v[at].path, &all.v, &all.n));
-        bool is_other_table = false;
-        if (at)
-            SC_TRY(shows_table(w, all, &is_other_table));
-        if (is_other_table)
+    SC_VEC(struct directory) queue = {0};
+    SC_TRY_ALLOC(sc_vec_push(w->a, &queue, ((struct directory){{top}})));
+    for (size_t at = 0, listed = 0; at < queue.n; at++) {
+        if (at == listed) {
+            struct level level = {w, queue.v + at, !at};
+            listed = queue.n;
+            SC_TRY(sc_storage_for_each(w->a, w->storage, top, listed - at, list_directory, &level));
+        }
+        const struct sc_listing all = queue.v[at].entries;
+        if (queue.v[at].is_other_table)
             continue;
         if (at && !all.n)
-            SC_TRY_ALLOC(sc_vec_push(w->a, &to->found, queue.v[at]));
-        for (size_t i = 0; i < all.n; i++)
-            if (!is_hidden(w, all.v[i].path) && !may_be_link(w, all.v[i].path))
-                SC_TRY_ALLOC(all.v[i].is_dir ? sc_vec_push(w->a, &queue, all.v[i])
-                                             : sc_vec_push(w->a, &to->found, all.v[i]));
+            SC_TRY_ALLOC(sc_vec_push(w->a, &to->found, queue.v[at].info));
+        for (size_t i = 0; i < all.n; i++) {
+            if (is_hidden(w, all.v[i].path) || may_be_link(w, all.v[i].path))
+                continue;
+            if (all.v[i].is_dir)
+                SC_TRY_ALLOC(sc_vec_push(w->a, &queue, ((struct directory){all.v[i]})));
+            else
+                SC_TRY_ALLOC(sc_vec_push(w->a, &to->found, all.v[i]));
+        }
     }
     to->n_directories = queue.n;
     return NULL;
@@ -155,15 +180,11 @@ void sc_table_discard(struct sc_run *x, const struct sc_storage *s, struct sc_te
 
 struct sc_error *sc_table_delete_entries(struct sc_arena *a, const struct sc_storage *s,
                                          const struct sc_table_entries *entries) {
-    struct sc_texts files = {0};
+    struct sc_texts files = {0}, directories = {0};
     for (size_t i = 0; i < entries->found.n; i++) {
         const struct sc_str path = entries->found.v[i].path, parent = sc_path_parent(path), name = sc_path_base(path);
-        if (entries->found.v[i].is_dir) {
-            SC_TRY(s->remove_empty(s->self, path));
-            continue;
-        }
-        SC_TRY_ALLOC(sc_vec_push(a, &files, path));
-        if (sc_storage_is_remote(s, path))
+        SC_TRY_ALLOC(sc_vec_push(a, entries->found.v[i].is_dir ? &directories : &files, path));
+        if (entries->found.v[i].is_dir || sc_storage_is_remote(s, path))
             continue;
         const char *checksum =
             sc_arena_printf(a, SC_STR_FMT "/." SC_STR_FMT ".crc", SC_STR_ARG(parent), SC_STR_ARG(name));
@@ -172,5 +193,6 @@ struct sc_error *sc_table_delete_entries(struct sc_arena *a, const struct sc_sto
         if (lstat(checksum, &st) == 0 && S_ISREG(st.st_mode))
             SC_TRY_ALLOC(sc_vec_push(a, &files, sc_str_c(checksum)));
     }
+    SC_TRY(sc_storage_for_each_path(s, directories.v, directories.n, s->remove_empty));
     return sc_table_delete_files(s, files);
 }

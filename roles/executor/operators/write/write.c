@@ -26,7 +26,7 @@ struct done { /* a finished file */
     struct sc_str statistics;
 };
 
-/* The last part of a file on its way to an object store. For a small file that takes all of its requests. */
+/* The last part of a file on its way to remote storage. For a small file that takes all of its requests. */
 struct ending {
     struct sc_io_job job;
     const struct sc_storage *storage;
@@ -34,6 +34,7 @@ struct ending {
     struct sc_arena mem;
     struct done file;
     struct sc_error *failure;
+    const struct sc_write *plan;
 };
 
 struct write {
@@ -60,7 +61,7 @@ struct write_state {
     struct sc_str path; /* where its upload goes */
     struct sc_buf statistics;
     uint32_t n_files;
-    struct ending *endings; /* a ring of ENDING_MAX; NULL unless files are uploaded */
+    struct ending *endings; /* a ring of ENDING_MAX; NULL for local files */
     uint32_t first_ending, n_endings;
     uint64_t ending_bytes;
     struct sc_cancel cancel; /* of the uploads */
@@ -105,7 +106,7 @@ static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, voi
         s->in_memory = *s->env.storage;
         s->in_memory.write = append_content;
         s->env.storage = &s->in_memory;
-    } else if (node->plan->write.table.n && s->env.storage->remote) {
+    } else if (sc_storage_is_remote(s->env.storage, node->plan->write.folder)) {
         s->cancel.parent = &x->cancel;
         SC_TRY(s->env.storage->remote->bind(s->env.storage->self, &s->mem, NULL, 0, &s->cancel, &s->env.storage));
         SC_TRY_ALLOC(s->endings = SC_NEW_N(&s->mem, struct ending, ENDING_MAX));
@@ -176,7 +177,8 @@ static struct sc_error *add_done(struct write *op, struct done d) {
 
 static void end_upload(struct sc_io_job *job) {
     struct ending *u = SC_CONTAINER_OF(job, struct ending, job);
-    u->failure = u->storage->remote->finish_upload(u->storage->self, u->sink, &u->mem, &u->file.upload);
+    u->failure = u->plan->table.n ? u->storage->remote->finish_upload(u->storage->self, u->sink, &u->mem, &u->file.upload)
+                                  : u->storage->commit(u->storage->self, u->sink, (enum sc_durable)u->plan->durable);
 }
 
 /* The oldest one, so that files are reported in the order in which they were written. */
@@ -193,7 +195,7 @@ static struct sc_error *await_ending(struct write_state *s) {
 
 static struct sc_error *start_ending(struct write_state *s, struct done file) {
     struct ending *u = &s->endings[(s->first_ending + s->n_endings) % ENDING_MAX];
-    *u = (struct ending){{end_upload}, s->env.storage, s->sink, .file = file};
+    *u = (struct ending){{end_upload}, s->env.storage, s->sink, .file = file, .plan = &s->op->node.plan->write};
     if (!copy_texts(&u->mem, &u->file)) {
         sc_arena_free(&u->mem);
         return sc_error_no_memory();
