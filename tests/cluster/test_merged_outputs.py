@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Shuffles of many small segments, whose map outputs the workers merge: the same rows in the same order, in far fewer
-reads, also when they are encrypted, divided for skew, or lost."""
+reads, also when they are encrypted, divided for skew, lost, or handed over."""
 
 import json
 import re
@@ -15,6 +15,7 @@ from processes import run_tests
 
 WORKERS = 3
 MAPS = 150
+FIRST_MERGED = 1 << 31  # the attempt in the name of its file
 ROWS = 1_100_000
 FACTS = f"(SELECT id, int(id % 997) k, if(id % 7 = 0, NULL, string(id)) s FROM range(0, {ROWS}, 1, {MAPS}))"
 SETTINGS = {
@@ -41,10 +42,12 @@ def read(daemon, path):
 
 
 class Cluster:
-    def __init__(self, scratch):
+    def __init__(self, scratch, conf=None):
         self.scratch, self.master = scratch, scratch.daemon("master")
         options = ("--cores", "1", "--memory", "1g", self.master.address)
-        self.workers = [scratch.daemon("worker", "--work-dir", f"worker-{i}", *options) for i in range(WORKERS)]
+        self.workers = [
+            scratch.daemon("worker", "--work-dir", f"worker-{i}", *options, conf=conf) for i in range(WORKERS)
+        ]
         until("the workers", lambda: json.loads(read(self.master, "/json"))["aliveworkers"] == WORKERS)
 
     def blocks_served(self):
@@ -71,19 +74,42 @@ def merging_changes_nothing_but_the_number_of_reads(scratch):
     assert cluster.run(ORDERED + SKEWED, **tight) == expected
 
 
-def a_merged_output_that_is_lost_is_computed_again(scratch):
-    """The first reducer deletes one worker's files, after noting that a merged one is among them."""
-    script = scratch.directory / "lose.sh"
-    script.write_text(
-        f"cd {scratch.directory}; mkdir lost 2>/dev/null && ls worker-0/*/app-*/*/ >lost/files && "
-        "rm worker-0/*/app-*/*/*; exec cat\n"
+def read_after(cluster, action, rows=FACTS, **settings):
+    """The first reducer runs `action` with a worker that has a merged output in $w, and this returns its number."""
+    directory = cluster.scratch.directory
+    (directory / "act.sh").write_text(
+        f"cd {directory}; mkdir first 2>/dev/null && w=$(ls worker-*/*/app-*/*/*-{FIRST_MERGED // 10}?.data) && "
+        f"w=${{w%%/*}} && echo $w >first/worker && {action}; exec cat\n"
     )
-    numbered = f"SELECT id, row_number() OVER (PARTITION BY k ORDER BY id) n FROM {FACTS}"
-    passed = f"SELECT TRANSFORM(id, n) USING 'sh {script}' AS (id BIGINT, n INT) FROM ({numbered})"
-    answer = Cluster(scratch).run(f"SELECT count(*), count_if(n = id DIV 997 + 1) FROM ({passed})")
+    numbered = f"SELECT id, row_number() OVER (PARTITION BY k ORDER BY id) n FROM {rows}"
+    passed = f"SELECT TRANSFORM(id, n) USING 'sh {directory}/act.sh' AS (id BIGINT, n INT) FROM ({numbered})"
+    answer = cluster.run(f"SELECT count(*), count_if(n = id DIV 997 + 1) FROM ({passed})", **settings)
     assert answer.split() == [str(ROWS)] * 2
-    assert f"-{1 << 31}"[:-1] in (scratch.directory / "lost/files").read_text()
+    return int((directory / "first/worker").read_text().removeprefix("worker-"))
+
+
+def a_merged_output_that_is_lost_is_computed_again(scratch):
+    read_after(Cluster(scratch), "rm $w/*/app-*/*/*")
+
+
+def a_decommissioned_worker_hands_over_its_merged_outputs(scratch):
+    """Each map notes its run, and none is repeated."""
+    conf = {"spark.decommission.enabled": "true"}
+    cluster = Cluster(scratch, conf)
+    for i, worker in enumerate(cluster.workers):
+        (scratch.directory / f"worker-{i}.pid").write_text(str(worker.process.pid))
+    (scratch.directory / "map.sh").write_text(f"echo >>{scratch.directory}/maps; exec cat\n")
+    noted = f"(SELECT TRANSFORM(id, k) USING 'sh {scratch.directory}/map.sh' AS (id BIGINT, k INT) FROM {FACTS})"
+    stopped = read_after(cluster, "kill $(cat $w.pid)", noted, **conf)
+    assert cluster.workers[stopped].process.wait(WAIT_S) == 0
+    assert len((scratch.directory / "maps").read_text()) == MAPS
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(merging_changes_nothing_but_the_number_of_reads, a_merged_output_that_is_lost_is_computed_again))
+    sys.exit(
+        run_tests(
+            merging_changes_nothing_but_the_number_of_reads,
+            a_merged_output_that_is_lost_is_computed_again,
+            a_decommissioned_worker_hands_over_its_merged_outputs,
+        )
+    )

@@ -460,6 +460,7 @@ void sc_executor_task_free(struct task *t) {
     for (uint32_t i = 0; t->places && i < t->n_places; i++) sc_places_unref(t->places[i]);
     for (size_t i = 0; i < t->suspension.superseded.n; i++) sc_places_unref(t->suspension.superseded.v[i]);
     if (t->plan) sc_executor_plan_unref(t->x, t->plan);
+    sc_account_unref(t->account);
     sc_arena_free(&t->mem);
     free(t);
 }

@@ -14,6 +14,7 @@ struct sc_prefetch; /* base/remote.h */
  * changed (size or time) is read anew. Any thread; free it after the last reader is closed. */
 struct sc_file_cache;
 struct sc_error *sc_file_cache_new(uint32_t max_files, struct sc_file_cache **ret);
+void sc_file_cache_forget(struct sc_file_cache *c, struct sc_str directory); /* the files below it */
 /* The same, but a local file is open only while it is in use: for a cache that is larger than a process's share of descriptors, or
  * outlives the files. */
 struct sc_error *sc_footer_cache_new(uint32_t max_files, struct sc_file_cache **ret);

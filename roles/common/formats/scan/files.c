@@ -3,6 +3,7 @@
 #include <pthread.h>
 
 #include "base/map.h"
+#include "roles/common/storage/path.h"
 
 #define BYTES_BEFORE_SPLIT 64u            /* a line end tells whether a record begins with the split */
 #define BYTES_AFTER_SPLIT ((uint64_t)1 << 20) /* the last record ends there, and readers read ahead */
@@ -81,17 +82,27 @@ static struct slot *least_used(struct sc_file_cache *c) {
     return s;
 }
 
+/* Returns the file, with the cache's reference. */
+static struct sc_table_file *take_out(struct sc_file_cache *c, struct slot *s) {
+    struct sc_table_file *f = s->file;
+    c->bytes -= f->meta_bytes;
+    *s = c->slots[--c->n];
+    c->slots[c->n].file = NULL;
+    return f;
+}
+
+void sc_file_cache_forget(struct sc_file_cache *c, struct sc_str directory) {
+    pthread_mutex_lock(&c->lock);
+    for (uint32_t i = c->n; i-- > 0;)
+        if (sc_path_is_within(c->slots[i].file->path, directory, NULL)) sc_table_file_put(take_out(c, &c->slots[i]));
+    pthread_mutex_unlock(&c->lock);
+}
+
 /* Takes out a file, with the cache's reference, while there are too many bytes; else NULL. */
 static struct sc_table_file *take_excess(struct sc_file_cache *c) {
     struct sc_table_file *f = NULL;
     pthread_mutex_lock(&c->lock);
-    if (c->n > 1 && c->bytes > CACHE_BYTES) {
-        struct slot *s = least_used(c);
-        f = s->file;
-        c->bytes -= f->meta_bytes;
-        *s = c->slots[--c->n];
-        c->slots[c->n].file = NULL;
-    }
+    if (c->n > 1 && c->bytes > CACHE_BYTES) f = take_out(c, least_used(c));
     pthread_mutex_unlock(&c->lock);
     return f;
 }
