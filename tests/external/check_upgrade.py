@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A rolling upgrade from release 0.1.0, with that release's own binary.
+"""A rolling upgrade from releases 0.1.0 and 0.3.0, with their own binaries.
 
 usage: check_upgrade.py [CASE ...]
 """
@@ -41,15 +41,15 @@ int sparkc_application(sparkc_session *session, int argc, char **argv) {
 """
 
 
-def older():
-    return run_with(released_binary())
+def older(release=OLD):
+    return run_with(released_binary(release))
 
 
-def old_session(c):
+def old_session(c, release):
     library = c.scratch.directory / "answer.so"
-    command = ["cc", "-shared", "-fPIC", f"-I{released_binary().parents[1]}/include", "-xc", "-o", library, "-"]
+    command = ["cc", "-shared", "-fPIC", f"-I{released_binary(release).parents[1]}/include", "-xc", "-o", library, "-"]
     subprocess.run(command, input=ANSWER_LINES, text=True, check=True)
-    return Session(c.scratch, "--master", c.url, *SMALL, application=library, **older())
+    return Session(c.scratch, "--master", c.url, *SMALL, application=library, **older(release))
 
 
 def stop(daemon):
@@ -61,16 +61,16 @@ def releases(master, kind):
     return sorted(entry["release"] for entry in page(master)[kind] if entry["state"] in ("ALIVE", "RUNNING"))
 
 
-def assert_names_both(result):
-    assert result.returncode == 1 and f"release {OLD}" in result.stderr and f"release {NEW}" in result.stderr, result
+def assert_names_both(result, old=OLD):
+    assert result.returncode == 1 and f"release {old}" in result.stderr and f"release {NEW}" in result.stderr, result
 
 
 def query(c, **options):
     return c.scratch.run("sql", "-S", "--master", c.url, *SMALL, "-e", SHUFFLE, **options)
 
 
-def the_documented_steps_keep_an_old_application_running(scratch):
-    assert NEW != OLD
+def the_documented_steps_keep_an_old_application_running(scratch, release=OLD):
+    assert release != NEW
     c = Cluster(scratch, workers=0)
     stop(c.master)
     recovery = {
@@ -78,20 +78,20 @@ def the_documented_steps_keep_an_old_application_running(scratch):
         "spark.deploy.recoveryDirectory": scratch.directory / "state",
     }
     port = reserved_port()
-    c.master = scratch.daemon("master", "--port", port, conf=recovery, **older())
+    c.master = scratch.daemon("master", "--port", port, conf=recovery, **older(release))
     c.url = c.master.address
-    first, second = (c.add_worker(**older()) for _ in range(2))
-    old = old_session(c)
+    first, second = (c.add_worker(**older(release)) for _ in range(2))
+    old = old_session(c, release)
     assert old.ask(SHUFFLE) == "1000", old.log()
     executors = executors_of(first) + executors_of(second)
 
     stop(c.master)
     assert old.ask(SHUFFLE) == "1000", old.log()
     c.master = scratch.daemon("master", "--port", port, conf=recovery)
-    until("the old workers", lambda: releases(c.master, "workers") == [OLD, OLD])
-    until("the old application", lambda: releases(c.master, "activeapps") == [OLD])
+    until("the old workers", lambda: releases(c.master, "workers") == [release, release])
+    until("the old application", lambda: releases(c.master, "activeapps") == [release])
     assert old.ask(SHUFFLE) == "1000" and executors_of(first) + executors_of(second) == executors
-    assert_names_both(query(c))
+    assert_names_both(query(c), release)
 
     stop(first)
     first = c.add_worker()
@@ -100,14 +100,18 @@ def the_documented_steps_keep_an_old_application_running(scratch):
     assert new.ask(SHUFFLE) == "1000" and len(executors_of(first)) == 1, new.log()
     old.finish()
     until("the old application's end", lambda: releases(c.master, "activeapps") == [NEW])
-    assert query(c, **older()).stdout == "1000\n"
+    assert query(c, **older(release)).stdout == "1000\n"
     assert new.ask(SHUFFLE) == "1000"
     until("an idle old worker", lambda: not executors_of(second))
 
     stop(second)
     c.add_worker()
-    assert_names_both(query(c, **older()))
+    assert_names_both(query(c, **older(release)), release)
     assert new.ask(SHUFFLE) == "1000", new.log()
+
+
+def the_same_steps_upgrade_the_previous_release(scratch):
+    the_documented_steps_keep_an_old_application_running(scratch, "0.3.0")
 
 
 def under_an_old_master_driver_and_executor_refuse_each_other(scratch):
@@ -141,6 +145,7 @@ def a_worker_whose_files_were_replaced_starts_no_executor_for_old_drivers(scratc
 
 CASES = [
     the_documented_steps_keep_an_old_application_running,
+    the_same_steps_upgrade_the_previous_release,
     under_an_old_master_driver_and_executor_refuse_each_other,
     a_worker_whose_files_were_replaced_starts_no_executor_for_old_drivers,
 ]

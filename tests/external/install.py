@@ -46,7 +46,7 @@ INSTALLERS = {
     "s3": [servers.minio_program],
     "standalone": [released_binary],
     "streaming_examples": [kafka_broker.broker_jars],
-    "upgrade": [released_binary],
+    "upgrade": [released_binary, lambda: released_binary("0.3.0")],
     "versions": [check_versions.install],
     "wheel": [check_wheel.auditwheel],
     "writers": [servers.delta_class_path, servers.delta_pyspark, servers.iceberg_class_path, servers.iceberg_pyspark],
