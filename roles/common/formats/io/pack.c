@@ -58,7 +58,7 @@ struct bzip2 {
 static struct sc_error *bzip2_load(struct bzip2 **ret) {
     struct bzip2 *b = calloc(1, sizeof *b);
     SC_TRY_ALLOC(b);
-    b->lib = dlopen(SC_SONAME_BZ2, RTLD_NOW | RTLD_LOCAL);
+    b->lib = dlopen(SC_SONAME_BZ2, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
 #define LOAD(member, symbol) (b->member = (__typeof__(b->member))(uintptr_t)dlsym(b->lib, #symbol))
     if (b->lib && LOAD(read_open, BZ2_bzDecompressInit) && LOAD(read, BZ2_bzDecompress) && LOAD(read_close, BZ2_bzDecompressEnd) &&
         LOAD(write_open, BZ2_bzCompressInit) && LOAD(write, BZ2_bzCompress) && LOAD(write_close, BZ2_bzCompressEnd)) {

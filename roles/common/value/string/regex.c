@@ -59,7 +59,7 @@ struct sc_regex {
 };
 
 static bool load(struct sc_regex *r) {
-    r->lib = dlopen(SC_SONAME_PCRE2_8, RTLD_NOW | RTLD_LOCAL);
+    r->lib = dlopen(SC_SONAME_PCRE2_8, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE); /* unloading would leak its compiled code */
     bool ok = r->lib != NULL;
 #define F(member, symbol) ok = ok && (r->member = (__typeof__(&symbol))(uintptr_t)dlsym(r->lib, #symbol));
     FUNCTIONS(F)

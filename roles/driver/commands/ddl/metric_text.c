@@ -113,7 +113,7 @@ static struct sc_error *document(struct reader *r, struct sc_metric_text *ret) {
 }
 
 static bool load(struct reader *r) {
-    r->lib = dlopen(SC_SONAME_YAML, RTLD_NOW | RTLD_LOCAL);
+    r->lib = dlopen(SC_SONAME_YAML, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
     bool ok = r->lib != NULL;
 #define F(member, symbol) ok = ok && (r->member = (__typeof__(&symbol))(uintptr_t)dlsym(r->lib, #symbol));
     FUNCTIONS(F)

@@ -80,7 +80,7 @@ static size_t hadoop_lz4(const unsigned char *from, size_t n, unsigned char *to,
 
 /* Few files are written with it, and the library is large: it is loaded when asked for. */
 static struct sc_error *load_brotli(struct sc_pq_packer *p) {
-    if (!p->lib) p->lib = dlopen(SC_SONAME_BROTLIENC, RTLD_NOW | RTLD_LOCAL);
+    if (!p->lib) p->lib = dlopen(SC_SONAME_BROTLIENC, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
     if (!p->state && p->lib) p->state = dlsym(p->lib, "BrotliEncoderCompress");
     return p->state ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "brotli compression without its library (install the package libbrotli1)"});
 }

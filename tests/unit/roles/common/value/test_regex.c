@@ -144,10 +144,35 @@ static void large_inputs_are_answered_or_refused(void **state) {
     }
 }
 
+static size_t compiled_bytes(void) {
+    FILE *maps = fopen("/proc/self/maps", "re");
+    size_t total = 0;
+    assert_non_null(maps);
+    for (char line[4096], *end; fgets(line, sizeof line, maps);) {
+        const size_t from = strtoul(line, &end, 16), to = strtoul(end + 1, &end, 16);
+        total += strncmp(end, " rwx", 4) ? 0 : to - from;
+    }
+    fclose(maps);
+    return total;
+}
+
+static void a_closed_pattern_leaves_no_compiled_code(void **state) {
+    struct sc_arena a = {0};
+    size_t after_first = 0;
+    (void)state;
+    for (int i = 0; i < 10; i++) {
+        assert_string_equal(describe(&a, SC_STR("k=([0-9]+)"), SC_STR("k=1"), true), "0-3,2-3;");
+        after_first = i ? after_first : compiled_bytes();
+    }
+    assert_int_equal(compiled_bytes(), after_first);
+    sc_arena_free(&a);
+}
+
 int main(int argc, char **argv) {
     static char recorded[] = RECORDED;
     const struct CMUnitTest given[] = {cmocka_unit_test_prestate(answers_are_those_of_java, argv[argc - 1])};
     const struct CMUnitTest all[] = {cmocka_unit_test_prestate(answers_are_those_of_java, recorded),
-                                     cmocka_unit_test(large_inputs_are_answered_or_refused)};
+                                     cmocka_unit_test(large_inputs_are_answered_or_refused),
+                                     cmocka_unit_test(a_closed_pattern_leaves_no_compiled_code)};
     return argc > 1 ? cmocka_run_group_tests(given, NULL, NULL) : cmocka_run_group_tests(all, NULL, NULL);
 }
