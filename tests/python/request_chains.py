@@ -33,6 +33,7 @@ CONF = {
     "spark.databricks.delta.retentionDurationCheck.enabled": "false",
 }
 INSERT_ROW_LIMIT = 12
+FILES_PER_REQUEST = {"hdfs/read": 16}  # a file takes a listing, a redirection, the read and a check of its version
 START = "SELECT * FROM text.`@/start`"  # what precedes it in a case is not counted
 
 
@@ -347,7 +348,7 @@ def main():
     args = parser.parse_args()
     names = [name for name in CASES if any(word in name for word in args.words or [""])]
     few = {name: len(rounds) for name, rounds in measure_all(dict.fromkeys(names, math.inf), FEW_FILES, args.workers)}
-    limits = {name: 3 * few[name] + args.files // 32 for name in names}
+    limits = {name: 3 * few[name] + args.files // FILES_PER_REQUEST.get(name, 32) for name in names}
     limits |= {name: INSERT_ROW_LIMIT for name in names if name.endswith("/insert-row")}
     print(f"{'chain for so many files':40}{FEW_FILES:6}{args.files:6} limit requests")
     failed = []

@@ -2,8 +2,8 @@
 
 from request_chains import CASES, INSERT_ROW_LIMIT, measure_all
 
-FILES = 50
-SAMPLE = ["parquet/overwrite-dynamic", "csv/read", "delta-vectors/restore", "iceberg-v2-deletes/delete"]
+FILES = 90  # well above any chain, which a busy machine lengthens
+SAMPLE = ["parquet/overwrite-dynamic", "csv/read", "delta-vectors/restore", "iceberg-v2-deletes/delete", "hdfs/insert"]
 
 
 def exceeded(limits, files, least_requests):
