@@ -152,7 +152,8 @@ def test_switching_it_off(anywhere, tmp_path, excluded):
     assert rows_wait_for_the_end(gated(anywhere, tmp_path / "gate", 1000), tmp_path / "gate") == bool(excluded)
 
 
-def test_rows_that_a_fault_could_change_wait(remote, tmp_path):
+@pytest.mark.parametrize("key, repeats", [("aes_encrypt(string(id), '0123456789abcdef')", False), ("uuid()", True)])
+def test_rows_that_a_fault_could_change_wait(remote, tmp_path, key, repeats):
     gate = tmp_path / "gate"
 
     def wait_in_last(batches):
@@ -165,5 +166,5 @@ def test_rows_that_a_fault_could_change_wait(remote, tmp_path):
                 time.sleep(0.02)
         yield from batches
 
-    shuffled = remote.range(0, 1000, 1, 4).repartition(PARTITIONS, F.expr("uuid()"))
-    assert rows_wait_for_the_end(shuffled.mapInArrow(wait_in_last, "id long"), gate)
+    shuffled = remote.range(0, 1000, 1, 4).repartition(PARTITIONS, F.expr(key))
+    assert rows_wait_for_the_end(shuffled.mapInArrow(wait_in_last, "id long"), gate) != repeats
