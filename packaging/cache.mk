@@ -4,10 +4,10 @@ CACHE ?= $(or $(SC_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/sparkc-build)
 SHARED_CACHE := $(if $(CACHE),$(shell mkdir -p $(CACHE) 2>/dev/null && cd $(CACHE) && [ -w . ] && pwd))
 export SC_CACHE := $(or $(SHARED_CACHE),$(abspath $(BUILD))/own-cache)
 
-# For test programs that are started without make.
+# For test programs that are started without make. One that ran before the link existed has made a directory there.
 all: cache-link
 cache-link:
-	$(Q)mkdir -p $(BUILD) $(SC_CACHE) && { [ $(BUILD)/cache -ef $(SC_CACHE) ] || ln -sfT $(SC_CACHE) $(BUILD)/cache; }
+	$(Q)mkdir -p $(BUILD) $(SC_CACHE) && { [ $(BUILD)/cache -ef $(SC_CACHE) ] || { $(RM) -r $(BUILD)/cache && ln -sfT $(SC_CACHE) $(BUILD)/cache; }; }
 
 # A ccache that the user has put into CC keeps its own configuration.
 CCACHE := $(if $(SHARED_CACHE),$(if $(findstring ccache,$(CC)),,$(shell command -v ccache)))

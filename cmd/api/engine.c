@@ -6,6 +6,7 @@
 #include "installation.h"
 #include "net/loop/pair.h"
 #include "roles/common/conf/machine.h"
+#include "roles/common/shuffle/files.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/executor/executor.h"
@@ -58,7 +59,11 @@ static struct sc_error *find_dirs(struct sc_engine *e, const struct sc_conf *con
         e->roots[e->n_dirs] = e->dirs[e->n_dirs]; /* on a cluster nothing is read or written below */
         struct sc_scratch *mine = &e->scratch[e->n_dirs++];
         *mine = (struct sc_scratch){.lock = -1};
-        if (!e->slots) continue;
+        if (!e->slots) { /* the setting may be meant for the executors' machines alone */
+            sc_error_free(sc_local_dir_create(e->dirs[e->n_dirs - 1]));
+            continue;
+        }
+        SC_TRY(sc_local_dir_create(e->dirs[e->n_dirs - 1]));
         SC_TRY(sc_scratch_make(&e->mem, e->dirs[e->n_dirs - 1], mine));
         e->roots[e->n_dirs - 1] = mine->path;
     }

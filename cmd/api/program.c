@@ -7,6 +7,7 @@
 
 #include "hadoop.h"
 #include "net/daemon/child.h"
+#include "roles/common/shuffle/files.h"
 
 #define CLEANUP_SIGNAL SIGUSR1 /* contrib/python/sparkc/launch.py sends it too */
 
@@ -21,6 +22,7 @@ static struct sc_error *make_scratch(struct sc_user_program *l) {
     char *absolute = sc_arena_alloc(&l->mem, PATH_MAX); /* the program may change its directory */
     SC_TRY_ALLOC(parent);
     SC_TRY_ALLOC(absolute);
+    SC_TRY(sc_local_dir_create(parent));
     if (!realpath(parent, absolute))
         return failed("create a directory in spark.local.dir", parent);
     if (strchr(absolute, ':'))

@@ -10,6 +10,7 @@
 #include "net/loop/socket.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/proto/environment.h"
+#include "roles/common/shuffle/files.h"
 #include "roles/common/shuffle/shuffle_files.h"
 #include "roles/common/storage/storage.h"
 
@@ -120,6 +121,7 @@ static struct sc_error *add_directory(struct sc_arena *a, struct sc_managed *m, 
     char absolute[PATH_MAX];
     const char *given = sc_arena_str(a, parent).p;
     SC_TRY_ALLOC(given);
+    SC_TRY(sc_local_dir_create(given));
     char *root = realpath(given, absolute) ? sc_arena_printf(a, "%s/" SC_EXECUTOR_DIRECTORY_FMT "XXXXXX", absolute,
                                                              m->launch.app_id, m->launch.executor_id)
                                            : NULL;

@@ -122,8 +122,16 @@ def help_and_version_are_where_users_look():
 
 def settings_that_make_no_sense_are_named():
     for setting, text in (("spark.sql.ansi.enabled=maybe", "true or false"), ("spark.driver.memory=lots", "512m"), ("spark.master=nomad", "local[N]"), ("spark.master=local[0]", "local[N]"),
-                          ("spark.master=spark://x", "spark://HOST:PORT"), ("spark.local.dir=/nowhere", "/nowhere"), ("nothing", "KEY=VALUE")):
+                          ("spark.master=spark://x", "spark://HOST:PORT"), ("spark.local.dir=/dev/null/nowhere", "/dev/null/nowhere"), ("nothing", "KEY=VALUE")):
         fails(run("sql", "--conf", setting, "-e", "SELECT 1"), 1, setting.partition("=")[0] if "nowhere" not in setting else "spark.local.dir", text)
+
+
+def missing_local_directories_are_created():
+    for i, master in enumerate(("local[2]", "local-cluster[2,1,512]")):
+        directories = [TMP / f"disk-{i}{disk}/spark" for disk in "ab"]
+        setting = f"spark.local.dir={directories[0]},{directories[1]}"
+        r = run("sql", "--master", master, "--conf", setting, "-e", "SELECT count(DISTINCT id) FROM range(1000)")
+        expect(master, (r.stdout, [os.listdir(d) for d in directories]), ("1000\n", [[], []]))
 
 
 def damaged_files_are_named_with_the_place():
