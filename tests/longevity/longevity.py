@@ -12,7 +12,7 @@ from statements import statements
 from streams import streams
 from usage import PARTS, growth, print_heading, print_row
 
-SERVER_CACHES_KIB = 32 << 10  # the README lists them
+CACHES_KIB = dict.fromkeys(("delta", "iceberg"), 32 << 10)  # the README lists them
 WORKLOADS = {
     "connect": functools.partial(statements, executors=1, sessions=2000),
     "connect-cluster": functools.partial(statements, executors=2, sessions=600),
@@ -33,7 +33,7 @@ def run(name, share):
     problems = [
         f"{subject}: {problem}"
         for subject, usages in history.items()
-        for problem in growth(usages, SERVER_CACHES_KIB if subject == "server" else 0, share >= 1)
+        for problem in growth(usages, CACHES_KIB.get(name, 0), share >= 1)
     ]
     print(f"not ok {name}: {'; '.join(problems)}" if problems else f"ok {name}", flush=True)
     return not problems

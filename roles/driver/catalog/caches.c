@@ -42,6 +42,15 @@ void sc_catalog_refresh(struct sc_catalog *c) {
     pthread_mutex_unlock(&caches->lock);
 }
 
+void sc_catalog_forget(struct sc_catalog *c, struct sc_str directory) {
+    struct sc_catalog_caches *caches = sc_catalog_caches(c);
+    pthread_mutex_lock(&caches->lock);
+    for (const struct sc_catalog_cache_entry *entry = caches->first; entry; entry = entry->next)
+        if (entry->kind->forget)
+            entry->kind->forget(entry->cache, directory);
+    pthread_mutex_unlock(&caches->lock);
+}
+
 void sc_catalog_caches_destroy(struct sc_catalog_caches *caches) {
     while (caches->first) {
         struct sc_catalog_cache_entry *entry = caches->first;

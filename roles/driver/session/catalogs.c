@@ -1,6 +1,7 @@
 #include "catalogs.h"
 
 #include "dispatcher.h"
+#include "roles/driver/catalog/caches.h"
 #include "roles/common/conf/catalogs.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
@@ -208,4 +209,12 @@ struct sc_error *sc_namespace_error(struct sc_run *x, enum sc_error_class cls, c
     struct sc_name_parts name = one_part(&catalog);
     SC_TRY(sc_name_append(x->a, &name, ns->name));
     return sc_error_new(cls, &(struct sc_param){"schemaName", sc_name_join(x->a, name, true).p}, 1);
+}
+
+void sc_run_forget_table(struct sc_run *x, struct sc_str directory) {
+    if (!directory.n)
+        return;
+    if (x->reader.files)
+        sc_file_cache_forget(x->reader.files, directory);
+    sc_catalog_forget(x->s->env.catalog, directory);
 }

@@ -101,6 +101,8 @@ struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace 
                                     const struct sc_table **ret);
 /* An error of a class with the parameter schemaName. */
 struct sc_error *sc_namespace_error(struct sc_run *x, enum sc_error_class cls, const struct sc_namespace *ns);
+/* Frees the footers and metadata that are cached of a table that is dropped. `directory` may be empty. */
+void sc_run_forget_table(struct sc_run *x, struct sc_str directory);
 
 /* ---- current.c ---- */
 

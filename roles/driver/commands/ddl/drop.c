@@ -55,7 +55,7 @@ struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s)
     if (t->temporary)
         return sc_catalog_remove(x->s->env.catalog, t->schema, t->name, NULL);
     SC_TRY(sc_run_namespace_of(x, t, &ns));
-    if (t->path.n && x->reader.files)
-        sc_file_cache_forget(x->reader.files, t->path);
-    return ns.catalog->ops->drop_table(x, &ns, t, s->drop.purge);
+    SC_TRY(ns.catalog->ops->drop_table(x, &ns, t, s->drop.purge));
+    sc_run_forget_table(x, t->path);
+    return NULL;
 }

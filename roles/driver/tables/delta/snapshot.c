@@ -41,7 +41,21 @@ static void destroy_cache(void *c) {
     free(c);
 }
 
-static const struct sc_catalog_cache_kind cache_kind = {create_cache, clear_cache, destroy_cache};
+static void forget_table(void *arg, struct sc_str directory) {
+    struct cache *c = arg;
+    pthread_mutex_lock(&c->lock);
+    const uint32_t n = c->n;
+    c->n = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        if (sc_path_is_within(c->v[i]->root, directory, NULL))
+            sc_shared_unref(c->v[i]);
+        else
+            c->v[c->n++] = c->v[i];
+    }
+    pthread_mutex_unlock(&c->lock);
+}
+
+static const struct sc_catalog_cache_kind cache_kind = {create_cache, clear_cache, destroy_cache, forget_table};
 
 /* The newest one up to `version`, or NULL. The lock is held. */
 static struct sc_delta_snapshot *find_newest(const struct cache *c, struct sc_str root, int64_t version) {

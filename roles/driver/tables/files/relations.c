@@ -69,7 +69,19 @@ void sc_relation_cache_free(struct sc_relation_cache *c) {
 static struct sc_error *create_cache(void **ret) { return sc_relation_cache_new((struct sc_relation_cache **)ret); }
 static void refresh_cache(void *c) { atomic_fetch_add(&((struct sc_relation_cache *)c)->refreshes, 1); }
 static void destroy_cache(void *c) { sc_relation_cache_free(c); }
-static const struct sc_catalog_cache_kind cache_kind = {create_cache, refresh_cache, destroy_cache};
+
+static void forget_table(void *arg, struct sc_str directory) {
+    struct sc_relation_cache *c = arg;
+    pthread_mutex_lock(&c->lock);
+    for (uint32_t i = 0; i < ENTRIES; i++) {
+        if (!c->v[i] || !sc_path_is_within(c->v[i]->table->path, directory, NULL)) continue;
+        sc_shared_unref(c->v[i]);
+        c->v[i] = NULL;
+    }
+    pthread_mutex_unlock(&c->lock);
+}
+
+static const struct sc_catalog_cache_kind cache_kind = {create_cache, refresh_cache, destroy_cache, forget_table};
 
 struct sc_error *sc_catalog_relation_cache(struct sc_catalog *catalog, struct sc_relation_cache **ret) {
     return sc_catalog_cache(catalog, &cache_kind, (void **)ret);

@@ -1,6 +1,7 @@
 /* Loading manifest lists and manifests. A manifest never changes, so all sessions share what was parsed of it. */
 #include "base/remote.h"
 #include "roles/common/storage/parallel.h"
+#include "roles/common/storage/path.h"
 #include "roles/driver/catalog/caches.h"
 #include "table.h"
 
@@ -66,8 +67,6 @@ static void destroy_cache(void *cache) {
     free(cache);
 }
 
-static const struct sc_catalog_cache_kind cache_kind = {create_cache, refresh_cache, destroy_cache};
-
 /* Without memory the file is simply not kept. */
 static void add(struct contents *c, struct sc_str key, struct cached *file) {
     if (sc_map_get(&c->files, key) || !sc_map_put(&c->mem, &c->files, key, file))
@@ -75,6 +74,23 @@ static void add(struct contents *c, struct sc_str key, struct cached *file) {
     sc_shared_ref(file);
     c->bytes += file->shared.mem.total;
 }
+
+static void forget_table(void *cache, struct sc_str directory) {
+    struct cache *c = cache;
+    struct contents kept = {0};
+    pthread_mutex_lock(&c->lock);
+    for (uint32_t i = 0; i < c->contents.files.n; i++) {
+        const struct sc_map_entry *entry = &c->contents.files.entries[i];
+        if (!sc_path_is_within(((const struct cached *)entry->value)->root, directory, NULL))
+            add(&kept, entry->key, entry->value);
+    }
+    clear(&c->contents);
+    c->contents = kept;
+    c->pruned_bytes = SC_MIN(c->pruned_bytes, kept.bytes);
+    pthread_mutex_unlock(&c->lock);
+}
+
+static const struct sc_catalog_cache_kind cache_kind = {create_cache, refresh_cache, destroy_cache, forget_table};
 
 static int latest_first(const void *x, const void *y) {
     const struct cached *a = ((const struct sc_map_entry *)x)->value, *b = ((const struct sc_map_entry *)y)->value;

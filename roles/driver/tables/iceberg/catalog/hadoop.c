@@ -251,6 +251,7 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     SC_TRY(shares_files(x, v, &is_shared));
     SC_TRY(sc_iceberg_directory_forget(x->a, v.storage, v.path));
     x->txn.outcome = SC_COMMITTED;
+    sc_run_forget_table(x, v.path);
     if (!is_shared)
         return sc_commit_report(SC_COMMITTED, x->reader.warner, v.storage->remove(v.storage->self, v.path));
     sc_warn(x->reader.warner, "The files in " SC_STR_FMT " stay, since the table has gc.enabled=false.",

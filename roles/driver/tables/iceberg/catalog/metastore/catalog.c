@@ -209,6 +209,7 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     if (purge)
         return ns->catalog->purge(x, ns, t);
     SC_TRY(find_again(x, ns, t, &d, &stored));
+    sc_run_forget_table(x, stored->storage.location);
     return sc_metastore_drop_table(d.metastore, stored, false, &x->txn.outcome);
 }
 
