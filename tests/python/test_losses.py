@@ -96,6 +96,35 @@ def iceberg_merge(spark, path):
     return merge(spark, path, "iceberg")
 
 
+def cached(spark, path):
+    df = facts(spark, path).cache()
+    ranks = ranked(df.groupBy("k").agg(F.max("v").alias("v")))
+    return writing(spark, path, ranks, "kvn", f"SELECT id, id + {KEYS}, int(id div 1000 + 1) FROM range({KEYS})")
+
+
+def cached_repartition(spark, path):
+    df = facts(spark, path).cache().repartition(FILES)
+    return writing(spark, path, df, "kv", f"SELECT id % {KEYS}, id FROM range({ROWS})")
+
+
+def shared_aggregate(spark, path):
+    """Its rows have another order after a repair."""
+    facts(spark, path).createOrReplaceTempView("facts")
+    df = spark.sql(f"""WITH t AS (SELECT k, sum(v) v FROM facts GROUP BY k)
+        SELECT a.k, b.v FROM t a JOIN t b ON a.v = 2 * ({KEYS - 1} - b.k) + {KEYS}""")
+    assert "Shared subplan" in df._explain_string()
+    expected = f"SELECT id, 2 * ({KEYS - 1} - id) + {KEYS}, int(id div 1000 + 1) FROM range({KEYS})"
+    return writing(spark, path, ranked(df), "kvn", expected)
+
+
+def cached_of_cached(spark, path):
+    inner = facts(spark, path).cache()
+    outer = inner.groupBy("k").agg(F.max("v").alias("v")).cache()
+    return writing(
+        spark, path, ranked(outer), "kvn", f"SELECT id, id + {KEYS}, int(id div 1000 + 1) FROM range({KEYS})"
+    )
+
+
 def digest(df):
     return df.selectExpr("count(*)", "sum(decimal(hash(*)) % 1000000007)").first()
 
@@ -132,9 +161,9 @@ class Cluster:
     def jobs(self):
         return {job["jobId"]: job for job in self.app.get(f"/{self.id}/jobs")}
 
-    def finished_tasks(self):
+    def finished_tasks(self, ids=None):
         """Without repeated stages, so that the kills reach the end of the job."""
-        stages = self.app.get(f"/{self.id}/stages")
+        stages = [s for s in self.app.get(f"/{self.id}/stages") if ids is None or s["stageId"] in ids]
         return sum(min(s["numCompleteTasks"], s["numTasks"]) for s in stages if s["attemptId"] == 0)
 
     def settled_jobs(self):
@@ -144,7 +173,12 @@ class Cluster:
         until("the job's end", lambda: any(mark in str(j) and j["status"] == "SUCCEEDED" for j in self.jobs().values()))
         return set(self.jobs())
 
-    def kill_during(self, running, thresholds):
+    def finished_tasks_of_readers(self):
+        """Without the jobs that compute datasets, which a loss repeats."""
+        own = {n for job in self.jobs().values() if "Compute " not in str(job) for n in job["stageIds"]}
+        return self.finished_tasks(own)
+
+    def kill_during(self, running, thresholds, count=finished_tasks):
         """Executors are stopped while the count is read, so that the job cannot outrun it."""
         victims = random.Random(os.environ.get("SC_SEED", "0"))
 
@@ -152,7 +186,7 @@ class Cluster:
             self.signal(signal.SIGCONT)
             assert not wait([running], 0.002).done, f"the job has ended too soon: {running.exception()}"
             self.signal(signal.SIGSTOP)
-            return self.finished_tasks() >= threshold
+            return count(self) >= threshold
 
         try:
             for threshold in thresholds:
@@ -258,6 +292,32 @@ def test_little_more_is_repeated_than_was_lost(job, layout, tmp_path):
     assert len(work.killed) >= KILLS and 0 < work.repeated <= MOST_REPEATED * work.lost, figures
 
 
+@pytest.mark.parametrize(
+    "job", [cached, cached_repartition, shared_aggregate, cached_of_cached] if IS_FULL else [shared_aggregate]
+)
+@pytest.mark.parametrize("layout", LAYOUTS if IS_FULL else ["few-tasks"])
+def test_a_job_goes_on_while_its_cached_input_is_repaired(job, layout, tmp_path):
+    (logs := tmp_path / "events").mkdir()
+    n_kills, count = KILLS if IS_FULL else 3, Cluster.finished_tasks_of_readers
+    with started(logs, layout) as cluster, ThreadPoolExecutor(1) as pool:
+        spark = cluster.app.spark
+        undisturbed, _, _ = job(spark, tmp_path / "undisturbed")
+        run, written, expected = job(spark, tmp_path / "disturbed")
+        cluster.settled_jobs()
+        first_tasks = count(cluster)
+        undisturbed()
+        earlier_jobs, earlier_tasks = cluster.settled_jobs(), count(cluster)
+        step = (earlier_tasks - first_tasks) / (n_kills + 2)
+        running = pool.submit(run)
+        cluster.kill_during(running, [earlier_tasks + step * (i + 1) for i in range(n_kills)], count)
+        running.result()
+        later_jobs = cluster.settled_jobs() - earlier_jobs
+        jobs = [each for number, each in cluster.jobs().items() if number in later_jobs]
+        assert digest(written()) == digest(spark.sql(expected))
+    assert [each for each in jobs if each["status"] != "SUCCEEDED"] == []
+    assert sum("Compute " in str(each) for each in jobs) > 1, "nothing was repaired"
+
+
 # ---- every statement ends ----
 
 PARTITIONS = 64
@@ -296,16 +356,16 @@ def kills(directory):
     return len((directory / "kills").read_text())
 
 
-def test_a_query_that_gets_further_outlives_the_losses_of_its_cache(doomed, tmp_path):
-    query = killing(tmp_path, f"[ $kills -lt {KILLS} -a $tasks -gt $((4 * kills + 4)) ] && rm tasks")
+def test_a_query_outlives_tasks_that_crash_the_holders_of_its_cache(doomed, tmp_path):
+    query = killing(tmp_path, f"[ $kills -lt {KILLS} -a $tasks -gt 4 ] && rm tasks")
     assert sorted(row.id for row in doomed.sql(query).collect()) == list(range(PARTITIONS))
     assert kills(tmp_path) >= KILLS
 
 
 def test_a_cached_partition_that_kills_its_executors_ends_the_query(doomed, tmp_path):
-    with pytest.raises(PySparkException, match="DATASET_LOST"):
+    with pytest.raises(PySparkException, match="4 times"):
         doomed.sql(killing(tmp_path, POISON)).collect()
-    assert kills(tmp_path) >= 8
+    assert kills(tmp_path) == 4
 
 
 def test_a_row_that_kills_its_executors_ends_a_merge(doomed, tmp_path):

@@ -22,6 +22,7 @@
 #define SC_DATASET_PARTITIONS "partitions" /* their number if a repartitioning made them; 0: the engine chose them */
 #define SC_DATASET_SORTED "sorted"         /* "true": the order of its rows is that of a sort */
 #define SC_DATASET_LAYOUT "layout"         /* changes whenever a partition may hold other rows than before */
+#define SC_DATASET_SHUFFLED "shuffled"     /* 1: a shard that is computed again may have its rows in another order */
 
 enum sc_retention_level {
     SC_RETAIN_NOTHING,

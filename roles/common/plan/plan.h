@@ -257,6 +257,12 @@ struct sc_task_sizing {
     double skew_factor;            /* and above so many times the median */
 };
 
+enum sc_order_use { /* what a task makes of the order of its input rows */
+    SC_ORDER_SHOWS,   /* values may follow from it, as row IDs do, and must agree with those of other stages */
+    SC_ORDER_MATTERS, /* it decides which rows come out, or where they go */
+    SC_ORDER_IGNORED,
+};
+
 struct sc_stage {
     uint32_t id;              /* place in the query's list; a stage reads only earlier ones */
     struct sc_plan *root;
@@ -268,10 +274,11 @@ struct sc_stage {
     uint32_t n_sort;
     bool determinate;         /* a rerun of a task gives the same rows in the same partitions */
     uint32_t excluded;        /* a bit for each enum sc_optimization that is off */
-    uint32_t max_tasks;       /* 0: any number. For the scheduler and not serialized, like the next three */
+    uint32_t max_tasks;       /* 0: any number. For the scheduler and not serialized, like the next four */
     struct sc_task_sizing sizing;
     struct sc_split *splits;  /* of all its scans, if it has several or reads key ranges; else NULL */
     uint32_t n_splits;
+    uint8_t order_use;        /* enum sc_order_use */
     bool gang;                /* one task that uses all slots of an executor: its operators share state in memory */
     /* Tasks are cut by the scheduler when the inputs are complete: a gang is 1, a scan is cut by splits, readers by partitions
      * (neighbouring partitions together; every READ but broadcast ones alike). VALUES and RANGE leaves give all their rows in

@@ -3,6 +3,7 @@
 #include "private.h"
 #include "roles/common/column/sizes.h"
 #include "roles/common/conf/java.h"
+#include "survey.h"
 
 #include <unistd.h>
 
@@ -81,17 +82,31 @@ static struct sc_error *add_progress(struct sc_app *a, uint32_t job, struct sc_e
     return e;
 }
 
+/* Under a->lock. */
+static struct wait *find_wait(struct sc_app *a, uint32_t job) {
+    struct wait *w = a->waits;
+    while (w && !(w->submitted && w->job == job)) w = w->next;
+    return w ? w : a->submitting;
+}
+
+static void on_lacking_shards(void *arg, uint32_t job) {
+    struct sc_app *a = arg;
+    pthread_mutex_lock(&a->lock);
+    find_wait(a, job)->lacks_shards = true;
+    pthread_cond_broadcast(&a->changed);
+    pthread_mutex_unlock(&a->lock);
+}
+
 static void on_done(void *arg, uint32_t job, const struct sc_job_result *result, struct sc_error *why) {
     struct sc_app *a = arg;
     if (why && why->cls == SC_E_DATASET_LOST) why = add_progress(a, job, why);
     pthread_mutex_lock(&a->lock);
-    struct wait *w = a->waits;
-    while (w && !(w->submitted && w->job == job)) w = w->next;
-    if (!w) w = a->submitting;
+    struct wait *w = find_wait(a, job);
     if (w) {
         w->result = result;
         w->why = why;
         w->done = true;
+        w->lacks_shards = false;
         pthread_cond_broadcast(&a->changed);
     }
     pthread_mutex_unlock(&a->lock);
@@ -149,7 +164,7 @@ static struct sc_error *make_core(struct sc_app *a) {
         .limits = {.max_failures = max_failures(a), .max_stage_attempts = 4,
                    .fails_fast = a->o.fails_fast, .barrier = read_barrier_limits(a), .task_cpus = (uint32_t)sc_conf_int(c, SC_K_TASK_CPUS),
                    .max_partition_bytes = (uint64_t)sc_conf_int(c, SC_K_MAX_PARTITION_BYTES), .coalesce_bytes = (uint64_t)sc_conf_int(c, SC_K_ADVISORY_PARTITION_BYTES)},
-        .bus = &a->bus, .warner = a->o.warner, .done = on_done, .removed = on_removed, .arg = a};
+        .bus = &a->bus, .warner = a->o.warner, .done = on_done, .lacks_shards = on_lacking_shards, .removed = on_removed, .arg = a};
     o.limits.merge = (struct sc_merge_limits){(uint64_t)SC_MAX(sc_conf_int(c, SC_K_SHUFFLE_MERGE_THRESHOLD), 0), (uint32_t)SC_SIZE(MERGE_SAVED_READS, 0)};
     SC_TRY(read_fault_settings(c, &o.limits));
     SC_TRY(sc_app_read_scaling(a, &o));
@@ -318,6 +333,7 @@ static void submit_on_loop(void *arg) {
     a->submitting = c->wait;
     struct sc_sched_job spec = {c->wait->query, c->wait->description, c->wait->task_conf, c->wait->n_task_conf};
     spec.settings = c->wait->conf;
+    spec.awaits_repairs = c->wait->origin.repair != NULL;
     spec.labels = c->wait->labels;
     spec.labels.execution = sc_app_start_execution(a, c->wait->execution);
     if (c->wait->retain) {
@@ -386,7 +402,7 @@ struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_c
     bool cancelling = false;
     struct sc_error *early_error = NULL;
     pthread_mutex_lock(&a->lock);
-    while (!w->done || !w->begun) {
+    while (!(w->done || (w->lacks_shards && !cancelling && !early_error)) || !w->begun) {
         if (!cancelling && w->submitted && (early_error || sc_cancelled(cancel))) {
             struct sc_error *e = post(a, cancel_on_loop, (struct call){.job = w->job});
             cancelling = !e; /* else: tried again in a moment */
@@ -402,6 +418,8 @@ struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_c
     w->early.cursor = NULL;
     struct sc_error *e = w->why;
     w->why = NULL;
+    if (w->lacks_shards) w->origin.repair->job = w;
+    w->lacks_shards = false;
     pthread_mutex_unlock(&a->lock);
     if (!early_error) return e;
     sc_error_free(e);
@@ -463,6 +481,42 @@ void sc_app_forget(struct sc_app *a, struct wait *w) {
     free(w);
 }
 
+struct listing {
+    struct wait *wait;
+    struct sc_error *failure;
+};
+
+static void list_lost_shards(struct sc_app *a, void *arg) {
+    struct listing *l = arg;
+    l->failure = sc_sched_lost_shards(sc_core_sched(a->core), l->wait->job, &l->wait->mem, &l->wait->origin.repair->lost);
+}
+
+static struct sc_error *await_end_or_loss(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel) {
+    struct sc_job_repair *repair = w->origin.repair;
+    struct sc_error *e = sc_app_wait(a, w, cancel);
+    if (!repair || !repair->job) {
+        sc_app_measure_job(w);
+        return e;
+    }
+    struct listing l = {w};
+    e = sc_app_survey(a, list_lost_shards, &l);
+    if (e || l.failure) repair->job = NULL;
+    return e ? e : l.failure;
+}
+
+static void relocate(struct sc_app *a, void *arg) {
+    const struct wait *w = arg;
+    sc_sched_relocate(sc_core_sched(a->core), sc_now(sc_loop_clock(a->loop)), w->job, &w->origin.repair->answer, w->conf);
+    sc_app_flush(a);
+}
+
+struct sc_error *sc_app_resume(struct sc_app *a, struct wait *w, const struct sc_conf *conf, const struct sc_cancel *cancel) {
+    w->origin.repair->job = NULL;
+    w->conf = conf;
+    SC_TRY(sc_app_survey(a, relocate, w));
+    return await_end_or_loss(a, w, cancel);
+}
+
 struct sc_error *sc_app_submit(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel) {
     pthread_mutex_lock(&a->lock);
     w->collector = sc_app_find_collector(a, cancel);
@@ -472,33 +526,40 @@ struct sc_error *sc_app_submit(struct sc_app *a, struct wait *w, const struct sc
     SC_TRY(sc_app_task_conf(a, w));
     sc_app_label_job(a, w);
     SC_TRY(post(a, submit_on_loop, (struct call){.wait = w}));
-    struct sc_error *e = sc_app_wait(a, w, cancel);
-    sc_app_measure_job(w);
-    return e;
+    return await_end_or_loss(a, w, cancel);
+}
+
+static struct sc_error *new_wait(struct sc_app *a, const struct sc_query *q, const struct sc_conf *conf, struct sc_job_origin origin,
+                                 const struct sc_cancel *cancel, struct wait **ret) {
+    struct wait *w = calloc(1, sizeof *w);
+    SC_TRY_ALLOC(w);
+    w->query = q;
+    w->conf = conf;
+    w->origin = origin;
+    struct sc_error *e = sc_app_cursor(a, w, cancel, &w->cursor);
+    if (e) {
+        free(w);
+        return e;
+    }
+    sc_app_begin_early(a, w, w->cursor);
+    *ret = w;
+    return NULL;
 }
 
 static struct sc_error *run_watched(struct sc_runner *r, const struct sc_query *q, const struct sc_conf *conf,
                                     struct sc_job_origin origin, const struct sc_cancel *cancel,
                                     const struct sc_job_watch *watch, struct sc_cursor **ret) {
     struct sc_app *a = SC_CONTAINER_OF(r, struct sc_app, runner);
-    struct wait *w = calloc(1, sizeof *w);
-    SC_TRY_ALLOC(w);
-    w->query = q;
-    w->conf = conf;
-    w->origin = origin;
+    struct wait *w = origin.repair ? origin.repair->job : NULL;
+    const bool resumes = w != NULL;
+    if (!resumes) SC_TRY(new_wait(a, q, conf, origin, cancel, &w));
     w->watch = watch;
     w->report_at = watch ? sc_now(sc_loop_clock(a->loop)) + watch->interval_ms : 0;
-    struct sc_cursor *cursor;
-    struct sc_error *e = sc_app_cursor(a, w, cancel, &cursor);
-    if (e) {
-        free(w);
-        return e;
-    }
-    sc_app_begin_early(a, w, cursor);
-    if ((e = sc_app_submit(a, w, cancel)))
-        cursor->close(cursor);
-    else
-        *ret = cursor;
+    struct sc_error *e = resumes ? sc_app_resume(a, w, conf, cancel) : sc_app_submit(a, w, cancel);
+    if (e)
+        w->cursor->close(w->cursor);
+    else if (!origin.repair || !origin.repair->job)
+        *ret = w->cursor;
     return e;
 }
 

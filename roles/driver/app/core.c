@@ -19,6 +19,11 @@ static void act_done(void *arg, uint32_t job, const struct sc_job_result *result
     c->o.done(c->o.arg, job, result, why);
 }
 
+static void act_lacks_shards(void *arg, uint32_t job) {
+    struct sc_core *c = arg;
+    c->o.lacks_shards(c->o.arg, job);
+}
+
 static void act_warn(void *arg, const char *message) {
     struct sc_core *c = arg;
     sc_warn(c->o.warner, "%s", message);
@@ -46,7 +51,7 @@ struct sc_error *sc_core_new(const struct sc_core_options *o, struct sc_core **r
     c->roster.aborted = o->removed;
     c->roster.arg = o->arg;
     sc_allocation_init(&c->allocation, &c->roster, &o->allocation);
-    const struct sc_sched_actions act = {act_send, act_done, act_forget, c, act_warn};
+    const struct sc_sched_actions act = {act_send, act_done, act_forget, c, act_warn, act_lacks_shards};
     c->o.limits.growth_limit = o->allocation.is_on ? o->allocation.most : 0;
     struct sc_error *e = sc_sched_new(&c->o.limits, &act, o->bus, &c->roster.sched);
     if (!e) e = sc_decommission_new(&c->roster, &o->decommission);

@@ -18,6 +18,7 @@ struct sc_core_options {
     const struct sc_bus *bus;
     const struct sc_warner *warner;
     void (*done)(void *arg, uint32_t job, const struct sc_job_result *result, struct sc_error *why); /* as sc_sched_actions.done */
+    void (*lacks_shards)(void *arg, uint32_t job); /* likewise */
     void (*removed)(void *arg, struct sc_error *why); /* the cluster has given the application up, and its jobs have ended; owns why */
     void *arg;
 };

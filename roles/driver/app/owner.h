@@ -7,6 +7,7 @@
 
 struct sc_batch;
 struct sc_execution;
+struct sc_job_repair;
 
 /* Spark's local properties. Each may be zero; all are borrowed. */
 struct sc_job_properties {
@@ -35,9 +36,10 @@ struct sc_early_rows {
 };
 
 struct sc_job_origin {
-    struct sc_job_owner *owner;  /* may be NULL */
-    const char *description;     /* NULL: the owner's */
-    struct sc_early_rows *early; /* NULL: all rows come from the cursor */
+    struct sc_job_owner *owner;   /* may be NULL */
+    const char *description;      /* NULL: the owner's */
+    struct sc_early_rows *early;  /* NULL: all rows come from the cursor */
+    struct sc_job_repair *repair; /* runner.h; NULL: the loss of a shard that it needs ends the job */
 };
 
 /* Frees it; NULL is fine. `why`, NULL after success, stays the caller's. */

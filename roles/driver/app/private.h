@@ -40,6 +40,8 @@ struct wait {
     bool begun;     /* the loop's thread has taken it, and says no more of how that went */
     bool submitted; /* then: it is the scheduler's until released */
     bool done, released;
+    bool lacks_shards; /* and its statement has not heard of that yet */
+    struct sc_cursor *cursor; /* NULL: its rows are retained */
     const struct sc_job_result *result;
     struct sc_error *why;
     const struct sc_job_watch *watch; /* NULL: nobody wants its progress */
@@ -131,6 +133,8 @@ void sc_app_forget(struct sc_app *a, struct wait *w); /* releases the job, frees
 void sc_app_result_lost(struct sc_app *a, struct wait *w, uint32_t part, bool given); /* as sc_sched_result_lost; then wait again */
 struct sc_error *sc_app_wait(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel);
 struct sc_error *sc_app_submit(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel); /* and waits; forget w in every case */
+/* Gives the job that waits for a repair its answer and the settings of this call, and waits as sc_app_submit does. */
+struct sc_error *sc_app_resume(struct sc_app *a, struct wait *w, const struct sc_conf *conf, const struct sc_cancel *cancel);
 void sc_app_wait_a_little(struct sc_app *a); /* for a->changed, under a->lock */
 
 /* events.c */

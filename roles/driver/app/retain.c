@@ -32,10 +32,15 @@ static struct sc_error *copy_figures(const struct sc_job_result *result, struct 
 struct sc_error *sc_app_retain(struct sc_runner *r, const struct sc_retain_job *job, struct sc_arena *a,
                                struct sc_retained *ret) {
     struct sc_app *app = SC_CONTAINER_OF(r, struct sc_app, runner);
-    struct wait *w = calloc(1, sizeof *w);
+    const struct sc_job_repair *repair = job->origin.repair;
+    const bool resumes = repair && repair->job;
+    struct wait *w = resumes ? repair->job : calloc(1, sizeof *w);
     SC_TRY_ALLOC(w);
-    *w = (struct wait){.query = job->query, .conf = job->conf, .origin = job->origin, .retain = job};
-    struct sc_error *e = sc_app_submit(app, w, job->cancel);
+    if (!resumes)
+        *w = (struct wait){.query = job->query, .conf = job->conf, .origin = job->origin, .retain = job};
+    struct sc_error *e = resumes ? sc_app_resume(app, w, job->conf, job->cancel) : sc_app_submit(app, w, job->cancel);
+    if (repair && repair->job)
+        return NULL;
     bool has_finished = !e;
     if (has_finished) {
         ret->stage = w->result->stage;

@@ -7,6 +7,7 @@
 #include "owner.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/driver/scheduler/relocation.h"
 
 struct sc_op_figures; /* common/plan/explain.h */
 struct sc_job_watch;  /* driver/scheduler/progress.h */
@@ -19,6 +20,15 @@ struct sc_cursor {
     void (*close)(struct sc_cursor *c); /* frees it, and the job's output everywhere */
     /* What each operator of the query did, by its id. Until close. */
     const struct sc_op_figures *(*figures)(struct sc_cursor *c, uint32_t *ret_n);
+};
+
+/* With this in its origin, `run` or `retain` returns early, with neither an error nor a result, when the job needs
+ * shards that are lost. The job's other tasks go on. The caller must then set `answer` and repeat the call, as often as
+ * `job` is set. Zero at first. */
+struct sc_job_repair {
+    struct wait *job;
+    struct sc_shard_ids lost; /* the caller may change it until the next call */
+    struct sc_relocation answer;
 };
 
 /* A job whose rows stay with the executors (common/plan/dataset.h). */

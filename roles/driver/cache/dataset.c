@@ -1,6 +1,7 @@
 #include "base/condition.h"
 #include "private.h"
 #include "ranges.h"
+#include "repair.h"
 #include "reuse.h"
 #include "roles/common/conf/storage.h"
 #include "roles/driver/compiler/optimizer/stats.h"
@@ -320,6 +321,8 @@ struct computation {
     const struct sc_dataset_snapshot *seen; /* what it is to replace */
     struct sc_fill fill;
     struct sc_retain_job job;
+    struct sc_job_repair repair;
+    bool is_overtaken;
     struct sc_retained retained; /* zero if another statement has been faster */
 };
 
@@ -342,9 +345,10 @@ static struct sc_error *run_once(const struct sc_conf *conf, void *arg) {
     struct sc_dataset_snapshot *snapshot = NULL;
     struct sc_error *e = NULL;
     SC_TRY(begin_filling(d, c->job.cancel));
-    if (d->snapshot == c->seen) {
+    c->is_overtaken = d->snapshot != c->seen;
+    if (!c->is_overtaken) {
         e = retain(c, conf);
-        if (!e)
+        if (!e && !c->repair.job)
             e = sc_snapshot_new(d, &c->fill, &c->retained, c->job.n_shares ? c->seen : NULL, &snapshot);
     }
     if (snapshot)
@@ -353,12 +357,38 @@ static struct sc_error *run_once(const struct sc_conf *conf, void *arg) {
     return e;
 }
 
+static void abandon(struct computation *c, const struct sc_conf *conf) {
+    struct sc_runner *runner = c->dataset->runner;
+    struct sc_retained retained;
+    c->repair.answer = (struct sc_relocation){.has_failed = true};
+    c->job.conf = conf;
+    struct sc_error *e = runner->retain(runner, &c->job, c->a, &retained);
+    if (!e)
+        runner->drop(runner, retained.stage);
+    sc_error_free(e);
+}
+
+/* A repair needs the session, which another statement may keep while it waits for this dataset. So the dataset is not
+ * being filled in that time, and such a statement fills it itself. */
+static struct sc_error *run_with_repairs(struct sc_run *x, struct computation *c) {
+    struct sc_runner *runner = x->s->env.runner;
+    struct sc_error *e;
+    c->job.origin.repair = x->datasets.n ? &c->repair : NULL;
+    do {
+        if (c->repair.job)
+            c->fill.has_reordered_input |= sc_repair_inputs(x, &c->repair);
+        e = runner->yield ? runner->yield(runner, &x->s->conf, run_once, c) : run_once(&x->s->conf, c);
+    } while (!e && c->repair.job && !c->is_overtaken);
+    if (c->repair.job)
+        abandon(c, &x->s->conf);
+    return e;
+}
+
 /* Runs the tasks of the lost shards if they are sure to return the same rows as before, and else all tasks; or none, if
  * another statement has been faster. */
 static struct sc_error *compute(struct sc_run *x, struct sc_dataset *d, const struct sc_logical *plan,
                                 const struct state *s) {
     const struct sc_dataset_snapshot *old = is_repeatable(s->snapshot) ? s->snapshot : NULL;
-    struct sc_runner *runner = x->s->env.runner;
     struct computation c = {.dataset = d, .a = x->a, .seen = s->snapshot};
     c.job = (struct sc_retain_job){
         .query = &c.fill.query,
@@ -370,7 +400,7 @@ static struct sc_error *compute(struct sc_run *x, struct sc_dataset *d, const st
     SC_TRY(plan_fill(x, d, plan, old, &c.fill));
     if (old && sc_digest_eq(old->digest, c.fill.digest))
         SC_TRY(ask_for_lost(x->a, s, &c.job));
-    SC_TRY(runner->yield ? runner->yield(runner, &x->s->conf, run_once, &c) : run_once(&x->s->conf, &c));
+    SC_TRY(run_with_repairs(x, &c));
     if (x->on_job && c.retained.figures)
         x->on_job(x, &c.fill.query, c.retained.figures, c.retained.n_figures);
     return NULL;
@@ -447,6 +477,18 @@ struct sc_error *sc_dataset_read(struct sc_run *x, struct sc_dataset *d, const s
         return estimated_relation(x, d, plan, ret);
     if (mode == SC_READ_FILL && !is_complete(&s))
         SC_TRY(complete(x, d, plan, &s));
+    if (mode == SC_READ_FILL)
+        SC_TRY_ALLOC(sc_vec_push(x->a, &x->datasets, ((struct sc_dataset_use){d, plan, s.snapshot})));
     *ret = &s.snapshot->relation;
+    return NULL;
+}
+
+struct sc_error *sc_dataset_repair(struct sc_run *x, struct sc_dataset *d, const struct sc_logical *plan,
+                                   const struct sc_dataset_snapshot **ret) {
+    struct state s;
+    SC_TRY(look(x, d, &s));
+    if (!is_complete(&s))
+        SC_TRY(complete(x, d, plan, &s));
+    *ret = s.snapshot;
     return NULL;
 }

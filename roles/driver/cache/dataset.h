@@ -2,7 +2,8 @@
  *
  * A dataset starts empty. sc_dataset_read fills it on first use, once however many statements ask, and computes again
  * what was lost with an executor; it returns a relation over the partitions as they lie then. A job that meets a loss
- * later ends with DATASET_LOST, and its statement reads the dataset again (sc_dataset_should_retry).
+ * later waits for a repair (repair.h). Failing that, it ends with DATASET_LOST, and its statement reads the dataset
+ * again (sc_dataset_should_retry).
  *
  * The rows come from the dataset's lineage: a plan that the reader brings (the cache), a DataFrame (a checkpoint), or
  * chunks that the driver holds (local data). The last two stand in analyzed plans as the relation `leaf`.

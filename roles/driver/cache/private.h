@@ -90,6 +90,9 @@ enum sc_retention_level sc_retention_of(struct sc_storage_level level, const str
 
 /* ---- dataset.c ---- */
 void sc_dataset_wait(struct sc_dataset *d); /* with its lock: for a change, or a few milliseconds */
+/* Computes what is lost, as sc_dataset_read does. The statement holds *ret, which is set only on success. */
+struct sc_error *sc_dataset_repair(struct sc_run *x, struct sc_dataset *d, const struct sc_logical *plan,
+                                   const struct sc_dataset_snapshot **ret);
 
 /* ---- materialize.c ---- */
 /* Waits until the owner has run its plan again. */

@@ -2,6 +2,7 @@
  * tasks, and is the whole input if that is small. */
 #include "ranges.h"
 
+#include "repair.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/functions/misc/partition.h"
 #include "roles/driver/compiler/optimizer/stats.h"
@@ -116,7 +117,6 @@ static struct sc_error *read_sample(struct ranges *r, struct sc_cursor *cursor) 
 
 static struct sc_error *run_sample(struct ranges *r, struct sc_opt *o, uint64_t size, double fraction) {
     struct sc_run *x = r->x;
-    struct sc_runner *runner = x->s->env.runner;
     const struct sc_logical *plan;
     struct sc_cursor *cursor;
     struct sc_query *q = SC_NEW(x->a, struct sc_query);
@@ -124,7 +124,7 @@ static struct sc_error *run_sample(struct ranges *r, struct sc_opt *o, uint64_t 
     SC_TRY(plan_sample(r, o, size, fraction, &plan));
     SC_TRY(sc_plan_physical(x->a, plan, o->env, r->topology, q));
     const struct sc_job_origin origin = {x->owner, "Sample the keys of a range partitioning"};
-    SC_TRY(runner->run(runner, q, &x->s->conf, origin, x->r->cancel, &cursor));
+    SC_TRY(sc_run_repairing(x, q, origin, &cursor));
     struct sc_error *e = read_sample(r, cursor);
     cursor->close(cursor);
     return e;

@@ -135,7 +135,7 @@ static struct sc_error *make_pinned(struct sc_dataset_snapshot *s, const struct 
 }
 
 static struct sc_error *make_options(const struct sc_dataset *d, struct sc_dataset_snapshot *s, uint32_t numbered,
-                                     bool sorted) {
+                                     const struct sc_query *q) {
     const struct {
         const char *key;
         uint32_t value;
@@ -143,6 +143,7 @@ static struct sc_error *make_options(const struct sc_dataset *d, struct sc_datas
         {SC_DATASET_COLUMNS, s->relation.schema.n},
         {SC_DATASET_PARTITIONS, numbered},
         {SC_DATASET_LAYOUT, s->layout},
+        {SC_DATASET_SHUFFLED, q->n_stages > 1},
     };
     struct sc_relation *r = &s->relation;
     SC_TRY_ALLOC(r->options = SC_NEW_N(&s->shared.mem, struct sc_option, SC_COUNTOF(counts) + 1 + d->n_options));
@@ -151,7 +152,7 @@ static struct sc_error *make_options(const struct sc_dataset *d, struct sc_datas
         SC_TRY_ALLOC(text);
         r->options[r->n_options++] = (struct sc_option){sc_str_c(counts[i].key), sc_str_c(text)};
     }
-    if (sorted)
+    if (sc_plan_is_sorted(q->stages[q->n_stages - 1].root))
         r->options[r->n_options++] = (struct sc_option){SC_STR(SC_DATASET_SORTED), SC_STR("true")};
     for (uint32_t i = 0; i < d->n_options; i++)
         if (sc_is_file_system_key(d->options[i].key))
@@ -178,7 +179,7 @@ static struct sc_error *make_relation(const struct sc_dataset *d, const struct s
     SC_TRY(make_splits(s, p, numbered));
     if (fill->n_pinned)
         SC_TRY(make_pinned(s, p, fill->n_pinned, root));
-    return make_options(d, s, numbered, sc_plan_is_sorted(root));
+    return make_options(d, s, numbered, &fill->query);
 }
 
 static struct sc_error *init(const struct sc_dataset *d, const struct sc_fill *fill, const struct sc_retained *job,
@@ -187,8 +188,11 @@ static struct sc_error *init(const struct sc_dataset *d, const struct sc_fill *f
     struct partitions p = {0};
     s->topology = fill->topology;
     s->digest = fill->digest;
+    s->origin = old ? old->origin : job->stage;
+    s->is_determinate =
+        !sc_digest_eq(s->digest, (struct sc_digest){0}) && fill->query.stages[fill->query.n_stages - 1].determinate;
     /* Only a task without shuffle input returns its rows in the same order again. */
-    s->layout = old && fill->query.n_stages == 1 ? old->layout : job->stage;
+    s->layout = old && fill->query.n_stages == 1 && !fill->has_reordered_input ? old->layout : job->stage;
     SC_TRY(take_shards(s, job, stage, old));
     struct sc_error *e = make_relation(d, fill, s, &p);
     sc_arena_free(&p.mem);

@@ -9,10 +9,11 @@
 struct sc_fill {
     struct sc_query query;
     struct sc_topology topology;
-    struct sc_digest digest; /* of its plans and inputs, if its tasks can be repeated one by one; else zero */
-    uint32_t n_pinned;       /* partitions, if its result is pinned; else 0 */
-    double rows;             /* estimated, as is: */
-    uint64_t *distinct;      /* by column; 0: unknown */
+    struct sc_digest digest;  /* of its plans and inputs, if its tasks can be repeated one by one; else zero */
+    bool has_reordered_input; /* while it ran, rows that it reads were computed again in another order */
+    uint32_t n_pinned;        /* partitions, if its result is pinned; else 0 */
+    double rows;              /* estimated, as is: */
+    uint64_t *distinct;       /* by column; 0: unknown */
 };
 
 struct sc_dataset_snapshot {
@@ -20,6 +21,8 @@ struct sc_dataset_snapshot {
     struct sc_relation relation;
     struct sc_topology topology;
     struct sc_digest digest;
+    uint32_t origin;     /* the stage that last computed all shards; equal in snapshots that repairs have made of it */
+    bool is_determinate; /* a repair gives a shard the same rows */
     uint32_t layout;
     uint32_t n_shards;
     struct sc_retained_shard *shards;

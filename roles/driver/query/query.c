@@ -6,6 +6,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
+#include "roles/driver/cache/repair.h"
 #include "roles/driver/cache/reuse.h"
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/pinning/pinning.h"
@@ -63,11 +64,10 @@ static void hide_secrets(char *text, const struct sc_write *to) {
     }
 }
 
-/* Plans into *q and runs; again if a dataset that it reads loses partitions meanwhile. */
+/* Plans into *q and runs; again if a dataset that it reads loses partitions that cannot be repaired meanwhile. */
 static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to,
                                 const struct sc_buckets *buckets, struct sc_early_rows *early, struct sc_query *q,
                                 struct sc_cursor **ret) {
-    struct sc_runner *runner = x->s->env.runner;
     char *description = sc_arena_strndup(x->a, x->text.p, x->text.n);
     const struct sc_logical *optimized;
     struct sc_error *e;
@@ -81,7 +81,7 @@ static struct sc_error *run_job(struct sc_run *x, const struct sc_logical *analy
             continue;
         if (to)
             SC_TRY(sc_plan_write(x->a, to, buckets, q));
-        e = runner->run(runner, q, &x->s->conf, (struct sc_job_origin){.owner = x->owner, .early = early}, x->r->cancel, ret);
+        e = sc_run_repairing(x, q, (struct sc_job_origin){.owner = x->owner, .early = early}, ret);
     } while (!(early && early->has_begun) && sc_dataset_should_retry(&e, &losses));
     if (!e && x->on_job) {
         uint32_t n = 0;
@@ -120,10 +120,9 @@ static const struct sc_ast_query *query_of(const struct sc_ast_statement *s) {
 
 /* Runs the query to its end; its rows go nowhere, what its operators did is in the text. */
 static struct sc_error *explain_run(struct sc_run *x, const struct sc_query *q, const char **ret) {
-    struct sc_runner *runner = x->s->env.runner;
     struct sc_cursor *c;
     const struct sc_batch *b = NULL;
-    SC_TRY(runner->run(runner, q, &x->s->conf, (struct sc_job_origin){x->owner}, x->r->cancel, &c));
+    SC_TRY(sc_run_repairing(x, q, (struct sc_job_origin){x->owner}, &c));
     struct sc_error *e = NULL;
     do
         e = c->next(c, &b);

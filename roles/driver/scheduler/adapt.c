@@ -14,7 +14,7 @@ static struct sc_error *advance(struct job *j) {
 
 struct sc_error *sc_sched_adapt(struct sc_sched *s, struct job *j) {
     struct sc_adaptive *adaptive = j->adaptive;
-    if (!adaptive || !j->has_news)
+    if (!adaptive || !j->has_news || sc_sched_awaits_repair(j))
         return NULL;
     j->has_news = false;
     SC_TRY(advance(j));

@@ -10,10 +10,10 @@ enum { INLINE_ALL = 64 << 20, INLINE_MIN = 4 << 10, INLINE_MAX = 1 << 20 }; /* b
 
 /* How many tasks of a stage a slot may have at a time. Short ones queue up there, or it would wait for a message after each: as many
  * as take QUEUE_MS, but of what is left at most half is shared out, so that all slots end together. */
-static uint32_t depth(const struct sc_sched *s, const struct stage *st) {
+static uint32_t depth(const struct sc_sched *s, const struct job *j, const struct stage *st) {
     if (s->limits.fair.is_on) return 1; /* a queue would keep the slot from other jobs */
     if (s->forbids_queues) return 1; /* an executor would run them in slots that are taken or reserved */
-    if (st->was_read) return 1; /* the task before it may be waiting for it */
+    if (sc_sched_is_awaited(j, st)) return 1; /* the task before it may be waiting for it */
     if (st->plan->gang || st->dataset || !st->n_ran) return 1; /* splits of a dataset may carry its rows */
     uint64_t more = QUEUE_MS * st->n_ran / SC_MAX(st->ran_ms, (uint64_t)1), share = (st->n_tasks - st->n_done - st->n_on) / (2 * SC_MAX(s->counts.slots, 1u));
     return 1 + (uint32_t)SC_MIN(SC_MIN(more, share), (uint64_t)QUEUE_MAX - 1);
@@ -180,7 +180,7 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     for (uint32_t p = 0; p < d->n_partitions; p++) d->partitions[p] = t->part_from + p;
     for (uint32_t i = 0; i < d->n_splits; i++) {
         struct sc_buf b = {0};
-        sc_split_encode(&b, &st->splits[t->split_from + i]);
+        sc_split_encode(&b, t->moved_splits ? &t->moved_splits[i] : &st->splits[t->split_from + i]);
         char *copy = b.failed ? NULL : sc_arena_strndup(a, (const char *)b.p, b.n);
         d->splits[i] = (ProtobufCBinaryData){b.n, (uint8_t *)copy};
         sc_buf_free(&b);
@@ -230,7 +230,7 @@ static bool place_task(struct sc_sched *s, sc_ms now, struct round *to, struct j
     const struct task *t = &st->tasks[index];
     uint32_t x = to->is_reserved ? SC_NO_EXECUTOR : choose(s, st, t, j->is_small && !st->n_on ? 1 : each);
     bool express = x == SC_NO_EXECUTOR;
-    if (express && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_lender(s, st, t);
+    if (express && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_lender(s, j, st, t);
     if (x == SC_NO_EXECUTOR && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_express(s, j, t);
     if (x == SC_NO_EXECUTOR) return false;
     if (start_attempt(s, now, to, j, st, index, x, express)) return true;
@@ -262,7 +262,7 @@ static bool is_delayed(struct sc_sched *s, const struct stage *st, struct task *
 
 /* False: the slots are full. With `delayed`, it counts and passes over the tasks that wait for a local slot. */
 static bool place_pending(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st, uint32_t *delayed) {
-    uint32_t each = depth(s, st);
+    uint32_t each = depth(s, j, st);
     for (uint32_t i = st->scan_from; i < st->n_tasks && to->quota && (!delayed || *delayed < DELAYED_MAX); i++) {
         if (st->tasks[i].state != TASK_PENDING) {
             if (i == st->scan_from) st->scan_from++;
@@ -273,7 +273,7 @@ static bool place_pending(struct sc_sched *s, sc_ms now, struct round *to, struc
             continue;
         }
         if (!place_task(s, now, to, j, st, i, each)) {
-            if (st->tasks[i].pin.scan ? has_free_holder(s) : st->tasks[i].n_failed && has_free_slot(s))
+            if (st->tasks[i].pin.scan ? has_free_holder(s) || sc_sched_has_suspended(j) : st->tasks[i].n_failed && has_free_slot(s))
                 continue; /* it waits for its own executor, or for one where it has not failed */
             return each > 1; /* others may still use slots that have one task */
         }
@@ -369,10 +369,14 @@ static void send_launches(struct sc_sched *s, struct round *round) {
     sc_arena_free(&round->mem);
 }
 
+static bool may_borrow(const struct job *j) {
+    return j->n_shares || sc_sched_has_suspended(j);
+}
+
 /* These are the job's own, whoever's turn it is. */
 static void fill_lent_slots(struct sc_sched *s, sc_ms now, struct round *round, struct job *j) {
     for (struct stage *st = j->stages; st < j->stages + j->n_stages; st++)
-        if (st->state == STAGE_RUNNING && st->was_read) fill(s, now, round, j, st);
+        if (st->state == STAGE_RUNNING && sc_sched_is_awaited(j, st)) fill(s, now, round, j, st);
 }
 
 /* One task at a time, since each changes whose turn it is. */
@@ -380,7 +384,7 @@ static void assign_fairly(struct sc_sched *s, sc_ms now, struct round *round) {
     bool room = true;
     for (struct job *j = s->jobs, *next; j; j = next) {
         next = j->next;
-        if (!j->ended && start_stages(s, now, j) && sc_sched_has_suspended(j)) fill_lent_slots(s, now, round, j);
+        if (!j->ended && start_stages(s, now, j) && may_borrow(j)) fill_lent_slots(s, now, round, j);
     }
     sc_sched_count_usage(s);
     for (struct job *j; (j = sc_sched_next_in_line(s, room));) {
@@ -396,8 +400,8 @@ static void assign_in_order(struct sc_sched *s, sc_ms now, struct round *round) 
     bool room = true;
     for (struct job *j = s->jobs, *next; j; j = next) {
         next = j->next;
-        if (j->ended || !(room || j->is_small || sc_sched_has_suspended(j)) || !start_stages(s, now, j)) continue;
-        if (sc_sched_has_suspended(j)) fill_lent_slots(s, now, round, j);
+        if (j->ended || !(room || j->is_small || may_borrow(j)) || !start_stages(s, now, j)) continue;
+        if (may_borrow(j)) fill_lent_slots(s, now, round, j);
         for (uint32_t i = 0; i < j->n_stages && (room || j->is_small); i++)
             if (j->stages[i].state == STAGE_RUNNING) room &= fill(s, now, round, j, &j->stages[i]);
     }

@@ -1,7 +1,10 @@
 /* Stages that read a dataset. A partition that an executor holds can be read only there, so its task is pinned to that
- * executor, and the job ends with DATASET_LOST when that is gone: the dataset's owner computes the partition again. */
+ * executor. When that is gone, the dataset's owner computes the partition again (relocation.h). */
 #include "roles/common/proto/messages.h"
 #include "state.h"
+
+#define FEW_EXECUTORS 2u      /* with more, adjacent shards seldom lie together anyway */
+#define WHOLE_SHARD_SHARES 2u /* a larger shard is worth dividing among its executor's slots */
 
 /* The first of the splits that an executor holds. */
 static bool find_held(const struct sc_split *splits, uint32_t n, struct sc_dataset_split *ret) {
@@ -11,29 +14,55 @@ static bool find_held(const struct sc_split *splits, uint32_t n, struct sc_datas
     return false;
 }
 
-/* Adjacent partitions of one executor are read together, up to a size that leaves a task for every slot. */
+/* Of the splits from the first on that are of its shard. */
+static uint64_t shard_bytes(const struct sc_split *splits, uint32_t n, const struct sc_shard_id *shard) {
+    struct sc_dataset_split split;
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < n && sc_dataset_split_unpack(&splits[i], &split); i++) {
+        if (split.medium != SC_MEDIUM_EMPTY && memcmp(&split.shard, shard, sizeof *shard) != 0)
+            break;
+        bytes += split.partition.bytes;
+    }
+    return bytes;
+}
+
+/* Adjacent partitions of one executor are read together, up to a size that leaves a task for every slot.
+ *
+ * A task can follow a shard that is computed again only if it reads no other, which may come to lie elsewhere; and if
+ * the rows were shuffled, only if it reads all of them. Both hold where that costs little. */
 struct sc_error *sc_sched_cut_dataset(struct sc_sched *s, struct job *j, const struct stage *st, uint32_t **ret_ends,
                                       uint32_t *ret_n) {
     uint64_t total = 0;
     SC_TRY_ALLOC(*ret_ends = SC_NEW_N(&j->mem, uint32_t, st->n_splits));
     for (uint32_t i = 0; i < st->n_splits; i++)
         total += st->splits[i].file_size;
-    uint64_t most = sc_sched_task_bytes(s, st, total, SC_FILE_TASK_BYTES_MIN);
-    most = SC_MIN(most, st->plan->sizing.file_bytes ? st->plan->sizing.file_bytes : s->limits.max_partition_bytes);
+    const uint64_t share = sc_sched_task_bytes(s, st, total, SC_FILE_TASK_BYTES_MIN);
+    const uint64_t limit = st->plan->sizing.file_bytes ? st->plan->sizing.file_bytes : s->limits.max_partition_bytes;
+    const uint64_t most = SC_MIN(share, limit);
+    const uint64_t most_whole =
+        sc_dataset_scan_count(&st->dataset->scan, SC_DATASET_SHUFFLED) ? WHOLE_SHARD_SHARES * share : 0;
+    struct sc_dataset_split previous = {.executor = SC_NO_EXECUTOR};
     uint64_t bytes = 0;
-    uint32_t holder = SC_NO_EXECUTOR;
+    bool is_whole = false;
     *ret_n = 0;
     for (uint32_t i = 0; i < st->n_splits; i++) {
         struct sc_dataset_split split;
         if (!sc_dataset_split_unpack(&st->splits[i], &split) || split.medium == SC_MEDIUM_EMPTY)
             continue;
-        bool is_elsewhere = split.medium == SC_MEDIUM_EXECUTOR && split.executor != holder;
-        if (bytes && (is_elsewhere || split.medium == SC_MEDIUM_INLINE || bytes + split.partition.bytes > most)) {
+        is_whole &= split.medium == SC_MEDIUM_EXECUTOR;
+        bool is_cut = !is_whole && (split.medium == SC_MEDIUM_INLINE || bytes + split.partition.bytes > most);
+        if (split.medium == SC_MEDIUM_EXECUTOR &&
+            (split.executor != previous.executor || memcmp(&split.shard, &previous.shard, sizeof split.shard) != 0)) {
+            const uint64_t size = shard_bytes(st->splits + i, st->n_splits - i, &split.shard);
+            is_whole = size <= most_whole;
+            is_cut = split.executor != previous.executor || s->counts.executors > FEW_EXECUTORS || bytes + size > most;
+        }
+        if (bytes && is_cut) {
             (*ret_ends)[(*ret_n)++] = i;
             bytes = 0;
         }
         bytes += split.partition.bytes;
-        holder = split.executor;
+        previous = split;
     }
     if (st->n_splits)
         (*ret_ends)[(*ret_n)++] = st->n_splits;
@@ -69,27 +98,6 @@ uint32_t sc_sched_find_holder(const struct sc_sched *s, uint32_t id) {
 
 bool sc_sched_holds_shards(const struct sc_sched *s, uint32_t executor) {
     return sc_sched_find_holder(s, executor) != SC_NO_EXECUTOR;
-}
-
-bool sc_sched_check_pins(struct sc_sched *s, sc_ms now, struct job *j, const struct stage *st) {
-    for (const struct task *t = st->tasks; t < st->tasks + st->n_tasks && !j->ended; t++) {
-        if (!t->pin.scan || t->state == TASK_DONE || sc_sched_holds_shards(s, t->pin.executor))
-            continue;
-        sc_sched_end(s, now, j,
-                     SC_ERR(DATASET_LOST, {"name", SC_F(SC_STR_FMT, SC_STR_ARG(t->pin.scan->scan.name))},
-                            {"partition", SC_F("%" PRIu32, t->pin.partition)},
-                            {"executor", SC_F("%" PRIu32, t->pin.executor)}));
-    }
-    return !j->ended;
-}
-
-void sc_sched_check_all_pins(struct sc_sched *s, sc_ms now) {
-    for (struct job *j = s->jobs, *next; j; j = next) {
-        next = j->next;
-        for (uint32_t i = 0; i < j->n_stages && !j->ended; i++)
-            if (j->stages[i].state == STAGE_RUNNING && !sc_sched_check_pins(s, now, j, &j->stages[i]))
-                break;
-    }
 }
 
 void sc_sched_drop_shards(struct sc_sched *s, uint32_t stage) {

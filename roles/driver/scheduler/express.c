@@ -38,6 +38,8 @@ uint32_t sc_sched_choose_express(const struct sc_sched *s, const struct job *j, 
         if (j->stages[i].n_on)
             return found;
     const uint32_t best_rank = sc_sched_best_rank(s, t);
+    if (t->pin.scan && !sc_sched_holds_shards(s, t->pin.executor))
+        return found;
     const uint32_t holder = t->affinity.waits ? sc_sched_preferred(s, t) : SC_NO_EXECUTOR;
     for (uint32_t i = 0; i < s->execs.n; i++) {
         const struct executor *e = &s->execs.v[i];

@@ -53,15 +53,19 @@ void sc_sched_compare_output(struct sc_sched *s, sc_ms now, struct job *j, struc
         sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", "part of the result was lost, and recomputing it has changed rows that were already returned"}));
 }
 
-/* Losing output again and again while the job gets no further has a cause that another attempt does not cure. Each time that it has
- * got further than ever before counting begins anew: so a long job outlives any number of faults, and yet every job ends. */
-static bool is_hopeless(struct sc_sched *s, struct job *j, struct stage *st) {
-    uint32_t done = 0;
+/* Losing the output of one task again and again while the job gets no further has a cause that another attempt does not cure. Each
+ * time that it has got further than ever before counting begins anew: so a long job outlives any number of faults, and yet every
+ * job ends. Counting by stage would not do, since many machines may come and go while one long task runs. */
+static bool is_hopeless(struct sc_sched *s, struct job *j, struct stage *st, const uint32_t *maps, uint32_t n) {
+    uint32_t done = 0, most = 0;
     for (uint32_t i = 0; i < j->n_stages; i++) done += j->stages[i].n_done;
-    for (uint32_t i = 0; i < j->n_stages && (done > j->furthest || j->has_advanced); i++) j->stages[i].losses = 0;
+    j->progress += done > j->furthest;
     j->furthest = SC_MAX(j->furthest, done);
-    j->has_advanced = false;
-    return st->state == STAGE_DONE && ++st->losses >= s->limits.max_stage_attempts; /* else: more of the same loss */
+    for (uint32_t i = 0; i < n && st->state == STAGE_DONE; i++) { /* else: more of the same loss */
+        const uint32_t losses = sc_sched_count_setback(j, &st->tasks[maps[i]].lost_outputs);
+        most = SC_MAX(most, losses);
+    }
+    return most >= s->limits.max_stage_attempts;
 }
 
 static void make_again(struct job *j, struct stage *st, const uint32_t *maps, uint32_t n) {
@@ -90,9 +94,9 @@ static void lose(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st,
     }
     if (!maps)
         sc_sched_end(s, now, j, sc_error_no_memory());
-    else if (n && is_hopeless(s, j, st))
+    else if (n && is_hopeless(s, j, st, maps, n))
         sc_sched_end(s, now, j, SC_ERR(JOB_ABORTED, {"reason", SC_F("stage %u lost its shuffle output %u times, most recently in %s on %s", st->wire,
-                                                                    st->losses, p->n_roots ? p->roots[0] : where, p->host)}));
+                                                                    s->limits.max_stage_attempts, p->n_roots ? p->roots[0] : where, p->host)}));
     else if (n)
         make_again(j, st, maps, n);
     sc_arena_free(&scratch);

@@ -168,6 +168,7 @@ struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_
     j->shares = spec->shares;
     j->wanted = spec->wanted;
     j->n_shares = spec->n_shares;
+    j->repair.is_offered = spec->awaits_repairs;
     uint32_t max_stages = j->adaptive ? j->adaptive->max_stages : q->n_stages;
     j->stages = SC_NEW_N(&j->mem, struct stage, max_stages);
     struct sc_error *e = j->stages && q->n_stages ? keep_conf(j, spec) : sc_error_no_memory();
@@ -283,6 +284,8 @@ void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error 
     if (!why) why = give_result(s, j);
     for (uint32_t i = 0; i < j->n_stages; i++) sc_sched_stop_stage(s, now, j, &j->stages[i], "the job has ended"); /* maps that nobody waits for any more too */
     j->ended = true;
+    j->repair.is_offered = false;
+    j->repair.awaited = (struct pin){0};
     sc_sched_drop_merges(s, j);
     sc_sched_emit_job_end(s, now, j, why);
     s->act.done(s->act.arg, j->id, why ? NULL : &j->result, why);

@@ -62,7 +62,7 @@ const struct sc_fair_pool *sc_fair_find_pool(const struct sc_fair_limits *limits
 struct sc_sched_limits {
     uint64_t epoch;              /* of this driver: executors refuse lower ones */
     uint32_t max_failures;       /* spark.task.maxFailures */
-    uint32_t max_stage_attempts; /* how often one stage may lose its output, while the job gets no further, before that is given up */
+    uint32_t max_stage_attempts; /* how often one task may lose its output, while the job gets no further, before that is given up */
     uint64_t max_partition_bytes; /* of files, for one task */
     uint64_t coalesce_bytes;     /* small partitions are read together up to this size */
     struct sc_exclusion_limits exclusion;
@@ -107,6 +107,7 @@ struct sc_sched_actions {
     void (*forget)(void *arg, uint32_t job, uint32_t first_stage, uint32_t n);
     void *arg;
     void (*warn)(void *arg, const char *message); /* for the user; may be NULL */
+    void (*lacks_shards)(void *arg, uint32_t job); /* relocation.h; NULL if no job awaits repairs */
 };
 
 struct sc_error *sc_sched_new(const struct sc_sched_limits *limits, const struct sc_sched_actions *actions, const struct sc_bus *bus,
@@ -138,6 +139,7 @@ struct sc_sched_job {
      * whose rows are retained. */
     const struct sc_conf *settings;
     struct sc_job_labels labels; /* borrowed as the query is, like the description */
+    bool awaits_repairs;         /* until it first ends (relocation.h); else a lost shard ends it with DATASET_LOST */
 };
 /* `done` may be called from within. */
 struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_sched_job *spec, uint32_t *ret_job);
@@ -152,7 +154,7 @@ void sc_sched_release(struct sc_sched *s, uint32_t job);
 void sc_sched_result_lost(struct sc_sched *s, sc_ms now, uint32_t job, uint32_t part, bool given);
 /* Executors free what the tasks of this stage (sc_job_result.stage) have retained. */
 void sc_sched_drop_shards(struct sc_sched *s, uint32_t stage);
-/* Can what this executor has retained still be read? A job that needs it otherwise ends with DATASET_LOST. */
+/* Can what this executor has retained still be read? */
 bool sc_sched_holds_shards(const struct sc_sched *s, uint32_t executor);
 /* The application is over: every job ends for this reason, also those submitted later. Owns why. */
 void sc_sched_abort(struct sc_sched *s, sc_ms now, struct sc_error *why);

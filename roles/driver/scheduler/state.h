@@ -2,6 +2,7 @@
 #ifndef SC_SCHEDULER_STATE_H
 #define SC_SCHEDULER_STATE_H
 
+#include "base/map.h"
 #include "base/vec.h"
 #include "roles/common/plan/adaptive.h"
 #include "profile.h"
@@ -56,14 +57,20 @@ struct merged_output { /* that has a task's output, in place of its own files */
     uint32_t map, last_map;
 };
 
+struct setbacks { /* of one kind, since the job last got further than ever */
+    uint32_t n, progress;
+};
+
 struct task {
     struct pin pin;
+    const struct sc_split *moved_splits; /* in place of the stage's (relocation.c); else NULL */
     struct task_affinity affinity;
     uint8_t state;
     uint32_t attempt;  /* the one that runs or ran, from 0 */
     struct attempt_label label;
     uint32_t launches;
     uint32_t failures; /* those that count */
+    struct setbacks lost_outputs, lost_shards;
     uint32_t exceptions;    /* of users' functions, since one was first raised in … */
     uint64_t raised_morsel; /* … this one, the furthest so far */
     uint32_t executor; /* index: where it runs or ran */
@@ -141,8 +148,7 @@ struct stage {
     uint32_t wire;        /* number in messages: unique in the application */
     uint32_t attempt;     /* rises when all of it starts over */
     uint32_t generation;  /* of its output's places: rises when they change */
-    uint32_t losses;      /* of its complete output, since the job last got further than ever */
-    uint32_t lost_place;  /* the last of them; SC_NO_PLACE: none */
+    uint32_t lost_place;  /* where its output was last lost; SC_NO_PLACE: nowhere */
     bool wrote;           /* there may be files of it */
     bool was_read;        /* later stages may have work that rests on its output */
     uint32_t n_tasks, n_done, n_on;
@@ -184,6 +190,12 @@ struct usage { /* of slots, by a job or a pool (fair.c) */
     uint64_t served; /* rises with the time of its last launch */
 };
 
+struct repair { /* of the datasets that a job reads (relocation.c) */
+    bool is_offered;
+    struct pin awaited; /* the first that was lost; zeroed: the job does not wait */
+    struct sc_map moves; /* by the first id of a shard */
+};
+
 struct job {
     struct sc_arena mem;
     uint32_t id, first_wire, n_stages;
@@ -194,11 +206,12 @@ struct job {
     const struct sc_task_share *shares;
     const bool *wanted;
     uint32_t n_shares;
+    struct repair repair;
     struct sc_adaptive *adaptive;  /* NULL: the plan is final */
     const struct sc_conf *settings;
     bool has_news;     /* a stage has finished since the last planning */
     uint32_t furthest; /* most tasks that were done at once when output was lost */
-    bool has_advanced; /* some task has finished for the first time since then */
+    uint32_t progress; /* rises with that, and when a task finishes for the first time */
     bool is_small;     /* its tasks need not wait for a slot */
     bool ended;        /* done was called; waits for release */
     bool given;        /* rows of the result were handed out: they must stay true */
@@ -289,6 +302,12 @@ struct sc_sched {
 
 static inline bool sc_sched_has_lost_output(const struct place *p) { return p->state == SC_STORAGE_LOST || p->is_isolated; }
 
+/* Returns how many there are now. */
+static inline uint32_t sc_sched_count_setback(const struct job *j, struct setbacks *s) {
+    *s = (struct setbacks){s->progress == j->progress ? s->n + 1 : 1, j->progress};
+    return s->n;
+}
+
 /* Of a finished task: the attempt in the name of its output. */
 static inline uint32_t sc_sched_output_attempt(const struct task *t) { return t->merged.attempt ? t->merged.attempt : t->attempt; }
 /* Is there an output with the number of this task? */
@@ -302,8 +321,10 @@ void sc_sched_suspend(struct sc_sched *s, struct job *j, struct stage *st, struc
 void sc_sched_end_suspension(struct sc_sched *s, struct stage *st, struct task *t); /* if it has one; sends nothing */
 void sc_sched_resume_stage(struct sc_sched *s, struct job *j, struct stage *st);
 bool sc_sched_has_suspended(const struct job *j);
+/* May suspended tasks be waiting for it? Those of other jobs wait for one that repairs a dataset. */
+static inline bool sc_sched_is_awaited(const struct job *j, const struct stage *st) { return st->was_read || j->n_shares; }
 /* For a task that has found no free slot: an executor where it may borrow one, or SC_NO_EXECUTOR. */
-uint32_t sc_sched_choose_lender(const struct sc_sched *s, const struct stage *st, const struct task *t);
+uint32_t sc_sched_choose_lender(const struct sc_sched *s, const struct job *j, const struct stage *st, const struct task *t);
 bool sc_sched_free_suspended_memory(struct sc_sched *s, uint32_t executor); /* ends its suspended tasks; false: it has none */
 void sc_sched_watch_suspended(struct sc_sched *s, struct job *j); /* after a round: ends them if nothing is being computed for them */
 
@@ -382,8 +403,11 @@ void sc_sched_charge(struct sc_sched *s, struct job *j); /* it has started a tas
 struct sc_error *sc_sched_cut_dataset(struct sc_sched *s, struct job *j, const struct stage *st, uint32_t **ret_ends, uint32_t *ret_n);
 void sc_sched_pin(const struct stage *st, struct task *t); /* sets t->pin */
 uint32_t sc_sched_find_holder(const struct sc_sched *s, uint32_t id); /* the executor's index; SC_NO_EXECUTOR: it is lost */
-/* Ends the job if an unfinished task of the stage is pinned to a lost executor. False: the job has ended. */
-bool sc_sched_check_pins(struct sc_sched *s, sc_ms now, struct job *j, const struct stage *st);
+
+/* relocation.c */
+static inline bool sc_sched_awaits_repair(const struct job *j) { return j->repair.awaited.scan != NULL; }
+/* Unfinished tasks of the stage that are pinned to a lost executor move, wait, or end the job. False: the job has ended. */
+bool sc_sched_check_pins(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st);
 void sc_sched_check_all_pins(struct sc_sched *s, sc_ms now); /* of the stages that run */
 
 /* holdings.c */
@@ -429,7 +453,7 @@ bool sc_sched_judge_disk(struct sc_sched *s, sc_ms now, uint32_t place, struct s
 void sc_sched_forgive_disks(struct sc_sched *s); /* a job was too large for them, and its files go with it */
 /* A task at one place could not reach another; one of them is isolated, which may end jobs. False: the fault is with `from`. */
 bool sc_sched_judge_link(struct sc_sched *s, sc_ms now, uint32_t from, uint32_t to, const struct sc_error *e);
-/* A pinned task cannot do its work there. If the place is excluded, jobs that need its shards end with DATASET_LOST. */
+/* A pinned task cannot do its work there. If the place is excluded, its shards count as lost. */
 void sc_sched_give_up_shards(struct sc_sched *s, sc_ms now, uint32_t place);
 void sc_sched_readmit(struct sc_sched *s, struct place *p);
 void sc_sched_expire_exclusions(struct sc_sched *s, sc_ms now);

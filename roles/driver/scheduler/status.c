@@ -36,7 +36,7 @@ static struct sc_error *keep_result(struct job *j, struct task *t, const Sc__Tas
 static struct sc_error *keep_accumulator_updates(struct job *j, struct task *t, const Sc__TaskStatus *u) {
     const struct sc_str updates = {(char *)u->accumulator_updates.data, u->accumulator_updates.len};
     const bool counts = !t->has_finished && updates.n;
-    j->has_advanced |= !t->has_finished;
+    j->progress += !t->has_finished;
     t->has_finished = true;
     if (!counts)
         return NULL;

@@ -52,8 +52,9 @@ bool sc_sched_has_suspended(const struct job *j) {
     return false;
 }
 
-uint32_t sc_sched_choose_lender(const struct sc_sched *s, const struct stage *st, const struct task *t) {
-    if (!st->was_read)
+uint32_t sc_sched_choose_lender(const struct sc_sched *s, const struct job *j, const struct stage *st,
+                                const struct task *t) {
+    if (!sc_sched_is_awaited(j, st))
         return SC_NO_EXECUTOR;
     const uint32_t best_rank = sc_sched_best_rank(s, t);
     for (uint32_t i = 0; i < s->execs.n; i++) {
@@ -82,8 +83,20 @@ bool sc_sched_free_suspended_memory(struct sc_sched *s, uint32_t executor) {
     return has_some;
 }
 
+/* Is a dataset being repaired, or is that still being planned? Any other job might be needed for it, and lack slots. */
+static bool is_repair_under_way(const struct sc_sched *s) {
+    bool is_alone = true;
+    for (const struct job *j = s->jobs; j; j = j->next) {
+        is_alone &= j->ended || sc_sched_awaits_repair(j);
+        for (const struct stage *st = j->stages; j->n_shares && st < j->stages + j->n_stages; st++)
+            if (st->n_on > st->n_suspended)
+                return true;
+    }
+    return is_alone;
+}
+
 void sc_sched_watch_suspended(struct sc_sched *s, struct job *j) {
-    bool is_recovering = false;
+    bool is_recovering = sc_sched_awaits_repair(j) && is_repair_under_way(s);
     for (const struct stage *st = j->stages; st < j->stages + j->n_stages; st++)
         is_recovering |= (st->was_read && st->n_on > st->n_suspended) || st->merging.running;
     if (!is_recovering)

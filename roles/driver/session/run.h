@@ -73,6 +73,12 @@ struct sc_result {
     struct sc_result *inner; /* EXECUTE IMMEDIATE, a script: whose rows these are */
 };
 
+struct sc_dataset_use { /* cache/dataset.h; the statement's result holds all of it */
+    struct sc_dataset *dataset;
+    const struct sc_logical *plan; /* as sc_dataset_read got it */
+    const struct sc_dataset_snapshot *snapshot;
+};
+
 /* A statement while it is being answered. */
 struct sc_run {
     struct sc_session *s;
@@ -87,6 +93,7 @@ struct sc_run {
     bool caches;                   /* the view that it creates keeps its time and random numbers */
     uint64_t cache_clock;          /* when it began */
     SC_VEC(struct sc_fact) facts;
+    SC_VEC(struct sc_dataset_use) datasets; /* that it has read, and may have to repair */
     /* Told of each of its jobs that has succeeded, with the figures of its operators. May be NULL. */
     void (*on_job)(struct sc_run *x, const struct sc_query *job, const struct sc_op_figures *figures, uint32_t n);
     void *on_job_arg;

@@ -131,12 +131,16 @@ static void look(const struct sc_plan *n, struct findings *f) {
 }
 
 /* A variance may differ in its last digits when rows come in another order; as in Spark that does not count. */
-bool sc_physical_is_determinate(const struct sc_stage *st) {
+void sc_physical_find_determinacy(struct sc_stage *st) {
     struct findings f = {.order_sensitive = st->output == SC_OUT_ROUND_ROBIN};
     look_at_list(st->keys, st->n_keys, &f);
     look_at_keys(st->sort, st->n_sort, &f);
     look(st->root, &f);
-    return !f.is_volatile && !(f.reads && f.order_sensitive);
+    st->determinate = !f.is_volatile && !(f.reads && f.order_sensitive);
+    if (f.is_volatile || f.is_positional)
+        st->order_use = SC_ORDER_SHOWS;
+    else
+        st->order_use = f.order_sensitive ? SC_ORDER_MATTERS : SC_ORDER_IGNORED;
 }
 
 bool sc_physical_is_volatile(const struct sc_plan *n) {

@@ -95,7 +95,7 @@ static struct sc_error *end_stage(struct sc_planner *p, struct sc_frag *f, struc
     st.root = f->root;
     st.gang = p->gang;
     st.excluded = p->excluded;
-    st.determinate = sc_physical_is_determinate(&st);
+    sc_physical_find_determinacy(&st);
     st.max_tasks = max_tasks(st.root);
     struct sc_draft draft = {.stage = st, .key = p->key, .cols = f->cols, .rows = f->rows};
     SC_TRY(recognize(p, &draft, f));

@@ -189,7 +189,7 @@ struct sc_error *sc_physical_hint(struct sc_planner *p, const struct sc_logical 
 
 /* determinacy.c */
 bool sc_physical_is_volatile(const struct sc_plan *n); /* may it return other rows for the same input? */
-bool sc_physical_is_determinate(const struct sc_stage *st);
+void sc_physical_find_determinacy(struct sc_stage *st); /* sets determinate and order_use */
 
 /* exchange.c: ends f in a stage; f then is a fragment that reads it. */
 struct sc_error *sc_exchange_single(struct sc_planner *p, struct sc_frag *f);

@@ -75,7 +75,7 @@ static struct sc_error *append(struct sc_planner *p, struct sc_draft *d) {
     if (s->outputs && s->stages.n == s->stages.cap)
         return SC_ERR(INTERNAL_ERROR, {"message", "Adaptive execution has made more stages than it had reserved."});
     st.id = (uint32_t)s->stages.n;
-    st.determinate = sc_physical_is_determinate(&st);
+    sc_physical_find_determinacy(&st);
     st.sizing = p->settings.sizing;
     number_nodes(s, st.root);
     allow_skew_division(p, d, &st);

@@ -330,6 +330,26 @@ static void output_lost_again_and_again_ends_the_job(void **s) {
     sc_sched_free(w.s);
 }
 
+static void long_tasks_outlive_many_losses_of_different_maps(void **s) {
+    (void)s;
+    struct world w;
+    struct query q;
+    start(&w, &q, true);
+    answer_all_of(&w, 0);
+    executor(&w, 2, "s2");
+    struct job *j = w.s->jobs;
+    for (uint32_t i = 0; i < 6; i++) {
+        j->stages[0].lost_place = SC_NO_PLACE; /* as if each lay on a machine of its own */
+        sc_sched_lose_map(w.s, 0, j, &j->stages[0], i % 2, false);
+        sc_sched_assign(w.s, 0);
+        answer_all_of(&w, 0);
+    }
+    assert_int_equal(j->stages[0].tasks[1].attempt, 3);
+    answer_all_of(&w, 1);
+    assert_int_equal(w.done, 1);
+    sc_sched_free(w.s);
+}
+
 static uint32_t tasks_of(const struct world *w, uint32_t executor) {
     uint32_t n = 0;
     for (uint32_t i = 0; i < w->n; i++) n += w->on[i].executor == executor;
@@ -587,6 +607,7 @@ int main(void) {
         cmocka_unit_test(a_lost_map_restarts_its_readers_only_if_it_has_changed),
         cmocka_unit_test(a_lost_place_is_made_again_only_while_it_is_needed),
         cmocka_unit_test(output_lost_again_and_again_ends_the_job),
+        cmocka_unit_test(long_tasks_outlive_many_losses_of_different_maps),
         cmocka_unit_test(short_tasks_queue_up_and_are_moved_from_who_is_stuck),
         cmocka_unit_test(cancelling_frees_the_slots_at_once),
         cmocka_unit_test(a_full_worker_is_excluded_for_a_while),
