@@ -43,7 +43,7 @@ static uint32_t below(struct world *w, uint32_t n) {
 static uint64_t rows_of(struct world *w, uint32_t executor, const ProtobufCBinaryData *encoded) {
     struct sc_reader r = sc_reader(encoded->data, encoded->len);
     struct sc_split packed;
-    struct sc_dataset_split split;
+    struct sc_dataset_split split = {0};
     uint64_t rows = 0;
     assert_true(sc_split_decode(&w->mem, &r, &packed) && sc_dataset_split_unpack(&packed, &split));
     const struct shard *shard = &w->now[split.shard.task];

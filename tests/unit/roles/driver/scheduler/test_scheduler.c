@@ -350,6 +350,31 @@ static void long_tasks_outlive_many_losses_of_different_maps(void **s) {
     sc_sched_free(w.s);
 }
 
+static void a_merged_output_is_refused_if_one_of_its_maps_has_run_again(void **s) {
+    (void)s;
+    for (uint32_t is_rerun = 0; is_rerun < 2; is_rerun++) {
+        struct world w;
+        struct query q;
+        start(&w, &q, true);
+        w.s->limits.merge = (struct sc_merge_limits){UINT64_MAX, 1};
+        w.s->execs.v[1].place = 0;
+        answer_all_of(&w, 0);
+        struct stage *maps = w.s->jobs->stages;
+        const struct merge *merge = maps->merging.running;
+        if (!merge) abort();
+        if (is_rerun) sc_sched_lose_map(w.s, 0, w.s->jobs, maps, 1, false);
+        sc_sched_assign(w.s, 0);
+        answer_all_of(&w, 0);
+        Sc__MapOutputId output = SC__MAP_OUTPUT_ID__INIT;
+        Sc__OutputsMerged reply = SC__OUTPUTS_MERGED__INIT;
+        output.attempt = merge->attempt;
+        reply.output = &output;
+        sc_sched_merged(w.s, 0, merge->executor, &reply);
+        assert_int_equal(sc_sched_output_attempt(&maps->tasks[1]), is_rerun ? 1 : output.attempt);
+        sc_sched_free(w.s);
+    }
+}
+
 static uint32_t tasks_of(const struct world *w, uint32_t executor) {
     uint32_t n = 0;
     for (uint32_t i = 0; i < w->n; i++) n += w->on[i].executor == executor;
@@ -607,6 +632,7 @@ int main(void) {
         cmocka_unit_test(a_lost_map_restarts_its_readers_only_if_it_has_changed),
         cmocka_unit_test(a_lost_place_is_made_again_only_while_it_is_needed),
         cmocka_unit_test(output_lost_again_and_again_ends_the_job),
+        cmocka_unit_test(a_merged_output_is_refused_if_one_of_its_maps_has_run_again),
         cmocka_unit_test(long_tasks_outlive_many_losses_of_different_maps),
         cmocka_unit_test(short_tasks_queue_up_and_are_moved_from_who_is_stuck),
         cmocka_unit_test(cancelling_frees_the_slots_at_once),
