@@ -6,7 +6,6 @@
 #include "installation.h"
 #include "net/loop/pair.h"
 #include "roles/common/conf/machine.h"
-#include "roles/common/shuffle/files.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/executor/executor.h"

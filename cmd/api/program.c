@@ -7,7 +7,7 @@
 
 #include "hadoop.h"
 #include "net/daemon/child.h"
-#include "roles/common/shuffle/files.h"
+#include "roles/common/storage/storage.h"
 
 #define CLEANUP_SIGNAL SIGUSR1 /* contrib/python/sparkc/launch.py sends it too */
 

@@ -10,7 +10,6 @@
 #include "net/loop/socket.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/proto/environment.h"
-#include "roles/common/shuffle/files.h"
 #include "roles/common/shuffle/shuffle_files.h"
 #include "roles/common/storage/storage.h"
 

@@ -2,7 +2,7 @@
  * in another order. Each row is read exactly once, and the job fails only for a reason that the manual gives. */
 #include "base/rand.h"
 #include "roles/common/proto/messages.h"
-#include "roles/driver/scheduler/relocation.h"
+#include "roles/driver/scheduler/datasets/relocation.h"
 #include "world.h"
 
 #include <setjmp.h>

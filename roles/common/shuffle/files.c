@@ -7,7 +7,6 @@
 
 #include "base/compat/old_glibc.h"
 #include "metrics/account/wait.h"
-#include "roles/common/storage/storage.h"
 
 /* The kernel still knows the path that a removed file had. */
 static const char *directory_of(int fd, char *buf, size_t cap) {
@@ -74,16 +73,4 @@ struct sc_error *sc_file_temporary(const char *const *dirs, int *ret_fd) {
         err = errno;
     }
     return SC_ERR(IO, {"action", "create a temporary file in"}, {"path", dirs && *dirs ? *dirs : "spark.local.dir"}, {"reason", strerror(err)});
-}
-
-struct sc_error *sc_local_dir_create(const char *path) {
-    const struct sc_storage *local = sc_storage_local();
-    struct sc_error *cause = local->make_dir(local->self, sc_str_c(path));
-    if (!cause)
-        return NULL;
-    const char *reason = sc_error_param(cause, SC_STR("reason"));
-    struct sc_error *e = SC_ERR(IO, {"action", "create the spark.local.dir"}, {"path", path},
-                                {"reason", reason ? reason : "it cannot be written"});
-    sc_error_free(cause);
-    return e;
 }

@@ -12,7 +12,5 @@ const char *sc_file_read(int fd, void *to, size_t n, uint64_t offset);
 struct sc_error *sc_file_copy(int from, uint64_t off, uint64_t len, int to, const char *path);
 /* A file that has no name: gone with its last descriptor. In the first of `dirs` that can hold one. */
 struct sc_error *sc_file_temporary(const char *const *dirs, int *ret_fd);
-/* Creates a directory of spark.local.dir with its parents, unless it exists: a new machine has empty disks. */
-struct sc_error *sc_local_dir_create(const char *path);
 
 #endif

@@ -573,3 +573,14 @@ const struct sc_storage *sc_storage_local(void) {
     };
     return &local;
 }
+
+struct sc_error *sc_local_dir_create(const char *path) {
+    struct sc_error *cause = local_make_dir(NULL, sc_str_c(path));
+    if (!cause)
+        return NULL;
+    const char *reason = sc_error_param(cause, SC_STR("reason"));
+    struct sc_error *e = SC_ERR(IO, {"action", "create the spark.local.dir"}, {"path", path},
+                                {"reason", reason ? reason : "it cannot be written"});
+    sc_error_free(cause);
+    return e;
+}

@@ -6,6 +6,8 @@
 
 /* Local files: `/x`, `x`, `file:/x`, `file:///x`. Static; any thread. */
 const struct sc_storage *sc_storage_local(void);
+/* Creates a directory of spark.local.dir with its parents, unless it exists: a new machine has empty disks. */
+struct sc_error *sc_local_dir_create(const char *path);
 /* Its `create` for a file that only the owner and the group may read, whatever the umask allows. */
 struct sc_error *sc_storage_create_restricted(struct sc_str path, struct sc_sink **ret);
 

@@ -7,7 +7,7 @@
 #include "owner.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/plan/dataset.h"
-#include "roles/driver/scheduler/relocation.h"
+#include "roles/driver/scheduler/datasets/relocation.h"
 
 struct sc_op_figures; /* common/plan/explain.h */
 struct sc_job_watch;  /* driver/scheduler/progress.h */

@@ -398,13 +398,13 @@ void sc_sched_count_usage(struct sc_sched *s); /* begins a round */
 struct job *sc_sched_next_in_line(struct sc_sched *s, bool has_room);
 void sc_sched_charge(struct sc_sched *s, struct job *j); /* it has started a task */
 
-/* datasets.c */
+/* datasets/datasets.c */
 /* Where the tasks of a stage that scans a dataset end among its splits. */
 struct sc_error *sc_sched_cut_dataset(struct sc_sched *s, struct job *j, const struct stage *st, uint32_t **ret_ends, uint32_t *ret_n);
 void sc_sched_pin(const struct stage *st, struct task *t); /* sets t->pin */
 uint32_t sc_sched_find_holder(const struct sc_sched *s, uint32_t id); /* the executor's index; SC_NO_EXECUTOR: it is lost */
 
-/* relocation.c */
+/* datasets/relocation.c */
 static inline bool sc_sched_awaits_repair(const struct job *j) { return j->repair.awaited.scan != NULL; }
 /* Unfinished tasks of the stage that are pinned to a lost executor move, wait, or end the job. False: the job has ended. */
 bool sc_sched_check_pins(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st);

@@ -5,7 +5,7 @@
 #include "relocation.h"
 
 #include "roles/common/proto/messages.h"
-#include "state.h"
+#include "roles/driver/scheduler/state.h"
 
 #define VAIN_WAITS_MAX 8u /* for the shards of one task, while the job gets no further */
 

@@ -1,7 +1,7 @@
 /* Stages that read a dataset. A partition that an executor holds can be read only there, so its task is pinned to that
  * executor. When that is gone, the dataset's owner computes the partition again (relocation.h). */
 #include "roles/common/proto/messages.h"
-#include "state.h"
+#include "roles/driver/scheduler/state.h"
 
 #define FEW_EXECUTORS 2u      /* with more, adjacent shards seldom lie together anyway */
 #define WHOLE_SHARD_SHARES 2u /* a larger shard is worth dividing among its executor's slots */

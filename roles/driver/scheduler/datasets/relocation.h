@@ -7,7 +7,7 @@
 #define SC_SCHEDULER_RELOCATION_H
 
 #include "base/vec.h"
-#include "scheduler.h"
+#include "roles/driver/scheduler/scheduler.h"
 
 struct sc_shard_ids {
     struct sc_shard_id *v;
