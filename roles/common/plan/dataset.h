@@ -41,6 +41,10 @@ struct sc_shard_id {
     uint32_t stage, stage_attempt, task, attempt; /* as control messages number them */
 };
 
+static inline bool sc_shard_id_eq(const struct sc_shard_id *a, const struct sc_shard_id *b) {
+    return !memcmp(a, b, sizeof *a);
+}
+
 /* The file of a shard that is retained in `directory`. In `a`; NULL: out of memory. */
 const char *sc_shard_path(struct sc_arena *a, const char *directory, const struct sc_shard_id *id);
 

@@ -3,24 +3,21 @@
 #include "private.h"
 #include "snapshot.h"
 
-static bool is_same_shard(const struct sc_shard_id *a, const struct sc_shard_id *b) {
-    return !memcmp(a, b, sizeof *a);
-}
-
 /* Removes the snapshot's shards from `lost`. False: it has none of them. */
 static bool claim(const struct sc_dataset_snapshot *s, struct sc_shard_ids *lost) {
     const size_t n = lost->n;
     lost->n = 0;
     for (size_t i = 0; i < n; i++)
-        if (lost->v[i].task >= s->n_shards || !is_same_shard(&s->shards[lost->v[i].task].id, &lost->v[i]))
+        if (lost->v[i].task >= s->n_shards || !sc_shard_id_eq(&s->shards[lost->v[i].task].id, &lost->v[i]))
             lost->v[lost->n++] = lost->v[i];
     return lost->n < n;
 }
 
-static bool describe_reordering(struct sc_arena *a, struct sc_str old, struct sc_str new, struct sc_shard_move *m) {
+static bool describe_reordering(struct sc_arena *a, struct sc_str old, struct sc_str repaired,
+                                struct sc_shard_move *m) {
     struct sc_manifest before, after;
     struct sc_error *e = sc_manifest_decode(a, old, &before);
-    e = e ? e : sc_manifest_decode(a, new, &after);
+    e = e ? e : sc_manifest_decode(a, repaired, &after);
     bool fits = !e && before.n_partitions == after.n_partitions;
     sc_error_free(e);
     for (uint32_t i = 0; fits && i < before.n_partitions; i++)
@@ -33,19 +30,19 @@ static bool describe_reordering(struct sc_arena *a, struct sc_str old, struct sc
 
 /* `read` is a copy, since a repair reads other datasets. */
 static bool repair_input(struct sc_run *x, struct sc_dataset_use read, struct sc_relocation *to) {
-    const struct sc_dataset_snapshot *old = read.snapshot, *new = NULL;
+    const struct sc_dataset_snapshot *old = read.snapshot, *repaired = NULL;
     if (!old->is_determinate)
         return false;
     /* The statement meets any lasting error again when it starts over. */
-    sc_error_free(sc_dataset_repair(x, read.dataset, read.plan, &new));
-    if (!new || new->origin != old->origin)
+    sc_error_free(sc_dataset_repair(x, read.dataset, read.plan, &repaired));
+    if (!repaired || repaired->origin != old->origin)
         return false;
     for (uint32_t i = 0; i < old->n_shards; i++) {
-        const struct sc_retained_shard *before = &old->shards[i], *after = &new->shards[i];
+        const struct sc_retained_shard *before = &old->shards[i], *after = &repaired->shards[i];
         struct sc_shard_move m = {before->id, after->id, after->executor};
-        if (is_same_shard(&m.from, &m.to))
+        if (sc_shard_id_eq(&m.from, &m.to))
             continue;
-        const bool keeps_order = old->layout == new->layout &&sc_str_eq(before->manifest, after->manifest);
+        const bool keeps_order = old->layout == repaired->layout && sc_str_eq(before->manifest, after->manifest);
         if (!keeps_order && !describe_reordering(x->a, before->manifest, after->manifest, &m))
             return false;
         if (!sc_vec_push(x->a, &to->moves, m))

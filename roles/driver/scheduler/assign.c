@@ -263,6 +263,7 @@ static bool is_delayed(struct sc_sched *s, const struct stage *st, struct task *
 /* False: the slots are full. With `delayed`, it counts and passes over the tasks that wait for a local slot. */
 static bool place_pending(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st, uint32_t *delayed) {
     uint32_t each = depth(s, j, st);
+    const bool has_lenders = st->dataset && sc_sched_is_awaited(j, st) && sc_sched_has_suspended(j);
     for (uint32_t i = st->scan_from; i < st->n_tasks && to->quota && (!delayed || *delayed < DELAYED_MAX); i++) {
         if (st->tasks[i].state != TASK_PENDING) {
             if (i == st->scan_from) st->scan_from++;
@@ -273,7 +274,7 @@ static bool place_pending(struct sc_sched *s, sc_ms now, struct round *to, struc
             continue;
         }
         if (!place_task(s, now, to, j, st, i, each)) {
-            if (st->tasks[i].pin.scan ? has_free_holder(s) || sc_sched_has_suspended(j) : st->tasks[i].n_failed && has_free_slot(s))
+            if (st->tasks[i].pin.scan ? has_free_holder(s) || has_lenders : st->tasks[i].n_failed && has_free_slot(s))
                 continue; /* it waits for its own executor, or for one where it has not failed */
             return each > 1; /* others may still use slots that have one task */
         }

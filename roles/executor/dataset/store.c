@@ -98,7 +98,7 @@ const struct sc_shard *sc_shard_store_find(struct sc_shard_store *s, const struc
     pthread_mutex_lock(&s->lock);
     struct sc_shard_group *g = *link_of(s, id->stage);
     const struct sc_shard *shard = g ? g->shards : NULL;
-    while (shard && memcmp(&shard->id, id, sizeof *id) != 0)
+    while (shard && !sc_shard_id_eq(&shard->id, id))
         shard = shard->next;
     if (shard) {
         atomic_fetch_add(&g->refs, 1);

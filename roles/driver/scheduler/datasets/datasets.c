@@ -19,7 +19,7 @@ static uint64_t shard_bytes(const struct sc_split *splits, uint32_t n, const str
     struct sc_dataset_split split;
     uint64_t bytes = 0;
     for (uint32_t i = 0; i < n && sc_dataset_split_unpack(&splits[i], &split); i++) {
-        if (split.medium != SC_MEDIUM_EMPTY && memcmp(&split.shard, shard, sizeof *shard) != 0)
+        if (split.medium != SC_MEDIUM_EMPTY && !sc_shard_id_eq(&split.shard, shard))
             break;
         bytes += split.partition.bytes;
     }
@@ -52,7 +52,7 @@ struct sc_error *sc_sched_cut_dataset(struct sc_sched *s, struct job *j, const s
         is_whole &= split.medium == SC_MEDIUM_EXECUTOR;
         bool is_cut = !is_whole && (split.medium == SC_MEDIUM_INLINE || bytes + split.partition.bytes > most);
         if (split.medium == SC_MEDIUM_EXECUTOR &&
-            (split.executor != previous.executor || memcmp(&split.shard, &previous.shard, sizeof split.shard) != 0)) {
+            (split.executor != previous.executor || !sc_shard_id_eq(&split.shard, &previous.shard))) {
             const uint64_t size = shard_bytes(st->splits + i, st->n_splits - i, &split.shard);
             is_whole = size <= most_whole;
             is_cut = split.executor != previous.executor || s->counts.executors > FEW_EXECUTORS || bytes + size > most;

@@ -146,7 +146,7 @@ static bool add_shards(struct sc_arena *a, const struct stage *st, const struct 
         struct sc_dataset_split split;
         if (!sc_dataset_split_unpack(&st->splits[i], &split) || split.medium != SC_MEDIUM_EXECUTOR)
             continue;
-        const bool is_known = to->n && sc_str_eq(key_of(&to->v[to->n - 1]), key_of(&split.shard));
+        const bool is_known = to->n && sc_shard_id_eq(&to->v[to->n - 1], &split.shard);
         if (!is_known && !sc_vec_push(a, to, split.shard))
             return false;
     }
