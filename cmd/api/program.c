@@ -9,7 +9,7 @@
 #include "net/daemon/child.h"
 #include "roles/common/storage/storage.h"
 
-#define CLEANUP_SIGNAL SIGUSR1 /* contrib/python/sparkc/launch.py sends it too */
+#define CLEANUP_SIGNAL SIGUSR1 /* contrib/python/sparkc/startup.py sends it too */
 
 static struct sc_error *failed(const char *action, const char *path) {
     return SC_ERR(IO, {"action", action}, {"path", path}, {"reason", strerror(errno)});

@@ -15,6 +15,7 @@ import hashlib
 import os
 import platform
 import re
+import runpy
 import shlex
 import shutil
 import subprocess
@@ -51,6 +52,9 @@ def read_project(text: str) -> dict[str, Any]:
 PROJECT = read_project((ROOT / "pyproject.toml").read_text())
 VERSION = (ROOT / "VERSION").read_text().strip()
 NAME = f"{PROJECT['name']}-{VERSION}"
+RELEASES = runpy.run_path(str(ROOT / "contrib/python/sparkc_shared/releases.py"))
+# Not a dependency: pyspark and pyspark-client both provide the module pyspark, and must not be installed together.
+EXTRAS = {"client": [RELEASES["requirement"]("pyspark-client"), "pandas<3"]}
 # Every system that a manylinux wheel installs on has these.
 SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|anl|resolv|util|gcc_s|stdc\+\+))\.so")
 SASL_PLUGIN, SASL_CIPHERS = "sasl2/libdigestmd5.so", "ossl-modules/legacy.so"
@@ -172,7 +176,7 @@ def metadata() -> str:
         f"Requires-Python: {PROJECT['requires-python']}",
         "Description-Content-Type: text/markdown",
     ]
-    for extra, requirements in PROJECT["optional-dependencies"].items():
+    for extra, requirements in EXTRAS.items():
         lines += [f"Provides-Extra: {extra}", *(f'Requires-Dist: {r}; extra == "{extra}"' for r in requirements)]
     return "\n".join(lines) + "\n\n" + (ROOT / str(PROJECT["readme"])).read_text()
 

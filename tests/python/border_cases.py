@@ -165,7 +165,7 @@ def created(spark, rows, schema, **options):
 
 @pytest.mark.parametrize(("kind", "regular", "odd"), LOCAL, ids=[case[0] for case in LOCAL])
 def test_local_rows(spark, kind, regular, odd):
-    from sparkc.parity import local_columns, local_rows
+    from sparkc.sql.parity import local_columns, local_rows
 
     field = spark._parse_ddl(f"v {kind}")[0]
     assert local_columns.to_array(field, local_rows._arrow_type(field.dataType), [None, *regular]) is not None
@@ -229,7 +229,7 @@ def test_local_pandas_with_times(spark, schema):
 
 
 def test_pandas_columns_of_several_chunks(spark):
-    from sparkc.parity.local_pandas import IS_KNOWN
+    from sparkc.sql.parity.local_pandas import IS_KNOWN
 
     if not IS_KNOWN:
         pytest.skip("PySpark converts these itself")
@@ -239,7 +239,7 @@ def test_pandas_columns_of_several_chunks(spark):
 
 
 def test_one_row_stands_for_all_in_inference(spark):
-    from sparkc.parity.local_columns import typical_row
+    from sparkc.sql.parity.local_columns import typical_row
 
     rows = [(None, [], Row(a=None, b={})), (1, [None, ["x"]], None), (2, None, Row(a=0.5, b={"k": True}))]
     assert repr(typical_row(rows)) == "(1, [['x']], Row(a=0.5, b={'k': True}))"

@@ -13,3 +13,7 @@ pyspark: all $(CONNECT_VENV)/ready ## PySpark's own tests and doctests; ONLY="do
 .PHONY: request-chains
 request-chains: all $(CONNECT_VENV)/ready ## the longest chain of requests to a store, for each statement on 10 and 1,000 files; ONLY='delta/ insert' picks some
 	$(RUN_TESTS) --command $(CONNECT_VENV)/bin/python tests/python/request_chains.py $(ONLY)
+
+.PHONY: pyspark-changes
+pyspark-changes: $(CONNECT_VENV)/ready ## the patched and imitated functions that differ in PYSPARK=VERSION; SHOW=1 shows how
+	$(Q)SC_BUILD=$(abspath $(BUILD)) $(CONNECT_VENV)/bin/python tests/python/pyspark_changes.py $(if $(SHOW),-v) $(PYSPARK)

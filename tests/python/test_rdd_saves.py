@@ -217,7 +217,7 @@ def test_many_files_and_invalid_requests(sandbox: Sandbox) -> None:
     program = """
         import os
         from pathlib import Path
-        from sparkc.binary import find_binary
+        from sparkc.base.binary import find_binary
         from sparkc_shared.storage import FILES_PER_REQUEST, Output
 
         def save(path, staged, results):

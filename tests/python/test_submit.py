@@ -98,11 +98,11 @@ def test_errors_name_the_remedy(sandbox):
 
     bare = os.path.realpath(sys.executable)
     hidden = "import sys\nsys.path = [p for p in sys.path if not p.endswith('-packages')]\n"
-    fails(sandbox.submit(hidden, SESSION, PYSPARK_PYTHON=bare, PYTHONPATH=""), "pip install 'pyspark-client'")
+    fails(sandbox.submit(hidden, SESSION, PYSPARK_PYTHON=bare, PYTHONPATH=""), "pip install 'pyspark[connect]>=3.5,<")
     old = hidden + "sys.version_info = (3, 8, 1)\n"
     fails(sandbox.submit(old, SESSION, PYSPARK_PYTHON=bare, PYTHONPATH=""), "is too old for it")
     sandbox.write("old/pyspark/__init__.py", "__version__ = '3.4.1'")
-    fails(sandbox.submit(SESSION, PYTHONPATH="old"), "3.4.1", "pip install 'pyspark[connect]>=3.5'")
+    fails(sandbox.submit(SESSION, PYTHONPATH="old"), "3.4.1", "pip install 'pyspark[connect]>=3.5,<")
     without_grpc = """
         import importlib.util
         find = importlib.util.find_spec

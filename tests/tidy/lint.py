@@ -75,6 +75,12 @@ def tidy_runs(files):
         yield [*shown, f, "--", *C_FLAGS]
 
 
+def layers_command(directory):
+    """It checks the packages in that directory."""
+    tool = [PYTHON_TOOLS / "lint-imports", "--no-cache", ROOT / "contrib/python/layers.toml"]
+    return ["env", f"PYTHONPATH={directory}", *tool]
+
+
 def commands(files, fix=False):
     """[(tool, command line)] for these files."""
     c = [f for f in files if f.endswith((".c", ".h"))]
@@ -102,6 +108,8 @@ def commands(files, fix=False):
             ("google-java-format", [*lint_java, "check"], java),
         ]
     result = [(tool, [*words, *paths]) for tool, words, paths in jobs if paths]
+    if not fix and any(f.startswith("contrib/python/") for f in python):
+        result.append(("import-linter", layers_command(ROOT / "contrib/python")))
     if not fix and any(f.startswith("contrib/java/") for f in java):
         result.append(("javac", [*lint_java, "compile"]))
     if not fix:  # eBPF programs are C for another target, with headers of their own

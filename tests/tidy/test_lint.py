@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """`make lint` passes on the tree, and each of its tools fails on a planted fault."""
 
+import re
+import shutil
 import sys
 import tempfile
 from pathlib import Path
@@ -58,6 +60,15 @@ def planted_for_javac():
             yield "nothing objects"
 
 
+def planted_import(module, line, contract):
+    with tempfile.TemporaryDirectory(prefix="sc-lint-") as tmp:
+        shutil.copytree(lint.ROOT / "contrib/python", tmp, dirs_exist_ok=True)
+        with Path(tmp, "sparkc", module).open("a") as file:
+            file.write(f"{line}\n")
+        if not re.search(rf"{contract}[^\n]*\s+BROKEN", lint.run("import-linter", lint.layers_command(tmp)) or ""):
+            yield "nothing objects"
+
+
 def older_list():
     rows = lint.older_rows(lint.OLDER_LIST.read_text())
     yield from lint.check_older(rows)
@@ -80,6 +91,9 @@ def main():
     checks += [(f"planted: {what}", planted(*rest)) for what, *rest in PLANTED]
     checks.append(("planted: a fault in an included header", planted_in_included_header()))
     checks.append(("planted: a raw type in Java", planted_for_javac()))
+    checks.append(("planted: an upward import", planted_import("state/remote.py", "import sparkc.rdd", "own layer")))
+    checks.append(("planted: a patch", planted_import("rdd/jobs.py", "import sparkc_shared.patching", "the patches")))
+    checks.append(("planted: a circle", planted_import("rdd/errors.py", "import sparkc.rdd.jobs", "a circle")))
     failed = False
     for name, check in checks:
         problems = list(check)

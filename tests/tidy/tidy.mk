@@ -24,7 +24,7 @@ java-formatter:
 
 .PHONY: lint format
 lint format: DEPS += $(DEPS_LINT)
-lint: deps ## clang-format, clang-tidy, ruff, mypy, google-java-format and javac on new files; FILES= picks some
+lint: deps ## clang-format, clang-tidy, ruff, mypy, import-linter, google-java-format and javac on new files; FILES= picks some
 	@$(MAKE) -s --no-print-directory $(LINT_VENV)/ready $(BUILD)/connect-venv/ready $(GEN_H) $(SKEL)
 	$(Q)SC_BUILD=$(abspath $(BUILD)) python3 tests/tidy/lint.py $(FILES)
 format: deps ## format new files; FILES= picks some

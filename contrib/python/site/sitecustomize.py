@@ -19,5 +19,5 @@ def _run_shadowed() -> None:
 
 
 if "SPARKC_LAUNCH_DIR" in os.environ:  # an executor removes it for its workers
-    importlib.import_module("sparkc.launch").begin()
+    importlib.import_module("sparkc.startup").begin()
 _run_shadowed()

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-import contextlib
 import importlib.util
 import os
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from importlib.machinery import ModuleSpec
 from types import ModuleType
 
-OLDEST, NEWEST = (3, 5), (4, 3)
+from . import patches
+from .base import imports
+
 OLDEST_PYTHON = (3, 9)
 # What PySpark's Connect client imports: module, package.
 CONNECT_DEPENDENCIES = {
@@ -27,10 +28,6 @@ def _pip(requirement: str) -> str:
     return f"{sys.executable} -m pip install '{requirement}' 'pandas<3'"
 
 
-def _release(pyspark: ModuleType) -> tuple[int, ...]:
-    return tuple(int(part) for part in pyspark.__version__.split(".")[:2])
-
-
 def _is_installed(module: str) -> bool:
     try:
         return module in sys.modules or importlib.util.find_spec(module) is not None
@@ -39,14 +36,14 @@ def _is_installed(module: str) -> bool:
 
 
 def _check_dependencies() -> None:
+    from sparkc_shared.versions import IS_CLIENT_ONLY, IS_SPARK_3, RELEASE
+
     pyspark = sys.modules["pyspark"]
-    wanted = CONNECT_DEPENDENCIES | ({"zstandard": "zstandard"} if _release(pyspark) >= (4, 1) else {})
-    if _release(pyspark) < (4, 0) and sys.version_info >= (3, 12):
+    wanted = CONNECT_DEPENDENCIES | ({"zstandard": "zstandard"} if RELEASE >= (4, 1) else {})
+    if IS_SPARK_3 and sys.version_info >= (3, 12):
         wanted["distutils"] = "setuptools"
     missing = [package for module, package in wanted.items() if not _is_installed(module)]
     if missing:
-        from sparkc_shared.versions import IS_CLIENT_ONLY
-
         package = "pyspark-client" if IS_CLIENT_ONLY else "pyspark[connect]"
         extra = " setuptools" if "setuptools" in missing else ""  # it is no dependency of the package
         raise ImportError(
@@ -63,81 +60,21 @@ def _survive_forks() -> None:
 
 
 def _bind(pyspark: ModuleType) -> None:
-    if _release(pyspark) < OLDEST:
+    from sparkc_shared.releases import NEWEST, OLDEST, release_of, requirement, text_of
+
+    if release_of(pyspark.__version__) < OLDEST:
         raise ImportError(
-            f"sparkc requires PySpark 3.5 or later, but {os.path.dirname(pyspark.__file__ or '')} is "
-            f"{pyspark.__version__}. Run: {_pip('pyspark[connect]>=3.5')}"
+            f"sparkc requires PySpark {text_of(OLDEST)} or later, but {os.path.dirname(pyspark.__file__ or '')} is "
+            f"{pyspark.__version__}. Run: {_pip(requirement('pyspark[connect]'))}"
         )
-    if _release(pyspark) > NEWEST:
-        print(f"WARN: sparkc supports PySpark 3.5 to 4.3; {pyspark.__version__} may not work.", file=sys.stderr)
+    if release_of(pyspark.__version__) > NEWEST:
+        print(
+            f"WARN: sparkc knows PySpark {text_of(OLDEST)} to {text_of(NEWEST)}, not {pyspark.__version__}. "
+            "A further warning names each feature that does not fit it.",
+            file=sys.stderr,
+        )
     _survive_forks()
-    from sparkc_shared.versions import IS_SPARK_3
-
-    from .classic import callers, entrances, exceptions, forwarding, members
-
-    if IS_SPARK_3:
-        from .pyspark35 import classic
-
-        classic.patch()
-    for part in callers, exceptions, forwarding, members, entrances:
-        part.patch()
-
-
-def _bind_ml(module: ModuleType) -> None:
-    from sparkc_shared.versions import IS_SPARK_3
-
-    if IS_SPARK_3:
-        from .pyspark35 import classic
-
-        classic.refuse_ml()
-    else:
-        from . import ml
-
-        ml.patch()
-
-
-def _bind_mllib(module: ModuleType) -> None:
-    from sparkc_shared.versions import IS_CLIENT_ONLY
-
-    if not IS_CLIENT_ONLY:  # pyspark-client can import only its vectors
-        from .mllib import binding
-
-        binding.patch()
-
-
-def _bind_graphs(module: ModuleType) -> None:
-    from .parity import graphs
-
-    graphs.patch(module.GraphFrameConnect)
-
-
-def _bind_delta(module: ModuleType) -> None:
-    from .parity import delta
-
-    delta.patch(module)
-
-
-def _bind_delta_exceptions(module: ModuleType) -> None:
-    """A program that only uses SQL would not load the part of delta-spark that raises them."""
-    with contextlib.suppress(Exception):  # some releases lack it or cannot load it; DeltaTable then says so
-        importlib.import_module("delta.connect")
-
-
-LIBRARIES = {
-    "pyspark.ml": _bind_ml,
-    "pyspark.mllib": _bind_mllib,
-    "graphframes.connect.graphframes_client": _bind_graphs,
-    "delta.connect.tables": _bind_delta,
-    "delta.tables": _bind_delta_exceptions,
-}
-_waiting: dict[str, list[Callable[[ModuleType], None]]] = {}
-
-
-def after_import(name: str, bind: Callable[[ModuleType], None]) -> None:
-    """Calls `bind` with the module: now if it is loaded, and whenever it has been imported."""
-    if name in sys.modules:
-        bind(sys.modules[name])
-    _waiting.setdefault(name, []).append(bind)
+    patches.install()
 
 
 class _Finder:
@@ -149,7 +86,7 @@ class _Finder:
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         if name == "pyspark.sql.connect":
             _check_dependencies()
-        if name not in _waiting or self.searching:
+        if not imports.is_awaited(name) or self.searching:
             return None
         self.searching = True  # Python holds the import lock while it asks a finder
         try:
@@ -165,30 +102,15 @@ class _Finder:
                     "Set PYSPARK_PYTHON to Python 3.9 or later",
                     name=name,
                 )
+            from sparkc_shared.releases import requirement
+
             raise ModuleNotFoundError(
-                f"No module named 'pyspark'. Run: {_pip('pyspark-client')}, "
+                f"No module named 'pyspark'. Run: {_pip(requirement('pyspark[connect]'))}, "
                 "or set PYSPARK_PYTHON to a Python that has it",
                 name=name,
             )
-        spec.loader = _Loader(spec)  # type: ignore[assignment]
+        spec.loader = imports.Loader(spec)  # type: ignore[assignment]
         return spec
-
-
-class _Loader:
-    """Stands in for a package's loader until the package runs."""
-
-    def __init__(self, spec: ModuleSpec) -> None:
-        assert spec.loader
-        self.spec, self.loader = spec, spec.loader
-
-    def __getattr__(self, name: str) -> object:
-        return getattr(self.loader, name)
-
-    def exec_module(self, module: ModuleType) -> None:
-        module.__loader__ = self.spec.loader = self.loader
-        self.loader.exec_module(module)
-        for bind in _waiting[self.spec.name]:
-            bind(module)
 
 
 def install() -> None:
@@ -204,7 +126,6 @@ def install() -> None:
         raise RuntimeError("sparkc.install() was called while Spark is running: call it earlier, or stop Spark first")
     if os.environ.pop("SPARK_REMOTE", None):
         print("WARN: SPARK_REMOTE is ignored; use --remote or builder.remote() to reach a server.", file=sys.stderr)
-    after_import("pyspark", _bind)
+    imports.after_import("pyspark", _bind)
     sys.meta_path.insert(0, _Finder())
-    for name, bind in LIBRARIES.items():
-        after_import(name, bind)
+    patches.await_libraries()

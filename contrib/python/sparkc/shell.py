@@ -4,39 +4,19 @@ from __future__ import annotations
 
 import os
 import sys
-import time
 from typing import Any
 
-from sparkc_shared.patching import replace
-
-from . import launch
-
-
-def _patch_progress_bar() -> None:
-    """On a single executor a query is one task, whose bar would stay at 0 % until the end."""
-    try:
-        from pyspark.sql.connect.shell.progress import Progress
-    except ImportError:  # PySpark 3.5
-        return
-    draw_bar = Progress.output
-
-    def output(self: Any) -> None:
-        if self._ticks != 1 or not self._enabled:
-            draw_bar(self)
-            return
-        text = f"\rRunning for {int(time.time() - self._started)} s"
-        self._max_printed = max(len(text), self._max_printed)
-        print(text, end="", flush=True, file=self._out)
-
-    replace(Progress, "output", output)
+from .base import launch
 
 
 def _connect() -> dict[str, Any]:
     from pyspark.sql import SparkSession
 
+    from .patches import console
+
     if sys.stdout.isatty() and launch.settings().get("spark.ui.showConsoleProgress", "").lower() != "false":
         os.environ.setdefault("SPARK_CONNECT_PROGRESS_BAR_ENABLED", "1")
-        _patch_progress_bar()
+        console.install_progress_bar()
     spark = SparkSession.builder.getOrCreate()
     names = {"SparkSession": SparkSession, "spark": spark, "sql": spark.sql}
     context = getattr(spark, "sparkContext", None)  # not with --remote

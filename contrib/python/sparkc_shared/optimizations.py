@@ -9,8 +9,8 @@ import time
 from collections.abc import Iterator
 
 SETTING = "spark.sql.optimizer.excludedRules"
-COLUMNAR_RESULTS = "ColumnarResults"  # row_columns.py, sparkc/parity/results.py
-COLUMNAR_LOCAL_DATA = "ColumnarLocalData"  # sparkc/parity/local_columns.py
+COLUMNAR_RESULTS = "ColumnarResults"  # row_columns.py, sparkc/sql/parity/results.py
+COLUMNAR_LOCAL_DATA = "ColumnarLocalData"  # sparkc/sql/parity/local_columns.py
 RDD_LOOPS = "RddLoops"  # sparkc_worker/rdd_loops.py
 
 EPOCH = datetime.datetime(1970, 1, 1)

@@ -1,6 +1,6 @@
 """What differs between the supported versions of PySpark. Import it after `pyspark`.
 
-The rest of the code is written for the private interface of 4.0. The package sparkc.pyspark35 gives 3.5 that interface,
+The rest of the code is written for the private interface of 4.0. sparkc.patches.pyspark35 gives 3.5 that interface,
 and `module` finds the parts of it that have another place there.
 """
 
@@ -11,7 +11,10 @@ from typing import Any
 
 import pyspark.util
 
-RELEASE = tuple(int(part) for part in pyspark.__version__.split(".")[:2])
+from . import patching, releases
+from .patching import replace
+
+RELEASE = patching.RELEASE
 IS_SPARK_3 = RELEASE < (4, 0)
 # pyspark-client lacks RDDs and the classic DataFrame.
 IS_CLIENT_ONLY = not IS_SPARK_3 and bool(pyspark.util.is_remote_only())
@@ -22,8 +25,8 @@ _PLACES_IN_3 = {
     "pyspark.sql.classic.column": "pyspark.sql.column",
     "pyspark.sql.classic.dataframe": "pyspark.sql.dataframe",
     "pyspark.sql.classic.window": "pyspark.sql.window",
-    "pyspark.sql.connect.client": "sparkc.pyspark35.client",
-    "pyspark.sql.connect.proto": "sparkc.pyspark35.protocol",
+    "pyspark.sql.connect.client": "sparkc.connection.client35",
+    "pyspark.sql.connect.proto": "sparkc.connection.protocol35",
     "pyspark.sql.conversion": "sparkc_shared.conversion35",
 }
 # Classes and methods that sparkc adapts where they exist. Observation exists in 3.5, but only as a classic class.
@@ -47,6 +50,11 @@ def has(name: str) -> bool:
     return name not in _ABSENT
 
 
+def may_imitate(imitation: releases.Imitation) -> bool:
+    """Is the code that it equals that of this PySpark?"""
+    return imitation.oldest <= RELEASE and not patching.changed_target(imitation)
+
+
 def command_result(properties: dict[str, Any]) -> tuple[Any, ...]:
     """What the client's execute_command returns for a command without rows."""
     return (None, properties) if IS_SPARK_3 else (None, properties, None)
@@ -55,8 +63,6 @@ def command_result(properties: dict[str, Any]) -> tuple[Any, ...]:
 def _patch_errors() -> None:
     """An error of 3.5 has other keywords, and either a message or a class."""
     from pyspark.errors import PySparkException
-
-    from .patching import replace
 
     initialize = PySparkException.__init__
 

@@ -8,7 +8,7 @@ import os
 import sys
 from collections.abc import Hashable
 
-from sparkc_shared import versions
+from sparkc_shared import releases, versions
 from sparkc_shared.patching import replace
 
 ATOMS = frozenset((str, int, float))
@@ -34,6 +34,8 @@ def get_used_memory() -> int:
 
 
 def install() -> None:
+    if not versions.may_imitate(releases.RDD_LOOPS):
+        return
     for name, ours in (versions.module_name("pyspark.core.rdd"), portable_hash), ("pyspark.shuffle", get_used_memory):
         if module := sys.modules.get(name):  # pyspark-client has no core
             replace(module, ours.__name__, functools.update_wrapper(ours, getattr(module, ours.__name__)))

@@ -18,7 +18,7 @@ import pyarrow as pa
 import pyspark
 from pyspark import worker
 from pyspark.sql.pandas.serializers import ArrowStreamSerializer
-from sparkc_shared import versions
+from sparkc_shared import releases, versions
 from sparkc_shared.arrow_rows import map_leaves
 from sparkc_shared.patching import replace
 from sparkc_shared.python39 import zip
@@ -26,11 +26,12 @@ from sparkc_shared.python39 import zip
 from .job import Function, Job
 
 VERSION = versions.RELEASE
-if VERSION < (3, 5):
-    raise ImportError(f"PySpark {pyspark.__version__} is too old, and 3.5 or later is required")
+if VERSION < releases.OLDEST:
+    raise ImportError(
+        f"PySpark {pyspark.__version__} is too old, and {releases.text_of(releases.OLDEST)} or later is required"
+    )
 
-# The versions whose code the shortcuts in rows.py, series.py and pandas_groups.py are known to equal.
-HAS_SHORTCUTS = VERSION in ((4, 2), (4, 3))
+HAS_SHORTCUTS = versions.may_imitate(releases.FUNCTION_CALLS)  # those of rows.py, series.py and pandas_groups.py
 # Spark's defaults, where the worker assumes others.
 DEFAULTS = {"spark.sql.execution.pandas.convertToArrowArraySafely": str(VERSION >= (4, 1)).lower()}
 PROFILER = "spark.sql.pyspark.udf.profiler"

@@ -21,7 +21,7 @@ CLASSES = {
     "java.lang.Double": "text.Double",
     "java.lang.Integer": "text.Integer",
     "java.lang.Long": "text.Long",
-    "java.lang.Object": "objects.JavaObject",
+    "java.lang.Object": "values.JavaObject",
     "java.lang.Runtime": "utilities.Runtime",
     "java.lang.String": "text.String",
     "java.lang.System": "system.System",

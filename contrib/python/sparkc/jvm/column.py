@@ -11,7 +11,9 @@ from pyspark.sql.connect import expressions as E
 from sparkc_shared import versions
 from sparkc_shared.java_text import java_double
 
-from .data_types import identifier, sql_of
+from sparkc.sql.spelling import reference, string_literal
+
+from .data_types import sql_of
 from .values import text_of
 from .wrapper import Wrapper
 
@@ -20,11 +22,6 @@ FUNCTION_NAMES |= {name.lower(): name for name in ("isNull", "isNotNull")}
 # The arguments that Scala's functions supply; None is one without a default.
 DEFAULTS = {"round": [None, "0"], "bround": [None, "0"], "lag": [None, "1", "NULL", "false"]}
 DEFAULTS["lead"] = DEFAULTS["lag"]
-NAME_PART = re.compile(r"`((?:[^`]|``)*)`|([^.]+)")
-
-
-def string_literal(value: str) -> str:
-    return "'" + value.replace("\\", "\\\\").replace("'", "\\'") + "'"
 
 
 def literal_text(value: Any, t: Any) -> str:
@@ -37,11 +34,6 @@ def literal_text(value: Any, t: Any) -> str:
     if isinstance(t, (types.TimestampType, types.TimestampNTZType)):
         return re.sub(r"0{1,5}$", "", t.fromInternal(value).isoformat(" ", "microseconds"))
     return text_of(t.fromInternal(value)) + ("L" if isinstance(t, types.LongType) else "")
-
-
-def reference(name: str, is_resolved: bool) -> str:
-    parts = [plain or inner.replace("``", "`") for inner, plain in NAME_PART.findall(name)]
-    return ".".join(identifier(part) if is_resolved or "." in part else part for part in parts)
 
 
 def _call(name: str, arguments: Iterable[Any]) -> str:
@@ -73,9 +65,9 @@ def _one_or_tuple(texts: list[str]) -> str:
 
 def text(e: Any) -> str:
     if versions.IS_SPARK_3:
-        from ..pyspark35 import column_text
+        from . import column_text35
 
-        if (older := column_text.text(e)) is not None:
+        if (older := column_text35.text(e, text, literal_text)) is not None:
             return older
     if isinstance(e, E.ColumnReference):
         return reference(e._unparsed_identifier, e._plan_id is not None)

@@ -6,9 +6,10 @@ import itertools
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ..errors import java_error
+from sparkc.base.errors import java_error
+from sparkc.base.java_object import JavaObject
+
 from .exceptions import throws_io
-from .objects import JavaObject
 from .values import Value, text_of
 
 

@@ -3,21 +3,14 @@
 from __future__ import annotations
 
 import json
-import re
 from typing import Any
 
 from pyspark.sql import SparkSession, types
 from sparkc_shared import versions
 
+from sparkc.sql.spelling import identifier
+
 from .wrapper import Wrapper, names
-
-
-def quoted(name: str) -> str:
-    return "`" + name.replace("`", "``") + "`"
-
-
-def identifier(name: str) -> str:
-    return name if re.fullmatch(r"[A-Za-z_]\w*", name, re.ASCII) else quoted(name)
 
 
 def sql_of(t: Any) -> str:

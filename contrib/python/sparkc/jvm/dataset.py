@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from sparkc.base.java_object import JavaObject
+
 from .data_types import DataType
-from .objects import JavaObject
 from .wrapper import Wrapper, names
 
 SIZE = re.compile(r", Statistics\(sizeInBytes=([\d.]+) (\w)\w*, rowCount=[^)]*\)$", re.MULTILINE)

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from sparkc_shared.storage import StorageError
 
-from ..errors import java_error
+from sparkc.base.errors import java_error
 
 T = TypeVar("T", bound=type)
 BY_TYPE: dict[type, str] = {

@@ -8,7 +8,8 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from ..paths import working_directory
+from sparkc.base.paths import working_directory
+
 from .exceptions import throws_io
 from .uri import URI
 from .values import Value

@@ -9,8 +9,9 @@ from typing import Any
 from pyspark import sql
 from pyspark.sql import functions as F
 
+from sparkc.base.java_object import JavaObject
+
 from .column import Column
-from .objects import JavaObject
 from .scala import Seq
 
 TAKING_NAMES = ("atan2", "hypot", "pow")  # also after a Column

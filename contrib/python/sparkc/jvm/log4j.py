@@ -8,11 +8,12 @@ from collections.abc import Mapping
 from functools import partialmethod
 from typing import Any
 
-from .. import application as applications
-from .. import launch
-from ..errors import java_error
+from sparkc.base import launch
+from sparkc.base.errors import java_error
+from sparkc.base.java_object import JavaObject
+from sparkc.state import application as applications
+
 from .classes import LOGGING
-from .objects import JavaObject
 from .system import System
 from .values import Value, text_of
 

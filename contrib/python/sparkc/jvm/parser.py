@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from pyspark.sql.connect import proto
 
-from ..errors import no_jvm
-from .objects import JavaObject
+from sparkc.base.java_object import JavaObject
+from sparkc.base.refusals import no_jvm
+
 from .wrapper import Wrapper
 
 STATEMENT, EXPRESSION = "sparkc:parse-statement", "sparkc:parse-expression"  # roles/driver/planner/planner.h

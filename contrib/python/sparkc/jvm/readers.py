@@ -8,9 +8,10 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Any
 
+from sparkc.base.java_object import JavaObject
+
 from .containers import ArrayList, Iterator
 from .exceptions import throws_io
-from .objects import JavaObject
 from .streams import ByteArrayInputStream, InputStream, OutputStream, span
 from .text import Charset, codec_of
 from .values import text_of

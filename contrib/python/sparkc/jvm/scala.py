@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ..errors import java_error
+from sparkc.base.errors import java_error
+
 from .values import Value, text_of
 
 

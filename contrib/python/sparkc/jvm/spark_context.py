@@ -5,11 +5,12 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from ..application import JOB_GROUP, Application
-from ..errors import no_jvm
+from sparkc.base.java_object import JavaObject
+from sparkc.base.refusals import no_jvm
+from sparkc.state.application import JOB_GROUP, Application
+
 from .containers import HashMap
 from .hadoop.configuration import HadoopConfiguration
-from .objects import JavaObject
 from .scala import Map, Option, Seq
 from .wrapper import Wrapper, names
 

@@ -6,7 +6,9 @@ from typing import Any
 
 from pyspark import sql
 
-from .data_types import DataType, quoted
+from sparkc.sql.spelling import quoted
+
+from .data_types import DataType
 from .dataset import Dataset, Plan, QueryExecution
 from .hadoop.configuration import Configuration, HadoopConfiguration
 from .parser import Parser

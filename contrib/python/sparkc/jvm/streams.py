@@ -6,10 +6,11 @@ import io
 import struct
 from typing import Any
 
-from ..errors import java_error
+from sparkc.base.errors import java_error
+from sparkc.base.java_object import JavaObject
+
 from .exceptions import throws_io
 from .file import File
-from .objects import JavaObject
 from .text import Charset, codec_of
 
 

@@ -9,13 +9,14 @@ import tempfile
 import time
 from typing import Any
 
-from ..errors import java_error
-from ..paths import working_directory
-from .containers import HashMap, Properties
-from .objects import JavaObject
-from .values import text_of
+from sparkc.base import launch
+from sparkc.base.errors import java_error
+from sparkc.base.java_object import JavaObject
+from sparkc.base.paths import working_directory
+from sparkc.state.application import system_properties
 
-properties: dict[str, str] = {}  # those that the program has set
+from .containers import HashMap, Properties
+from .values import text_of
 
 
 def user_name() -> str:
@@ -27,8 +28,6 @@ def user_name() -> str:
 
 def all_properties() -> dict[str, str]:
     """Without java.version and the like, which would describe a JVM."""
-    from .. import launch
-
     machine = os.uname()
     return {
         "file.encoding": "UTF-8",
@@ -44,7 +43,7 @@ def all_properties() -> dict[str, str]:
         "user.home": os.path.expanduser("~"),
         "user.name": user_name(),
         **launch.settings(),
-        **properties,
+        **system_properties,
     }
 
 
@@ -94,7 +93,7 @@ class System(JavaObject):
         if not isinstance(value, str):
             raise TypeError(f"The value of the system property {key} must be a string.")
         previous = System.getProperty(key)
-        properties[key] = value
+        system_properties[key] = value
         return previous
 
     @staticmethod
@@ -103,7 +102,7 @@ class System(JavaObject):
 
     @staticmethod
     def clearProperty(key: str) -> str | None:
-        return properties.pop(key, None)
+        return system_properties.pop(key, None)
 
     @staticmethod
     def getenv(name: str | None = None) -> Any:

@@ -6,8 +6,9 @@ import codecs
 import sys
 from typing import Any
 
-from ..errors import java_error
-from .objects import JavaObject
+from sparkc.base.errors import java_error
+from sparkc.base.java_object import JavaObject
+
 from .values import Value, text_of
 
 

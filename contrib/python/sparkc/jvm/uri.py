@@ -6,7 +6,8 @@ import re
 from typing import Any
 from urllib.parse import quote, unquote
 
-from ..errors import java_error
+from sparkc.base.errors import java_error
+
 from .exceptions import illegal_argument
 from .values import Value
 

@@ -7,10 +7,11 @@ import time
 import uuid
 import zoneinfo
 
-from .. import application as applications
-from ..errors import no_jvm
+from sparkc.base.java_object import JavaObject
+from sparkc.base.refusals import no_jvm
+from sparkc.state import application as applications
+
 from .exceptions import illegal_argument
-from .objects import JavaObject
 from .values import Value
 
 ZONE_KEY = "spark.sql.session.timeZone"

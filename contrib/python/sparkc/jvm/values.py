@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .objects import JavaObject
+from sparkc.base.java_object import JavaObject
 
 
 def text_of(value: object) -> str:

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import importlib
 import re
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from ..errors import no_jvm
+from sparkc.base.java_object import JavaObject
+from sparkc.base.refusals import no_jvm
+from sparkc.state.application import Application
+
 from .classes import CLASSES, DEFAULT_IMPORTS, remedy_for
-from .objects import JavaObject
-
-if TYPE_CHECKING:
-    from ..application import Application
 
 ZEROS = {"boolean": False, "byte": 0, "short": 0, "int": 0, "long": 0, "float": 0.0, "double": 0.0, "char": "\0"}
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .objects import JavaObject
+from sparkc.base.java_object import JavaObject
 
 
 class Wrapper(JavaObject):

@@ -1,16 +1,15 @@
-"""Puts the implementations where pyspark.mllib calls the JVM. This runs right after `import pyspark.mllib`."""
+"""Finds the implementation of what pyspark.mllib asks of the JVM."""
 
 from __future__ import annotations
 
 import inspect
-import sys
 from collections.abc import Callable
 from typing import Any
 
-from pyspark.mllib import common, evaluation
-from sparkc_shared.patching import replace
+from pyspark.mllib import common
 
-from ..errors import unsupported
+from sparkc.base.refusals import unsupported
+
 from . import hypotheses, metrics, set_metrics, statistics, vectors
 
 METRICS = (
@@ -65,27 +64,16 @@ REPLACEMENTS = {
 }
 
 
-def _call_function(name: str, *arguments: Any) -> Any:
+def call_function(name: str, *arguments: Any) -> Any:
     if name in FUNCTIONS:
         return FUNCTIONS[name](*arguments)
     replacement = next((f".{text}" for part, text in REPLACEMENTS.items() if part in name), "")
     raise unsupported(f"this part of pyspark.mllib ({name})", f"Use pyspark.ml{replacement}.")
 
 
-def _constructor(stock: Any, implementation: type) -> Callable[..., None]:
+def constructor(stock: Any, implementation: type) -> Callable[..., None]:
     def __init__(self: Any, *arguments: Any, **keywords: Any) -> None:
         _, rdd = inspect.signature(stock).bind(self, *arguments, **keywords).args
         common.JavaModelWrapper.__init__(self, implementation(rdd))
 
     return __init__
-
-
-def patch() -> None:
-    for name, module in list(sys.modules.items()):  # those that are imported later take it from `common`
-        if name.startswith("pyspark.mllib.") and hasattr(module, "callMLlibFunc"):
-            replace(module, "callMLlibFunc", _call_function)
-    replace(common.JavaModelWrapper, "call", lambda self, name, *a: getattr(self._java_model, name)(*a))
-    replace(common.JavaModelWrapper, "__del__", lambda self: None)  # it would tell the gateway
-    for implementation in METRICS:
-        cls = getattr(evaluation, implementation.__name__)
-        replace(cls, "__init__", _constructor(cls.__init__, implementation))

@@ -12,7 +12,8 @@ from pyspark.mllib.linalg import Matrix, Vector, _convert_to_vector
 from pyspark.sql.types import StructType
 from sparkc_shared.java_text import java_double
 
-from ..jvm.objects import JavaObject
+from sparkc.base.java_object import JavaObject
+
 from .support import frame_of, require
 
 # Programs print these, so they are Spark's words.

@@ -12,7 +12,8 @@ from pyspark.ml.functions import array_to_vector
 from pyspark.mllib.linalg import DenseMatrix
 from pyspark.sql import functions as F
 
-from ..jvm.objects import JavaObject
+from sparkc.base.java_object import JavaObject
+
 from .support import f_measure, frame_of, of_label, ratio, require
 
 COLUMNS = ("prediction DOUBLE", "label DOUBLE", "weight DOUBLE", "probability ARRAY<DOUBLE>")

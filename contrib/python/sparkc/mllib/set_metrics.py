@@ -8,7 +8,8 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from ..jvm.objects import JavaObject
+from sparkc.base.java_object import JavaObject
+
 from .support import f_measure, of_label, ratio, require
 
 

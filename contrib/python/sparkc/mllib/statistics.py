@@ -13,7 +13,8 @@ from pyspark.mllib.linalg import DenseVector
 from pyspark.sql.types import StructType
 from sparkc_shared.python39 import zip
 
-from ..jvm.objects import JavaObject
+from sparkc.base.java_object import JavaObject
+
 from .support import frame_of, require
 
 SUMMARIES = ("mean", "variance", "count", "numNonZeros", "max", "min", "normL1", "normL2")

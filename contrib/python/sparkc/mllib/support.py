@@ -8,8 +8,8 @@ from typing import Any
 
 from pyspark.sql import SparkSession
 
-from ..errors import java_error
-from ..jvm.exceptions import illegal_argument
+from sparkc.base.errors import java_error
+from sparkc.jvm.exceptions import illegal_argument
 
 
 def frame_of(rdd: Any, schema: Any) -> Any:

@@ -2,39 +2,35 @@
 
 from __future__ import annotations
 
-import contextlib
 import io
 import pickle
 import struct
 import types
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pyspark
 from pyspark import RDD, Accumulator, Broadcast, StorageLevel, cloudpickle
 from pyspark.serializers import AutoBatchedSerializer, BatchedSerializer, CPickleSerializer, NoOpSerializer
 from pyspark.sql.connect.session import SparkSession
-from sparkc_shared import versions
 from sparkc_shared.optimizations import RDD_LOOPS
-from sparkc_shared.patching import replace
 from sparkc_shared.python39 import pairwise
 
-from ..broadcast import Command
-from ..context import STOCK_RDD_METHODS
-from ..errors import HADOOP_REMEDY, driver_only, no_jvm, unsupported
-from ..jvm.hadoop.configuration import HadoopConfiguration
-from ..parity.override import is_allowed
-from . import approximate, files
+from sparkc.base.refusals import HADOOP_REMEDY, driver_only, no_jvm, unsupported
+from sparkc.jvm.hadoop.configuration import HadoopConfiguration
+from sparkc.sql.context import SparkContext
+from sparkc.sql.parity.support import is_allowed
+from sparkc.state.broadcast import Command
+
+from . import files
 from .errors import job_error
 from .files import Split
 from .functions import is_by_element, quicker
 from .jobs import Scheduler
 from .lineage import Collection, Node, Transform, union_of
+from .members import STOCK_METHODS
 from .plans import Call, in_worker
-
-if TYPE_CHECKING:
-    from ..context import SparkContext
 
 INLINE_COMMAND_BYTES_MAX = 1 << 20
 REFUSED = {
@@ -65,7 +61,7 @@ class _CommandPickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         return len(self.shared) - 1
 
 
-def _wrap_function(context: Any, function: Any, deserializer: Any, serializer: Any, profiler: None = None) -> Call:
+def wrap_function(context: Any, function: Any, deserializer: Any, serializer: Any, profiler: None = None) -> Call:
     """As in Spark, the closure is captured now, and not when a job runs."""
     file = io.BytesIO()
     pickler = _CommandPickler(file, is_allowed(context._application.session, RDD_LOOPS))
@@ -139,7 +135,7 @@ class RddContext:
 
     _jvm = _Jvm()
     profiler_collector = None
-    parallelize, range = STOCK_RDD_METHODS["parallelize"], STOCK_RDD_METHODS["range"]
+    parallelize, range = STOCK_METHODS["parallelize"], STOCK_METHODS["range"]
 
     def __init__(self, context: SparkContext, batch_size: int, serializer: Any) -> None:
         self.context = context
@@ -210,30 +206,30 @@ class RddContext:
     def runJob(
         self, rdd: Any, partitionFunc: Any, partitions: Sequence[int] | None = None, allowLocal: bool = False
     ) -> list[Any]:
-        return _collect(rdd.mapPartitions(partitionFunc), partitions)
+        return collect(rdd.mapPartitions(partitionFunc), partitions)
 
     def statusTracker(self) -> Any:
         return self.scheduler.jobs
 
 
-def _collect(rdd: Any, partitions: Sequence[int] | None = None) -> list[Any]:
+def collect(rdd: Any, partitions: Sequence[int] | None = None) -> list[Any]:
     node = rdd._jrdd
     results = node.scheduler.run(node, range(node.count) if partitions is None else list(partitions))
     return [value for frames in results for value in rdd._jrdd_deserializer.load_stream(io.BytesIO(frames))]
 
 
-def _collect_with_job_group(rdd: Any, groupId: str, description: str, interruptOnCancel: bool = False) -> list[Any]:
+def collect_with_job_group(rdd: Any, groupId: str, description: str, interruptOnCancel: bool = False) -> list[Any]:
     rdd.context.setJobGroup(groupId, description, interruptOnCancel)
-    return _collect(rdd)
+    return collect(rdd)
 
 
-def _to_local_iterator(rdd: Any, prefetchPartitions: bool = False) -> Iterator[Any]:
+def to_local_iterator(rdd: Any, prefetchPartitions: bool = False) -> Iterator[Any]:
     count = rdd._jrdd.count
     if not prefetchPartitions or not count:
         for partition in range(count):
-            yield from _collect(rdd, [partition])
+            yield from collect(rdd, [partition])
         return
-    fetch = pyspark.inheritable_thread_target(_collect)
+    fetch = pyspark.inheritable_thread_target(collect)
     with ThreadPoolExecutor(1) as pool:
         coming = pool.submit(fetch, rdd, [0])
         for following in range(1, count + 1):
@@ -243,30 +239,8 @@ def _to_local_iterator(rdd: Any, prefetchPartitions: bool = False) -> Iterator[A
             yield from values
 
 
-def _refusal(name: str) -> Callable[..., None]:
+def refusal(name: str) -> Callable[..., None]:
     def refuse(*args: object, **kwargs: object) -> None:
         raise unsupported(f"RDD.{name}", REFUSED[name])
 
     return refuse
-
-
-def _replace_method(name: str, method: Callable[..., Any]) -> None:
-    """The method keeps PySpark's documentation."""
-    original = getattr(RDD, name)
-    method.__doc__, method.__module__ = original.__doc__, original.__module__
-    replace(RDD, name, method)
-
-
-def patch() -> None:
-    stock_rdd = versions.module("pyspark.core.rdd")
-    replace(stock_rdd, "_wrap_function", _wrap_function)
-    replace(stock_rdd, "SCCallSiteSync", contextlib.nullcontext)
-    replace(RDD, "context", property(lambda rdd: rdd.ctx.context, doc=RDD.context.__doc__))
-    _replace_method("collect", lambda rdd: _collect(rdd))
-    _replace_method("collectWithJobGroup", _collect_with_job_group)
-    _replace_method("toLocalIterator", _to_local_iterator)
-    _replace_method("sumApprox", approximate.total)
-    _replace_method("meanApprox", approximate.mean)
-    _replace_method("countApproxDistinct", approximate.count_distinct)
-    for name in REFUSED:
-        _replace_method(name, _refusal(name))

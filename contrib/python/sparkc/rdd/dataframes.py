@@ -15,21 +15,18 @@ from pyspark.serializers import NoOpSerializer
 from pyspark.sql import SparkSession as ClassicSession
 from pyspark.sql import types
 from pyspark.sql.connect import functions as F
-from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.connect.plan import LogicalPlan
-from pyspark.sql.connect.readwriter import DataFrameReader
-from pyspark.sql.connect.session import SparkSession
 from pyspark.sql.connect.types import pyspark_types_to_proto_types
 from sparkc_shared import versions
-from sparkc_shared.patching import replace
 
-from ..client import Client
-from ..dataframe import checkpoint
-from ..errors import unsupported
-from ..parity.local_data import inference, renamed
-from ..parity.results import has_bytes, is_by_column
-from .jobs import Scheduler, classic_errors, of_rdd
-from .lineage import Inputs, Node
+from sparkc.base.refusals import unsupported
+from sparkc.connection.client import Client
+from sparkc.sql.dataframe import checkpoint
+from sparkc.sql.parity.local_data import inference, renamed
+from sparkc.sql.parity.results import has_bytes, is_by_column
+
+from .jobs import classic_errors, of_rdd
+from .lineage import Inputs, Node, Scheduler
 from .plans import Branch, Planner, Rows, arranged, in_worker
 
 proto = versions.module("pyspark.sql.connect.proto")
@@ -113,7 +110,7 @@ class DataFrameRows(Node):
         return [Branch(Rows(arranged(rows, self.count)), self.count, reader=("arrow",))]
 
 
-def _rdd(df: Any) -> Any:
+def to_rdd(df: Any) -> Any:
     if "_lazy_rdd" not in vars(df):
         context = _context_of(df._session)
         batches = RDD(DataFrameRows(context.scheduler, df), context, NoOpSerializer())
@@ -121,8 +118,8 @@ def _rdd(df: Any) -> Any:
     return df._lazy_rdd
 
 
-def _to_json(df: Any, use_unicode: bool = True) -> Any:
-    texts = _rdd(df.select(F.to_json(F.struct("*")))).map(lambda row: row[0])
+def to_json(df: Any, use_unicode: bool = True) -> Any:
+    texts = to_rdd(df.select(F.to_json(F.struct("*")))).map(lambda row: row[0])
     return texts if use_unicode else texts.map(str.encode)
 
 
@@ -164,8 +161,7 @@ def _as_rows(session: Any, rdd: Any, schema: Any, ratio: float | None, verifies:
     return rdd.map(prepare), schema if is_struct else types.StructType().add("value", schema)
 
 
-def _accepting_rdds(create: Callable[..., Any]) -> Callable[..., Any]:
-    @functools.wraps(create)
+def accepting_rdds(create: Callable[..., Any]) -> Callable[..., Any]:
     def createDataFrame(
         self: Any, data: Any, schema: Any = None, samplingRatio: float | None = None, verifySchema: bool | None = None
     ) -> Any:
@@ -180,7 +176,7 @@ def _accepting_rdds(create: Callable[..., Any]) -> Callable[..., Any]:
     return createDataFrame
 
 
-def _to_df(rdd: Any, schema: Any = None, sampleRatio: float | None = None) -> Any:
+def to_df(rdd: Any, schema: Any = None, sampleRatio: float | None = None) -> Any:
     return (rdd._jrdd.session or ClassicSession.builder.getOrCreate()).createDataFrame(rdd, schema, sampleRatio)
 
 
@@ -219,8 +215,7 @@ def _reader_of_texts(reader: Any, rdd: Any) -> Any:
     return own
 
 
-def _parsing_rdds(read: Callable[..., Any]) -> Callable[..., Any]:
-    @functools.wraps(read)
+def parsing_rdds(read: Callable[..., Any]) -> Callable[..., Any]:
     def method(self: Any, path: Any, *args: Any, **kwargs: Any) -> Any:
         if isinstance(path, RDD):
             return read(_reader_of_texts(self, path), [], *args, **kwargs)
@@ -229,10 +224,5 @@ def _parsing_rdds(read: Callable[..., Any]) -> Callable[..., Any]:
     return method
 
 
-def patch() -> None:
-    replace(DataFrame, "rdd", property(_rdd), or_add=True)
-    replace(DataFrame, "toJSON", _to_json, or_add=True)
-    replace(RDD, "toDF", _to_df, or_add=True)
-    replace(SparkSession, "createDataFrame", _accepting_rdds(SparkSession.createDataFrame))
-    for name in filter(versions.has, PARSE_FORMATS):
-        replace(DataFrameReader, name, _parsing_rdds(getattr(DataFrameReader, name)))
+def infer_schema_by_session(session: Any, rdd: Any, samplingRatio: float | None = None, names: Any = None) -> Any:
+    return infer_schema(session, rdd, names or (), samplingRatio)

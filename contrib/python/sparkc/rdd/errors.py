@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pyspark.errors import PySparkException
 
-from ..classic.exceptions import SPARK_EXCEPTION, as_classic, py4j_class
+from sparkc.base.errors import SPARK_EXCEPTION, as_classic, py4j_class
 
 JAVA_CLASSES = {
     "PATH_ALREADY_EXISTS": "org.apache.hadoop.mapred.FileAlreadyExistsException",

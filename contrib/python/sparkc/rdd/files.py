@@ -12,10 +12,12 @@ from typing import NamedTuple
 
 from sparkc_shared.storage import Output, Storage, StorageError, is_reference, name_of, path_of
 
-from .. import remote
-from ..binary import find_binary
-from ..errors import unsupported
-from ..paths import absolute
+from sparkc.base.binary import find_binary
+from sparkc.base.paths import absolute
+from sparkc.base.refusals import unsupported
+from sparkc.base.storage import storage_settings
+from sparkc.state import remote
+
 from .errors import job_error
 
 Split = tuple[str, int, int]  # a path or a reference (storage.py), a start and an end
@@ -188,7 +190,7 @@ def save(path: str, write: Callable[[str], list[bytes]]) -> None:
     with _as_job_errors(), contextlib.closing(Output(find_binary())) as output:
         settings = remote.application_settings()  # while the process starts
         if is_reference(directory):
-            output.configure(remote.storage_settings(settings))
+            output.configure(storage_settings(settings))
         output.ask("check", path_of(directory))
         if not _claim(output, directory):
             raise exists

@@ -8,7 +8,7 @@ from typing import Any
 
 from pyspark import RDD
 from pyspark.rddsampler import RDDSampler
-from sparkc_shared import versions
+from sparkc_shared import releases, versions
 from sparkc_shared.python39 import zip
 
 STOCK_MODULE = versions.module_name("pyspark.core.rdd")
@@ -23,8 +23,8 @@ BY_ELEMENT = {
     """.split()
 }
 
-# The versions whose functions those of sparkc_worker/rdd_loops.py are known to equal.
-HAS_KNOWN_LOOPS = (3, 5) <= versions.RELEASE <= (4, 3)
+KNOWS_EMPTY_PARTITIONS = versions.may_imitate(releases.EMPTY_PARTITIONS)
+HAS_KNOWN_LOOPS = versions.may_imitate(releases.RDD_LOOPS)
 ELEMENT_LOOPS = {"map.func": "mapping", "flatMap.func": "flat_mapping", "filter.func": "filtering"}
 MERGING_LOOPS = {
     "combineByKey.combineLocally",
@@ -36,6 +36,8 @@ MERGING_LOOPS = {
 
 def is_by_element(function: Any) -> bool:
     """Does it make the same of every empty partition, and have no other effect there? False if that is not known."""
+    if not KNOWS_EMPTY_PARTITIONS:
+        return False
     waiting = [function]
     while waiting:
         function = waiting.pop()
@@ -92,10 +94,7 @@ def _merging(name: str, own: dict[str, Any]) -> tuple[Any, ...]:
     }[name]
 
 
-def quicker(function: Any) -> tuple[Any, ...] | None:
-    """The name of a function in sparkc_worker/rdd_loops.py that makes an equivalent, and its arguments."""
-    if not HAS_KNOWN_LOOPS:
-        return None
+def _equivalent(function: Any) -> tuple[Any, ...] | None:
     if type(function) is types.MethodType:
         is_sampler = type(function.__self__) is RDDSampler and function.__func__ is vars(RDDSampler)["func"]
         return (
@@ -118,3 +117,11 @@ def quicker(function: Any) -> tuple[Any, ...] | None:
     if name == "sortByKey.sortPartition" and _sorts_by_key_itself(own := _captured(function)):
         return "sorting", own["memory"], own["serializer"], own["ascending"]
     return None
+
+
+def quicker(function: Any) -> tuple[Any, ...] | None:
+    """The name of a function in sparkc_worker/rdd_loops.py that makes an equivalent, and its arguments."""
+    try:
+        return _equivalent(function) if HAS_KNOWN_LOOPS else None
+    except KeyError:  # a patch release, or a vendor's build, has renamed a variable of the closure
+        return None

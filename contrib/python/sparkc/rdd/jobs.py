@@ -13,8 +13,9 @@ from typing import Any, TypeVar
 from pyspark import StorageLevel
 from pyspark.errors.exceptions.connect import PythonException, SparkConnectException
 
-from ..application import JOB_GROUP, Application
-from ..broadcast import Command
+from sparkc.state.application import JOB_GROUP, Application
+from sparkc.state.broadcast import Command
+
 from . import files
 from .errors import failure, job_error
 from .lineage import Collection, Node, Transform, parents_first

@@ -8,21 +8,30 @@ import os
 import types
 import uuid
 from collections.abc import Callable, Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from pyspark import StorageLevel
 from sparkc_shared.storage import name_of
 
-from ..errors import no_jvm
+from sparkc.base.refusals import no_jvm
+from sparkc.state.application import Application
+
 from . import files
 from .errors import job_error
 from .plans import SAME_PARTITION, Branch, Call, Planner, count_of
 
-if TYPE_CHECKING:
-    from .jobs import Kept, Scheduler
-
 BRANCHES_MAX = 16
 Inputs = Sequence[list[Branch]]  # of each parent
+
+
+class Scheduler(Protocol):
+    """What a node needs of that in jobs.py."""
+
+    application: Application
+
+    def run(self, node: Node, partitions: Sequence[int]) -> list[bytes]: ...
+
+    def release(self, nodes: Sequence[Node] = ()) -> None: ...
 
 
 def parents_first(last: Node, is_done: Callable[[Node], bool]) -> Iterator[Node]:
@@ -51,7 +60,7 @@ class Node:
         self.number = next(scheduler.application.rdd_numbers)
         self.label: str | None = None
         self.level: Any = None
-        self.kept: dict[Any, Kept] = {}  # by session
+        self.kept: dict[Any, Any] = {}  # what the scheduler keeps, by session
         self.session: Any = next((p.session for p in parents if p.session), None)  # that of a DataFrame that it reads
         self.checkpoint_dir: str | None = None
         self.is_checkpointed = False

@@ -25,8 +25,9 @@ from sparkc_shared import rdd_layout
 from sparkc_shared.optimizations import RDD_LOOPS
 from sparkc_shared.python39 import zip
 
-from ..parity.override import is_allowed
-from ..resources import task_cpus
+from sparkc.sql.parity.support import is_allowed
+from sparkc.sql.resources import task_cpus
+
 from .errors import job_error
 
 SCHEMA = from_arrow_schema(rdd_layout.SCHEMA)

@@ -5,13 +5,10 @@ In Spark that includes the function of `df.mapInPandas(f).rdd`, which is how xgb
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Callable
 from typing import Any
 
-from pyspark import RDD, RDDBarrier
-from pyspark.sql.connect.dataframe import DataFrame
-from sparkc_shared.patching import replace
+from pyspark import RDDBarrier
 
 from .dataframes import DataFrameRows
 
@@ -28,8 +25,7 @@ class _MappedRows(DataFrameRows):
         return DataFrameRows(self.scheduler, df).repartitioned()._map_partitions(*arguments, **needs | self.needs)
 
 
-def _remembering(map_partitions: Callable[..., Any]) -> Callable[..., Any]:
-    @functools.wraps(map_partitions)
+def remembering(map_partitions: Callable[..., Any]) -> Callable[..., Any]:
     def method(self: Any, func: Any, schema: Any, evalType: int, barrier: bool, profile: Any) -> Any:
         mapped = map_partitions(self, func, schema, evalType, barrier, profile)
         mapped._mapping = self, (func, schema, evalType), {"barrier": barrier, "profile": profile}
@@ -48,21 +44,14 @@ def _extend_to_dataframe(rdd: Any, **needs: Any) -> None:
         rdd._jrdd.profile = profile
 
 
-def _barrier(rdd: Any) -> Any:
+def barrier(rdd: Any) -> Any:
     own = object.__new__(type(rdd))  # an RDD refuses copy.copy
     vars(own).update(vars(rdd))
     _extend_to_dataframe(own, barrier=True)
     return RDDBarrier(own)
 
 
-def _with_resources(rdd: Any, profile: Any) -> Any:
+def with_resources(rdd: Any, profile: Any) -> Any:
     _extend_to_dataframe(rdd, profile=profile)
     rdd.has_resource_profile, rdd._jrdd.profile = True, profile
     return rdd
-
-
-def patch() -> None:
-    replace(DataFrame, "_map_partitions", _remembering(DataFrame._map_partitions))
-    replace(RDD, "barrier", functools.wraps(RDD.barrier)(_barrier))
-    replace(RDD, "withResources", functools.wraps(RDD.withResources)(_with_resources))
-    replace(RDD, "getResourceProfile", functools.wraps(RDD.getResourceProfile)(lambda rdd: rdd._jrdd.profile))

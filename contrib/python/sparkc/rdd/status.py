@@ -11,7 +11,7 @@ from typing import Any, NoReturn
 
 from sparkc_shared import versions
 
-from ..errors import unsupported
+from sparkc.base.refusals import unsupported
 
 stock = versions.module("pyspark.core.status")
 

@@ -6,24 +6,24 @@ import functools
 import os
 import re
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from xml.etree import ElementTree
 
 from sparkc_shared.python39 import zip
 
-from ... import remote
-from ...errors import java_error
+from sparkc.base.errors import java_error
+from sparkc.base.java_object import JavaObject
+from sparkc.base.storage import storage_settings
+from sparkc.state import remote
+from sparkc.state.application import Application
+
 from ..containers import ArrayList, HashMap, Iterator
 from ..exceptions import illegal_argument
-from ..objects import JavaObject
 from ..streams import InputStream
 from ..text import Double, Long
 from ..values import text_of
 from . import connections
 from .path import Path
-
-if TYPE_CHECKING:
-    from ...application import Application
 
 PREFIX = "spark.hadoop."
 VARIABLE = re.compile(r"\$\{([^}]*)\}")
@@ -75,7 +75,7 @@ class Configuration(JavaObject):
         """Over the application's: Hadoop's cache gives even a blank one the file system that Spark has made."""
         site = _site(_directory())
         own = {name: text for name, text in self._defaults.items() if site.get(name) != text} | self._values
-        inherited = remote.storage_settings(remote.application_settings())
+        inherited = storage_settings(remote.application_settings())
         return {k: v for k, v in inherited.items() if k not in own} | {PREFIX + k: v for k, v in own.items()}
 
     def set(self, name: str, value: object) -> None:

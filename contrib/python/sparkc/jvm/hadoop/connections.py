@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 
 from sparkc_shared.storage import Storage, StorageError, WritingStorage
 
-from ...binary import find_binary
+from sparkc.base.binary import find_binary
 
 IDLE_MAX = 8
 

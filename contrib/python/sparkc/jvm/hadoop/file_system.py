@@ -6,11 +6,13 @@ import atexit
 import os
 from typing import Any
 
-from ...errors import java_error, no_jvm
-from ...paths import working_directory
+from sparkc.base.errors import java_error
+from sparkc.base.java_object import JavaObject
+from sparkc.base.paths import working_directory
+from sparkc.base.refusals import no_jvm
+
 from ..containers import Iterator
 from ..exceptions import illegal_argument, throws_io
-from ..objects import JavaObject
 from ..streams import InputStream, OutputStream
 from ..uri import URI
 from . import globs

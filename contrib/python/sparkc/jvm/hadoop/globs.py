@@ -7,8 +7,9 @@ from collections.abc import Iterator
 
 from sparkc_shared.storage import FILES_PER_REQUEST
 
+from sparkc.base.java_object import JavaObject
+
 from ..exceptions import throws_io
-from ..objects import JavaObject
 from . import connections
 from .path import Path
 from .status import FileStatus

@@ -4,15 +4,11 @@ from __future__ import annotations
 
 import posixpath
 import re
-from typing import TYPE_CHECKING
+from typing import Any
 
 from ..exceptions import illegal_argument
 from ..uri import URI
 from ..values import Value
-
-if TYPE_CHECKING:
-    from .configuration import Configuration
-    from .file_system import FileSystem
 
 PARTS = re.compile(r"(?:([^:/]*):)?(?://([^/]*))?(.*)", re.DOTALL)
 
@@ -93,13 +89,14 @@ class Path(Value):
     def compareTo(self, other: Path) -> int:
         return (str(self) > str(other)) - (str(self) < str(other))
 
-    def makeQualified(self, default: URI | FileSystem, working: Path | None = None) -> Path:
+    def makeQualified(self, default: Any, working: Path | None = None) -> Path:
+        """By a URI and a directory, or by a FileSystem."""
         if not isinstance(default, URI):
             return self.makeQualified(default.getUri(), default.getWorkingDirectory())
         path = self if self.isAbsolute() else Path(working, self)
         return Path(path._scheme or default.getScheme(), path._authority or default.getAuthority(), path._path or "/")
 
-    def getFileSystem(self, conf: Configuration) -> FileSystem:
+    def getFileSystem(self, conf: Any) -> Any:
         from .file_system import FileSystem
 
         return FileSystem.get(self._with("/").toUri(), conf)

@@ -13,7 +13,8 @@ from typing import IO, Any, cast
 from sparkc_shared.python39 import zip
 from sparkc_shared.storage import BUFFER_BYTES, FILES_PER_REQUEST, Reader, Storage, StorageError
 
-from ...errors import java_error
+from sparkc.base.errors import java_error
+
 from . import connections
 from .path import Path
 from .status import FileStatus

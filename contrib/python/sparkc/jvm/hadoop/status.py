@@ -10,9 +10,10 @@ import re
 import stat
 from collections.abc import Iterable
 
-from ...errors import no_jvm
+from sparkc.base.java_object import JavaObject
+from sparkc.base.refusals import no_jvm
+
 from ..exceptions import illegal_argument
-from ..objects import JavaObject
 from ..values import Value, text_of
 from .path import Path
 

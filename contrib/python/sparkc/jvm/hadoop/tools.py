@@ -4,22 +4,20 @@ from __future__ import annotations
 
 import os
 import re
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pyspark
 
-from ...errors import java_error
+from sparkc.base.errors import java_error
+from sparkc.base.java_object import JavaObject
+
 from .. import readers
 from ..exceptions import throws_io
-from ..objects import JavaObject
 from ..streams import InputStream, OutputStream
 from ..system import user_name
 from .path import Path
 from .status import FileStatus
 from .store import Store
-
-if TYPE_CHECKING:
-    from .file_system import FileSystem
 
 # The Hadoop that each release of Spark comes with, from the newest on.
 HADOOP_VERSIONS = {(4, 2): "3.5.0", (4, 1): "3.4.2", (4, 0): "3.4.1", (3, 5): "3.3.4"}
@@ -57,7 +55,7 @@ class FileUtil(JavaObject):
     _remedy = "Use FileUtil.copy, the methods of FileSystem, or IOUtils.copyBytes to merge files."
 
     @staticmethod
-    def copy(origin: FileSystem, sources: Any, system: FileSystem, target: Path, deletes: bool, *rest: Any) -> bool:
+    def copy(origin: Any, sources: Any, system: Any, target: Path, deletes: bool, *rest: Any) -> bool:
         """`rest` is [overwrite,] configuration."""
         sources = sources if isinstance(sources, list) else [sources]
         target, is_directory = system.makeQualified(target), system.isDirectory(target)

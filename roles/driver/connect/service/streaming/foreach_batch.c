@@ -1,4 +1,4 @@
-/* The sink of foreachBatch. The function runs in the user's program (contrib/python/sparkc/streaming.py), or for a
+/* The sink of foreachBatch. The function runs in the user's program (contrib/python/sparkc/sql/streaming.py), or for a
  * stock client in a process of ours (batch_process.c). Either has a copy of the session, and asks for each batch with
  * a command of the type SC_NEXT_BATCH. Request and answer are JSON objects:
  *

@@ -1,0 +1,1 @@
+"""Errors, paths and the launcher's settings. Nothing here knows of a running application."""

@@ -1,0 +1,38 @@
+"""Acts when a module has been imported. hook.py has the finder that asks `is_awaited`."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from importlib.machinery import ModuleSpec
+from types import ModuleType
+
+_waiting: dict[str, list[Callable[[ModuleType], None]]] = {}
+
+
+def after_import(name: str, bind: Callable[[ModuleType], None]) -> None:
+    """Calls `bind` with the module: now if it is loaded, and whenever it has been imported."""
+    if name in sys.modules:
+        bind(sys.modules[name])
+    _waiting.setdefault(name, []).append(bind)
+
+
+def is_awaited(name: str) -> bool:
+    return name in _waiting
+
+
+class Loader:
+    """Stands in for a package's loader until the package runs."""
+
+    def __init__(self, spec: ModuleSpec) -> None:
+        assert spec.loader
+        self.spec, self.loader = spec, spec.loader
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self.loader, name)
+
+    def exec_module(self, module: ModuleType) -> None:
+        module.__loader__ = self.spec.loader = self.loader
+        self.loader.exec_module(module)
+        for bind in _waiting[self.spec.name]:
+            bind(module)

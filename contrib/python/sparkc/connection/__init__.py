@@ -1,0 +1,1 @@
+"""The private server, and PySpark's Connect client fitted to it."""

@@ -1,0 +1,1 @@
+"""The JVM classes that delta-spark 3 calls."""

@@ -1,0 +1,1 @@
+"""pyspark.ml on the engine's trainers."""

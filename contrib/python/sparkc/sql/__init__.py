@@ -1,0 +1,1 @@
+"""Sessions, the context and DataFrames, as classic PySpark has them."""

@@ -1,0 +1,1 @@
+"""Arguments and values as classic PySpark treats them."""

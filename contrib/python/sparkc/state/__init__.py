@@ -1,0 +1,1 @@
+"""The running application, which holds all state of sessions."""
