@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the Spark tests of public projects on sparkc, unchanged. Of those that Spark passes, 99 % must pass."""
+"""Runs the Spark tests of public projects on sparkc, unchanged. Of those that Spark passes, 99.5 % must pass."""
 
 import argparse
 import sys
@@ -9,8 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 from projects.running import HERE, LOGS, run
 from projects.suites import SUITES
 
-REQUIRED_PERCENT = 99
-ROW = "{:<10} {:>6} {:>13} {:>14} {:>8} {:>8}"
+REQUIRED_PERCENT = 99.5
+ROW = "{:<18} {:>6} {:>13} {:>14} {:>8} {:>8}"
 
 
 def not_passed(outcomes):

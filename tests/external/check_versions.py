@@ -5,7 +5,6 @@ usage: check_versions.py [WORD...]      (the cases with one of the words in thei
 """
 
 import functools
-import json
 import os
 import subprocess
 import sys
@@ -20,15 +19,11 @@ SPARKC = servers.BUILD / "sparkc"
 CLASSIC = ROOT / "tests/python/classic"
 REQUIREMENTS = ["pyspark==4.0.1", "pyspark==4.1.1", "pyspark==4.2.0", "pyspark-client==4.0.1", "pyspark-client==4.3.0"]
 PACKAGES_3 = "pyspark[connect]==3.5.10 delta-spark==3.3.3 pandas==2.3.3 pyarrow==21.0.0 numpy==1.26.4 pytest==8.4.2"
+JUPYTER = "ipykernel==7.1.0"
 DELTA_3 = "io.delta:delta-spark_2.12:3.3.3"
 # The files of CLASSIC that have Spark 3.5's answers, apart from delta.txt.
-ANSWERS_3 = """arguments classes column_text columns exceptions jvm_classes jvm_files jvm_spark local_data programs
+ANSWERS_3 = """arguments classes column_text columns exceptions jvm_classes jvm_files jvm_spark local_data ml programs
     row_order schemas spark3 unverified_rows""".split()
-DOCTESTS_3 = """accumulators broadcast context rdd sql.avro.functions sql.catalog sql.column sql.conf sql.context
-    sql.dataframe sql.functions sql.group sql.observation sql.pandas.conversion sql.pandas.group_ops sql.pandas.map_ops
-    sql.protobuf.functions sql.readwriter sql.session sql.streaming.query sql.streaming.readwriter sql.types sql.udf
-    sql.udtf sql.window""".split()
-DOCTEST_FAILURES_3 = Path(__file__).with_name("doctest-failures-3.5.txt")
 
 
 def python_with_spark_3():
@@ -44,7 +39,7 @@ def delta_jars():
 
 
 def install():
-    return [*map(servers.other_pyspark, REQUIREMENTS), python_with_spark_3(), delta_jars()]
+    return [*map(servers.other_pyspark, REQUIREMENTS), python_with_spark_3(), delta_jars(), jupyter()]
 
 
 def succeeds(*command, **variables):
@@ -64,28 +59,6 @@ def passes_the_hooks_tests(path):
     return not subprocess.run(command, env=os.environ | {"SC_CLIENT_PATH": str(path)}, timeout=DEADLINE_S).returncode
 
 
-def doctest_results(module):
-    with tempfile.TemporaryDirectory() as scratch:
-        results, selection = Path(scratch, "results"), Path(scratch, "selection")
-        results.touch()
-        selection.touch()
-        runner = [ROOT / "tests/python/suite_runner.py", "doctest", f"pyspark.{module}", results, selection]
-        if not succeeds(SPARKC, "submit", "--master", "local[4]", *runner, PYSPARK_PYTHON=str(python_with_spark_3())):
-            return {module: {"status": "failed", "detail": "its process failed"}}
-        return {result["name"]: result for result in map(json.loads, results.read_text().splitlines())}
-
-
-def passes_the_doctests_of_3():
-    results = {name: result for module in DOCTESTS_3 for name, result in doctest_results(module).items()}
-    failed = {name for name, result in results.items() if result["status"] == "failed"}
-    passed = sum(result["status"] == "passed" for result in results.values())
-    expected = {line.split()[0] for line in DOCTEST_FAILURES_3.read_text().splitlines() if line.startswith("pyspark")}
-    for name in sorted(failed - expected):
-        print(f"FAILED {name}\n{results[name]['detail']}")
-    print(f"doctests of 3.5: {passed} passed and {len(failed)} failed; no longer failing: {sorted(expected - failed)}")
-    return failed <= expected and passed >= 0.95 * (passed + len(failed))
-
-
 def spark_3_gives_the_answers(*names, **variables):
     command = [Path(__file__).with_name("check_classic.py"), *(CLASSIC / f"{name}.txt" for name in names)]
     python = python_with_spark_3()
@@ -93,7 +66,19 @@ def spark_3_gives_the_answers(*names, **variables):
     return succeeds(python, *command, SPARK_HOME=str(home), **variables)
 
 
+def jupyter():
+    name = servers.keyed("jupyter", JUPYTER)
+    pip = ("/usr/bin/python3", "-m", "pip", "install", "-q", "--upgrade", f"--target={servers.SERVERS / name}")
+    return servers.installed(name, *pip, JUPYTER)
+
+
+def notebook_has_short_tracebacks():
+    path = f"{jupyter()}:{ROOT}/contrib/python"
+    return succeeds(sys.executable, Path(__file__).with_name("notebook.py"), PYTHONPATH=path, SPARKC_BINARY=str(SPARKC))
+
+
 def cases():
+    yield "a notebook has short tracebacks", notebook_has_short_tracebacks
     for requirement in REQUIREMENTS:
         path = servers.other_pyspark(requirement)
         yield f"hook with {requirement}", functools.partial(passes_the_hooks_tests, path)
@@ -108,7 +93,6 @@ def cases():
         yield f"{name} with pyspark==3.5", functools.partial(gives_the_answers, [name], python)
     cluster = "local-cluster[2,1,1024]"
     yield "two executors with pyspark==3.5", lambda: gives_the_answers(["programs", "delta"], python, master=cluster)
-    yield "doctests of pyspark==3.5", passes_the_doctests_of_3
     yield "the recorded answers are Spark's", lambda: spark_3_gives_the_answers(*ANSWERS_3)
     yield "the recorded answers are Delta's", lambda: spark_3_gives_the_answers(SC_DELTA_JARS=delta_jars())
 

@@ -9,6 +9,9 @@ OWN_VENVS := airflow dbt projects trainers
 $(OWN_VENVS:%=$(BUILD)/%-venv/ready): $(BUILD)/%-venv/ready: tests/external/%/requirements.txt FORCE
 	$(venv)
 
+$(BUILD)/projects35-venv/ready: $(addprefix tests/external/projects/pyspark35/,requirements.txt requirements-unchecked.txt) FORCE
+	$(venv)
+
 # A check starts several JVMs, and one wait may cover a whole application of Spark's. Kubernetes takes ten minutes.
 interop: export SC_TEST_WAIT ?= 300
 interop: export SC_TEST_DEADLINE ?= 1200
@@ -33,7 +36,8 @@ interop: DEPS += $(if $(filter proxy,$(INTEROP)),nginx)
 interop: DEPS += $(if $(filter ui,$(INTEROP)),chromium chromium-driver)
 interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex \
-	    $(patsubst %,$(BUILD)/%-venv/ready,$(sort $(filter $(OWN_VENVS),$(INTEROP)) $(if $(filter kubernetes yarn,$(INTEROP)),airflow)))
+	    $(patsubst %,$(BUILD)/%-venv/ready,$(sort $(if $(filter pyspark35,$(INTEROP)),connect) $(if $(filter projects,$(INTEROP)),projects35) \
+	        $(filter $(OWN_VENVS),$(INTEROP)) $(if $(filter kubernetes yarn,$(INTEROP)),airflow)))
 	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory image)
 	$(if $(filter wheel,$(INTEROP)),@$(MAKE) --no-print-directory portable-wheel)
 	$(RUN_TESTS) --command $(SPARK_VENV)/bin/python tests/external/install.py $(INTEROP)

@@ -82,9 +82,10 @@ def properties(root, ports, controller, more):
 class Broker:
     """.addresses has the address of each protocol, and .root the certificates."""
 
-    def __init__(self, root, stack, settings):
+    def __init__(self, root, stack, settings, plain_port=None):
         self.root, self.stack = root, stack
         self.ports = {protocol: reserved_port() for protocol in PROTOCOLS}
+        self.ports["PLAINTEXT"] = plain_port or self.ports["PLAINTEXT"]
         self.addresses = {protocol: f"localhost:{port}" for protocol, port in self.ports.items()}
         self.file = root / "server.properties"
         self.java = java("512m")
@@ -102,9 +103,10 @@ class Broker:
 
 
 @contextlib.contextmanager
-def broker(settings=None):
+def broker(settings=None, plain_port=None):
+    """A fixed port is for a test that has a network of its own."""
     with tempfile.TemporaryDirectory() as root, contextlib.ExitStack() as stack:
-        server = Broker(Path(root), stack, settings or {})
+        server = Broker(Path(root), stack, settings or {}, plain_port)
         server.start()
         yield server
 

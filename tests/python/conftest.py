@@ -34,6 +34,15 @@ def people(spark):
     return spark.createDataFrame(data, "id int, name string, age int, boss int")
 
 
+def pytest_addoption(parser):
+    parser.addoption("--only-programs", action="store_true", help="only the tests that run a program in a sandbox")
+
+
+def pytest_collection_modifyitems(config, items):
+    if config.getoption("only_programs"):
+        items[:] = [item for item in items if "sandbox" in item.fixturenames]
+
+
 def pytest_runtest_logreport(report):
     if "SC_TEST" in os.environ and (report.when == "call" or not report.passed):
         word = "ok" if report.passed else "skip" if report.skipped else "not ok"

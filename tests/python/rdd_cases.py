@@ -458,8 +458,8 @@ def test_what_is_not_supported(sc):
 
     rdd = sc.range(1)
     for use in (
-        lambda: rdd.saveAsSequenceFile("f"),
-        lambda: sc.sequenceFile("f"),
+        lambda: rdd.saveAsHadoopFile("f", "a.Format"),
+        lambda: sc.hadoopFile("f", "a.Format", "a.Key", "a.Value"),
         lambda: sc.textFile("ftp://host/f").count(),
         lambda: KMeans.train(rdd, 2),
         lambda: StreamingContext(sc, 1),

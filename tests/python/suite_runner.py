@@ -97,6 +97,12 @@ def prepare_rdd_tests():
     pyspark.testing.utils.QuietTest = contextlib.nullcontext
 
 
+def treat_tests_as_programs():
+    """The classic tests lie within the package pyspark, which sparkc shows a session of Spark Connect."""
+    if callers := sys.modules.get("sparkc.base.callers"):
+        callers.CLASSIC_MODULES += ("pyspark.sql.tests.",)
+
+
 def use_sqlite_for_derby():
     """Derby runs only inside a JVM. A test's database becomes a file, and dropping it ends as it does with Derby."""
     from pyspark.sql.connect import plan
@@ -123,6 +129,8 @@ def use_sqlite_for_derby():
 
 warnings.simplefilter("ignore")
 use_our_session()
+if module_name.startswith("pyspark.sql.tests.") and ".connect." not in module_name:
+    treat_tests_as_programs()
 if module_name == "test_rdd":
     prepare_rdd_tests()
 if module_name.endswith("test_parity_datasources"):

@@ -52,7 +52,7 @@ QUICK = [
 ]
 UNSUPPORTED = re.compile(r"UNSUPPORTED_FEATURE.*")
 # What the core suite sets aside: Hadoop's formats, and tests that call the JVM themselves.
-NEEDS_JVM = re.compile(r"UNSUPPORTED_FEATURE[^\n]*(Hadoop|SequenceFile)|JVM_ATTRIBUTE_NOT_SUPPORTED")
+NEEDS_JVM = re.compile(r"UNSUPPORTED_FEATURE[^\n]*Hadoop|JVM_ATTRIBUTE_NOT_SUPPORTED")
 
 
 def unpack():

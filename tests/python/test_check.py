@@ -32,10 +32,10 @@ REFUSED = [
     ("spark._jvm.java.lang.System.loadLibrary('x')", "loadLibrary"),
     ("sc._jsc.sc().listenerBus()", "listenerBus"),
     ("df._jdf.queryExecution().optimizedPlan().children()", "children"),
-    ("sc.sequenceFile('x')", "sequenceFile"),
+    ("sc.hadoopFile('x', 'a', 'b', 'c')", "hadoopFile"),
     ("sc.show_profiles()", "show_profiles"),
     ("sc.statusTracker().getExecutorInfos()", "getExecutorInfos"),
-    ("df.rdd.saveAsSequenceFile('x')", "saveAsSequenceFile"),
+    ("df.rdd.saveAsHadoopFile('x', 'a')", "saveAsHadoopFile"),
     ("from pyspark.streaming import StreamingContext as S\nS(sc, 1)", "DStreams"),
     ("from pyspark.mllib import clustering\nclustering.KMeans.train(sc.parallelize([[1.0]]), 1)", "clustering.KMeans"),
     ("from pyspark.mllib.random import RandomRDDs\nRandomRDDs.normalRDD(sc, 1)", "pyspark.mllib"),
@@ -342,11 +342,45 @@ def test_pinned_versions(sandbox, name, line, severities):
     assert [f["severity"] for f in check(sandbox)] == severities
 
 
-@pytest.mark.parametrize(("pin", "severities"), [("==3.5.6", ["blocker"]), (">=3.5", [])])
-def test_ml_needs_pyspark_4(sandbox, pin, severities):
-    sandbox.write("p/requirements.txt", f"pyspark{pin}\n")
+def test_ml_works_with_pyspark_3_5(sandbox):
+    sandbox.write("p/requirements.txt", "pyspark==3.5.6\n")
     sandbox.write("p/job.py", "from pyspark.ml.clustering import KMeans\nKMeans(k=2)\n")
-    assert [finding["severity"] for finding in check(sandbox, "p")] == severities
+    assert check(sandbox, "p") == []
+
+
+def test_templates_give_no_blockers(sandbox):
+    templates = [
+        "CREATE TABLE IF NOT EXISTS {Db}.t{ID} (a INT) USING delta LOCATION '{Db_path}/t'",
+        "INSERT INTO {0} SELECT {cols[0]}, {x!r}, {n:d} FROM {} LATERAL VIEW explode(a) b",
+        "CREATE TABLE %(name)s USING delta AS SELECT %s FROM $source WHERE a = ${b}",
+    ]
+    for i, template in enumerate(templates):
+        sandbox.write(f"{i}.sql", template)
+    sandbox.write("wrong.sql", "CREATE TABLE t (a INT) USING delta; -- {b}\nSELEC '{a}'")
+    assert brief(check(sandbox)) == ["wrong.sql 2 blocker sql"]
+
+
+def test_pipelines_and_databricks(sandbox):
+    sandbox.write("a.py", "from pyspark import pipelines as dp\n@dp.table\ndef t(): pass\n")
+    sandbox.write("b.py", "import dlt\n\n@dlt.expect_or_drop('a', 'b')\n@dlt.table\ndef t(): pass\n")
+    sandbox.write("c.py", "import dlt\n@dlt.resource\ndef t(): yield 1\ndlt.pipeline('p').run(t)\n")
+    sandbox.write("d.py", "def f(self, dbutils):\n    dbutils.fs.ls('/')\n    self.dbutils.secrets.get('a', 'b')\n")
+    sandbox.write("e.py", "def f():\n    return get_dbutils().widgets.get('a')\n")
+    sandbox.write("f.sql", "-- bronze\nCREATE OR REFRESH STREAMING TABLE t AS SELECT * FROM STREAM(s)")
+    sandbox.write("g.sh", "spark-pipelines run\n$SPARK_HOME/sbin/start-thriftserver.sh\nbeeline -u x\necho beeline\n")
+    sandbox.write(
+        "h.py", SESSION, "spark.conf.set('spark.jars', f'{d}/kafka-clients-3.7.0.jar,spark-sql-kafka-0-10.jar')"
+    )
+    assert brief(check(sandbox)) == [
+        "a.py 1 blocker pipelines",
+        "b.py 3 blocker pipelines",
+        "d.py 2 warning databricks",
+        "e.py 2 warning databricks",
+        "f.sql 2 blocker pipelines",
+        "g.sh 1 blocker pipelines",
+        "g.sh 2 blocker submit",
+        "g.sh 3 warning submit",
+    ]
 
 
 def test_odd_files(sandbox):

@@ -91,7 +91,6 @@ def test_classic_programs(sandbox):
         schema = T.StructType().add("id", "long", False, {"comment": "key", "unit": 1}).add("p", "long")
         table = DeltaTable.create().location("t").addColumns(schema).partitionedBy("p").execute()
         assert isinstance(table, DeltaTable) and table.toDF().schema == schema, table.toDF().schema
-        pytest.raises(NotImplementedError, DeltaTable.forPath, spark, "t", {"fs.x": "y"})
 
         assert DeltaTable.create().tableName("bare").execute().history().count() == 1
 
@@ -154,3 +153,50 @@ def test_merge_into_in_a_submitted_program(sandbox):
         print(sorted(row.id for row in spark.table("t").collect()))
     """
     assert output(sandbox.submit(SESSION, program)) == ["[1, 3]"]
+
+
+def test_what_spark_passes_over_is_a_warning(sandbox):
+    program = """
+        import os
+        spark.sql("CREATE EXTERNAL TABLE days (id BIGINT) USING delta")
+        spark.range(3).write.json("in")
+        stream = spark.readStream.schema("id long").json("in").writeStream.trigger(availableNow=True)
+        stream.options(path="elsewhere", checkpointLocation="state").toTable("days").awaitTermination()
+        print(spark.catalog.getTable("days").tableType, spark.table("days").count(), os.path.exists("elsewhere"))
+
+        try:
+            spark.range(1).selectExpr("raise_error('no') IS NULL AS x").write.mode("overwrite").saveAsTable("days")
+        except Exception:
+            print(spark.sql("DESCRIBE HISTORY days").count(), spark.table("days").count())
+        spark.range(5, 7).write.mode("overwrite").saveAsTable("days")
+        print(sorted(spark.table("days").collect()), os.path.exists("spark-warehouse/days/_delta_log"))
+        spark.sql("DROP TABLE days")
+        spark.range(1).write.format("delta").saveAsTable("days")
+        print(spark.table("days").count())
+
+        for table, columns in ("one", ["id"]), ("two", None):
+            spark.range(2).write.partitionBy(columns).save(format="jdbc", url="jdbc:sqlite:a.db", dbtable=table)
+            print(spark.read.jdbc("jdbc:sqlite:a.db", table).count())
+    """
+    result = sandbox.submit(SESSION, program)
+    assert output(result) == ["MANAGED 3 False", "2 3", "[Row(id=5), Row(id=6)] False", "1", "2", "2"]
+    for warning in "EXTERNAL is ignored", "elsewhere, is ignored", "and its history", "partitionBy is ignored":
+        assert warning in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("statement", "phrase"),
+    [
+        ("ANALYZE TABLE phrases COMPUTE STATISTICS", "not supported for v2 tables"),
+        ("OPTIMIZE phrases WHERE n = 1", "references non-partition column"),
+        ("OPTIMIZE phrases ZORDER BY (p)", "p is a partition column. Z-Ordering can only be performed on data columns"),
+        ("RESTORE phrases TO TIMESTAMP AS OF 'x'", "cannot be converted to a valid timestamp"),
+        ("MERGE INTO phrases USING (SELECT 1 p) ON true WHEN MATCHED THEN UPDATE SET *", "in UPDATE clause given"),
+        ("INSERT INTO phrases SELECT 'x' n, 1 p", "(?s)CAST_INVALID_INPUT.*Failed to merge fields 'n' and 'n'"),
+        ("SELECT 1 UNION SELECT 1, 2", "can only be performed on inputs with the same number of columns"),
+    ],
+)
+def test_errors_have_the_phrases_that_tests_look_for(spark, statement, phrase):
+    spark.sql("CREATE TABLE IF NOT EXISTS phrases (n INT, p INT) USING delta PARTITIONED BY (p)")
+    with pytest.raises(PySparkException, match=phrase):
+        spark.sql(statement).collect()

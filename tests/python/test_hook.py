@@ -57,3 +57,39 @@ def test_a_package_can_be_shown_spark_connect(sandbox):
     """
     sandbox.env["SPARKC_CONNECT_PACKAGES"] = "other,__main__"
     assert output(sandbox.submit(SESSION, program)) == ["True True False"]
+
+
+def test_the_base_classes_of_pyspark_testing(sandbox):
+    program = """
+        import unittest, pyspark
+        if not hasattr(pyspark, "RDD"):  # pyspark-client, whose classes need a context
+            raise SystemExit(print(True))
+        from pyspark.testing import mlutils, sqlutils, utils
+        def test(self):
+            self.sc.environment["TZ"] = "Asia/Tokyo"
+            self.assertEqual(self.sc.range(4).count(), 4)
+        bases = sqlutils.ReusedSQLTestCase, mlutils.SparkSessionTestCase, utils.PySparkTestCase
+        suites = (unittest.defaultTestLoader.loadTestsFromTestCase(type("T", (b,), {"test": test})) for b in bases)
+        result = unittest.TextTestRunner().run(unittest.TestSuite(suites))
+        print(result.wasSuccessful() and result.testsRun >= 3)
+    """
+    result = sandbox.submit(program)
+    assert output(result) == ["True"], result.stderr
+
+
+def test_pyspark_may_be_replaced_for_a_while_and_imported_anew(sandbox):
+    """Libraries that imitate PySpark do so, and so do their tests."""
+    program = """
+        import importlib, sys, unittest.mock
+        before, names = spark.range(2), [name for name in sys.modules if name.startswith("pyspark")]
+        for name in names:
+            sys.modules[name] = unittest.mock.MagicMock()
+        for name in names:
+            del sys.modules[name]
+        import pyspark
+        list(map(importlib.import_module, names))
+        importlib.reload(pyspark)
+        after = pyspark.sql.SparkSession.builder.config("spark.driver.host", "a").getOrCreate().range(3)
+        print(isinstance(after, pyspark.sql.DataFrame), type(before) is type(after), after.union(before).count())
+    """
+    assert output(sandbox.submit(SESSION, program)) == ["True True 5"]

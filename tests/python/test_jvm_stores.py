@@ -1,5 +1,7 @@
 """Hadoop's FileSystem through `_jvm` on the remote stores. classic/jvm_files.txt has local files."""
 
+import re
+
 import pytest
 from stores import azure, gcs, hierarchical_azure, readable_hdfs, s3
 from support.store_programs import FILE_SYSTEM, FILE_SYSTEM_CHECKS
@@ -71,3 +73,34 @@ def test_the_default_file_system_of_the_site(tmp_path):
     """
     store.program(FILE_SYSTEM + text, HADOOP_CONF_DIR=str(tmp_path))
     assert store.mock.objects == {"unclosed": b"1"}
+
+
+def test_the_options_of_for_path_reach_every_method_of_that_table_alone(tmp_path):
+    store = s3(tmp_path)
+    text = """
+    from delta import DeltaTable
+    spark.range(4).write.format("delta").save("@/t")
+    spark.range(1).write.parquet("@/plain/before")
+    table = DeltaTable.forPath(spark, "@/t", {"fs.s3a.access.key": "own"})
+    table.delete("id = 0")
+    table.alias("t").merge(spark.range(3, 6).alias("s"), "t.id = s.id").whenNotMatchedInsertAll().execute()
+    table.optimize().executeCompaction()
+    table.vacuum()
+    assert (table.toDF().count(), table.history().count()) == (5, table.history(9).count())
+    spark.range(1).write.parquet("@/plain/after")
+    fails(lambda: DeltaTable.forPath(spark, "@/t", {"spark.a": "b"}), "FOR_PATH_UNSUPPORTED_HADOOP_CONF", "spark.a")
+    """
+    store.program(text)
+    requests = [(r.path, r.headers["Authorization"]) for r in store.mock.server.requests]
+    later = requests[max(i for i, (path, _) in enumerate(requests) if "before" in path) + 1 :]
+    keys = {("plain" in path, "Credential=own/" in key) for path, key in later if re.search(r"\bt(/|%2F)|plain", path)}
+    assert keys == {(True, False), (False, True)}
+
+
+def test_sequence_files(tmp_path):
+    text = """
+    pairs = [(i, "x" * 50) for i in range(9000)]
+    spark.sparkContext.parallelize(pairs, 2).saveAsSequenceFile("@/a")
+    assert spark.sparkContext.sequenceFile("@/a", minSplits=5).collect() == pairs
+    """
+    s3(tmp_path).program(text)

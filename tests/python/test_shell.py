@@ -2,9 +2,11 @@
 
 import os
 import pty
+import re
 import select
 import signal
 import subprocess
+import textwrap
 
 from programs import ENDLESS, output
 from server import SPARKC, WAIT_S
@@ -63,3 +65,23 @@ def test_progress_bar_and_ctrl_c_on_a_terminal(sandbox):
         finally:
             p.kill()
             os.close(terminal)
+
+
+def test_an_error_and_ctrl_c_print_only_the_programs_frames(sandbox):
+    lines = f"""
+        import signal, traceback
+        def step(df): return df.select("nope")
+
+        spark.range(1).transform(step)
+        print(len(traceback.extract_tb(__import__("sys").last_value.__traceback__)) > 5)
+        _ = signal.signal(signal.SIGALRM, signal.default_int_handler), signal.alarm(1)
+        {ENDLESS}
+        spark.range(2).count()
+    """
+    result = sandbox.run(SPARKC, "shell", input=textwrap.dedent(lines))
+    assert output(result) == ["True", "2"]
+    assert re.findall(r'File "(.*?)".* in (\S+)', result.stderr) == [
+        ("<stdin>", f) for f in ("<module>", "step", "<module>")
+    ]
+    assert "UNRESOLVED_COLUMN" in result.stderr and "KeyboardInterrupt" in result.stderr
+    assert len(result.stderr.splitlines()) < 20, result.stderr

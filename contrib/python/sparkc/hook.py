@@ -82,8 +82,18 @@ class _Finder:
 
     def __init__(self) -> None:
         self.searching = False
+        self.pyspark: ModuleType | None = None
+
+    def bind(self, pyspark: ModuleType) -> None:
+        """Once: the patches and the running application belong to these modules, so a later import gets them again."""
+        if self.pyspark is None:
+            _bind(pyspark)
+            self.pyspark = pyspark
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        is_removed = name.partition(".")[0] == "pyspark" and name not in sys.modules
+        if is_removed and self.pyspark and (revived := imports.Revival.find(name, self.pyspark)):
+            return revived
         if name == "pyspark.sql.connect":
             _check_dependencies()
         if not imports.is_awaited(name) or self.searching:
@@ -126,6 +136,7 @@ def install() -> None:
         raise RuntimeError("sparkc.install() was called while Spark is running: call it earlier, or stop Spark first")
     if os.environ.pop("SPARK_REMOTE", None):
         print("WARN: SPARK_REMOTE is ignored; use --remote or builder.remote() to reach a server.", file=sys.stderr)
-    imports.after_import("pyspark", _bind)
-    sys.meta_path.insert(0, _Finder())
+    finder = _Finder()
+    imports.after_import("pyspark", finder.bind)
+    sys.meta_path.insert(0, finder)
     patches.await_libraries()

@@ -14,6 +14,8 @@ def _connect() -> dict[str, Any]:
 
     from .patches import console
 
+    if not hasattr(sys, "ps1"):  # the REPL sets it only after this file has run
+        console.install_tracebacks()
     if sys.stdout.isatty() and launch.settings().get("spark.ui.showConsoleProgress", "").lower() != "false":
         os.environ.setdefault("SPARK_CONNECT_PROGRESS_BAR_ENABLED", "1")
         console.install_progress_bar()

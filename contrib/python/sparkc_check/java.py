@@ -82,7 +82,7 @@ def require_runtime(project: Project, place: Place) -> None:
         message = "This requires Java, and this machine has none in JAVA_HOME or PATH."
         project.add(place, "blocker", "java", message, "Install a JDK 17 or later.")
     if not _has_jars():
-        message = "This requires Spark's jars, and this machine has none in SPARK_HOME or in pyspark."
+        message = "This requires the jars of Spark 4, and this machine has none in SPARK_HOME or in pyspark."
         project.add(place, "blocker", "java", message, "Install pyspark 4, or set SPARK_HOME to a Spark 4.")
 
 

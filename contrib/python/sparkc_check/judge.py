@@ -7,7 +7,7 @@ import os
 import re
 from collections.abc import Iterable
 
-from . import dialects, java, sql
+from . import dialects, java, libraries, sql
 from .engine import Answer
 from .project import HOLE, Project, Severity, Use
 
@@ -58,7 +58,9 @@ class Judge:
                 line = use.place.line + item["line"]
                 place = use.place._replace(line=min(line, use.last_line or line))
                 part = Use(item["kind"], place, tuple(item["words"]), use.is_certain)
-                if item["kind"] == "error":
+                if item["kind"] == "error" and statement.is_of_pipeline:
+                    self._add(part._replace(is_certain=True), "blocker", "pipelines", *libraries.PIPELINES)
+                elif item["kind"] == "error":
                     self._sql_error(part, item["class"], item["message"], statement.has_holes)
                 elif item["kind"] == "definition":
                     self._project.functions.add(part.words[-1].lower())
@@ -83,7 +85,7 @@ class Judge:
 
     def sql_file(self, use: Use, text: str) -> None:
         is_certain = use.is_certain or dialects.is_for_spark(self._project, use.place.path, text)
-        self.sql(use._replace(is_certain=is_certain), sql.without_templates(text))
+        self.sql(use._replace(is_certain=is_certain), sql.without_placeholders(sql.without_templates(text)))
 
     def _summarize_other_dialects(self) -> None:
         """One finding for each file that shows no sign of Spark, however many it has."""
@@ -201,9 +203,7 @@ class Judge:
             self._relay(use, "setting", self._engine.ask("setting", key, value), "Correct the value.")
 
     def _is_built_in(self, key: str, item: str) -> bool:
-        built_in = re.findall(r"spark-\w+", self._engine.submit_options["--packages"].help)
-        is_needless = any(answer["kind"] == "built_in" for answer in self._engine.ask("setting", key, item))
-        return is_needless or any(name in item for name in built_in)
+        return any(answer["kind"] == "built_in" for answer in self._engine.ask("setting", key, item))
 
     def _package(self, use: Use, key: str, item: str) -> None:
         if item == HOLE:
@@ -217,9 +217,6 @@ class Judge:
             self._add(use, "warning", "jar", f"{item} is not loaded: sparkc downloads no package.", remedy)
 
     def ml(self, use: Use, name: str) -> None:
-        if self._project.requires_spark_3:
-            message = f"sparkc does not support pyspark.ml.{name} with PySpark 3.5, which this project requires."
-            self._add(use, "blocker", "ml", message, self._project.tables.get("pyspark35.classic", "ML_REMEDY"))
         self._relay(use, "ml", self._engine.ask("ml", name), "docs/ml.md lists the classes.")
 
 

@@ -62,6 +62,7 @@ class Jvm:
                 return None
             if part != CALL:
                 name = f"{name}.{part}" if name else self._qualify(part, imports)
+            name = name.removesuffix("$")  # a Scala object
             if name in classes:
                 module, _, member = classes[name].rpartition(".")
                 return self._follow(self._class(f"jvm.{module}", member), chain[i + 1 :], name)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from .jvm import CALL
@@ -25,6 +26,15 @@ DBUTILS = (
     "dbutils exists only on Databricks.",
     "Use Hadoop's FileSystem (docs/jvm.md) for files, and arguments or the environment for widgets and secrets.",
 )
+DBUTILS_PARTS = ("credentials", "fs", "jobs", "library", "notebook", "secrets", "widgets")
+PIPELINES = (
+    "sparkc does not run declarative pipelines, which Databricks calls Delta Live Tables.",
+    "Write each table with a DataFrame writer or a streaming query, or use dbt.",
+)
+# The members of Databricks' module `dlt`. The package of that name on PyPI, a loader, has none of them.
+DLT_MEMBERS = re.compile(
+    r"table|view|read|read_stream|expect\w*|apply_changes\w*|append_flow|create_\w*(table|flow|sink)"
+)
 ML_MODULES = ("classification", "clustering", "evaluation", "feature", "fpm", "recommendation", "regression")
 ML_IN_PYTHON = ("OneVsRest", "Model", "Summary")  # the ends of names
 
@@ -34,6 +44,12 @@ def refusal_of_import(dotted: str) -> tuple[str, str] | None:
     if root not in WRAPPERS or dotted.startswith("awsglue.utils") or (root == "synapse" and ".ml" not in dotted):
         return None
     return f"{root} is a wrapper of JVM code, which sparkc cannot run.", WRAPPERS[root]
+
+
+def is_of_pipelines(names: Sequence[str]) -> bool:
+    """`names` lead from an imported package."""
+    is_dlt = names[0] == "dlt" and len(names) > 1 and bool(DLT_MEMBERS.fullmatch(names[1]))
+    return is_dlt or tuple(names[:2]) == ("pyspark", "pipelines")
 
 
 def _calls_mllib_model(names: Sequence[str], cls: str) -> bool:
@@ -56,7 +72,7 @@ def refusal_of_call(tables: Tables, names: Sequence[str]) -> tuple[str, str] | N
     if not cls or sum(name != CALL for name in names[names.index(cls) :]) > 2:
         return None
     if names[1] == "streaming" and cls == "StreamingContext" and names[-1] in (cls, "getOrCreate"):
-        feature, remedy = tables.get("errors", "JVM_LIBRARIES")["pyspark.streaming"]
+        feature, remedy = tables.get("base.refusals", "JVM_LIBRARIES")["pyspark.streaming"]
         return f"sparkc does not support {feature}.", remedy
     if names[1] == "mllib" and len(names) > 3 and _calls_mllib_model(names, cls):
         replacements = tables.get("mllib.binding", "REPLACEMENTS")

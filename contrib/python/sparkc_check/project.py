@@ -51,7 +51,6 @@ class Project:
         self.jars: set[str] = set()  # the names of those among its files
         self.requires_java = False
         self.uses_dbt_spark = False
-        self.requires_spark_3 = False  # a file allows 3.5, and nothing later
 
     def add(self, place: Place, severity: Severity, rule: str, message: str, remedy: str = "") -> None:
         self.findings.add(Finding(place, severity, rule, message.replace(HOLE, "{...}"), remedy))

@@ -75,6 +75,8 @@ class Rules:
             self._refuse_once(line, "library", *refusal)
         elif dotted.startswith("pyspark.dbutils"):
             self.undefined("dbutils", line)
+        elif libraries.is_of_pipelines(dotted.split(".")):
+            self._refuse_once(line, "pipelines", *libraries.PIPELINES)
 
     def undefined(self, name: str, line: int) -> None:
         if name == "dbutils":
@@ -85,6 +87,14 @@ class Rules:
             self._reported.add(message)
             self._refuse(line, rule, message, remedy)
 
+    def _passed_dbutils(self, chain: Chain, line: int) -> None:
+        """An argument, a member or a function's result may be a substitute, or come from Databricks' SDK."""
+        owner = next((name for name in reversed(chain.names[:-1]) if name != CALL), "")
+        message, remedy = libraries.DBUTILS
+        if "dbutils" in owner.lower() and self._reported.isdisjoint((message, "passed dbutils")):
+            self._reported.add("passed dbutils")
+            self._project.add(self._place(line), "warning", "databricks", f"{message} This seems to use it.", remedy)
+
     def member(self, chain: Chain, line: int) -> Chain:
         """For each new member or call at the end of a chain."""
         if refusal := self._jvm.refusal(chain.names, self._java_imports):
@@ -93,6 +103,10 @@ class Rules:
             )
             return Chain(("?",))
         name = chain.names[-1]
+        if chain.is_import and libraries.is_of_pipelines(chain.names):
+            self._refuse_once(line, "pipelines", *libraries.PIPELINES)
+        elif name in libraries.DBUTILS_PARTS:
+            self._passed_dbutils(chain, line)
         if name in READERS_AND_WRITERS and not (chain.is_import and chain.names[0] in libraries.OTHER_DATAFRAMES):
             return chain._replace(source=Source(READERS_AND_WRITERS[name]))
         return chain

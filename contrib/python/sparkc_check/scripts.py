@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from . import java
-from .project import HOLE, Place, Project
+from . import java, libraries
+from .project import HOLE, Place, Project, Severity
 
 Word = tuple[str, Place]
 LAUNCHER = re.compile(r"(.*/)?(spark[23]?-(submit|sql|shell)|pyspark)")
@@ -21,6 +21,13 @@ PART = re.compile(r"""'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)|([^'"\\]+)""", re.DOTA
 EXPANSION = re.compile(r"\$\{([^{}]*)\}|\$(\w+|[@*])|\$\([^()]*\)|\{\{[^{}]*\}\}")
 SETTINGS = {"--packages": "spark.jars.packages", "--jars": "spark.jars"}
 JVM_OPTIONS = ("--class", "--driver-class-path", "--driver-library-path")
+NO_THRIFT = "sparkc has no server for HiveServer2's protocol.", "Use `sparkc connect`, or `sparkc sql` for scripts."
+# The severity, the rule, the message and the remedy. beeline may be meant for Hive itself.
+OTHER_COMMANDS: dict[str, tuple[Severity, str, str, str]] = {
+    "beeline": ("warning", "submit", *NO_THRIFT),
+    "spark-pipelines": ("blocker", "pipelines", *libraries.PIPELINES),
+    "start-thriftserver.sh": ("blocker", "submit", *NO_THRIFT),
+}
 WORD_MAX = 1 << 16
 
 
@@ -63,6 +70,10 @@ def read_shell(project: Project, text: str, place: Place) -> None:
                 if words[0][0] not in ("echo", "which", "command", "type", "ln", "cp", "chmod"):
                     read_command(project, words[i:])
                 break
+            if (refusal := OTHER_COMMANDS.get(word.rpartition("/")[2])) and all(
+                PREFIX.fullmatch(w) for w, _ in words[:i]
+            ):
+                project.add(words[i][1], *refusal)
 
 
 def _option(project: Project, name: str, value: str, place: Place, runs_jvm: bool) -> None:

@@ -17,9 +17,27 @@ TEMPLATE_MARKS = {"{{": "}}", "{%": "%}", "{#": "#}"}
 HEADER = re.compile(r"\{\{-?\s*config\s*\(")
 
 
+# Strings and comments, which stay; or a field of str.format, of the % operator or of string.Template.
+PLACEHOLDER = re.compile(
+    r"""('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|--[^\n]*|/\*.*?\*/)"""
+    r"|(?<!\$)\{[\w.\[\]]*(?:![rs])?(?::[^{}\n]*)?\}|%\(\w+\)[sd]|%s\b|(?<!\$)\$[A-Za-z_]\w*",
+    re.DOTALL,
+)
+OF_PIPELINE = re.compile(
+    r"(?im)^[ \t]*(CREATE\s+(OR\s+REFRESH\s+)?(TEMPORARY\s+|PRIVATE\s+)?"
+    r"((STREAMING\s+)?LIVE\s+(TABLE|VIEW)|STREAMING\s+TABLE|FLOW)|CREATE\s+OR\s+REFRESH|APPLY\s+CHANGES\s+INTO)\b"
+)
+
+
 class Statement(NamedTuple):
     has_holes: bool
     items: Answer  # each has a "line" from 0, and HOLE in its words and its message
+    is_of_pipeline: bool = False
+
+
+def without_placeholders(text: str) -> str:
+    """Of a file that a program fills in before it runs it."""
+    return PLACEHOLDER.sub(lambda found: found[1] or HOLE, text)
 
 
 def without_templates(text: str) -> str:
@@ -113,5 +131,5 @@ def statements(engine: Engine, text: str) -> Iterator[Statement]:
             items.append({"kind": "error", "class": "", "message": HOLE, "words": [], "line": first})
         for item in items:
             item["line"] += line
-        yield Statement(HOLE in own, items)
+        yield Statement(HOLE in own, items, bool(OF_PIPELINE.search(own)))
         start, line = end["at"], line + own.count("\n")

@@ -15,8 +15,9 @@ class Tables:
         self._values: dict[tuple[str, str], Any] = {}
 
     def source(self, module: str) -> str:
-        """`module` is below sparkc, as in jvm.classes. Empty if there is none."""
-        return self._sources.get(f"sparkc/{module.replace('.', '/')}.py", "")
+        """`module` is below sparkc, as in jvm.classes, or in sparkc_shared. Empty if there is none."""
+        path = f"{module.replace('.', '/')}.py"
+        return self._sources.get(f"sparkc/{path}") or self._sources.get(path, "")
 
     def tree(self, module: str) -> ast.Module:
         if module not in self._trees:
@@ -44,8 +45,11 @@ class Tables:
     def origin(self, module: str, name: str) -> str:
         """The module of sparkc from which `module` imports the name."""
         for node in ast.walk(self.tree(module)):
-            if isinstance(node, ast.ImportFrom) and node.level and any(a.name == name for a in node.names):
-                return ".".join(filter(None, [*module.split(".")[: -node.level], node.module]))
+            if isinstance(node, ast.ImportFrom) and any(a.name == name for a in node.names):
+                if node.level:
+                    return ".".join(filter(None, [*module.split(".")[: -node.level], node.module]))
+                if node.module and node.module.startswith("sparkc."):
+                    return node.module.removeprefix("sparkc.")
         raise LookupError(f"sparkc.{module} has no {name}")
 
     def evaluate(self, module: str, node: ast.expr) -> Any:
@@ -65,10 +69,8 @@ class Tables:
     @functools.cached_property
     def refused_methods(self) -> dict[str, tuple[str, str]]:
         """The class and the remedy of each method of PySpark that always fails."""
-        hadoop = self.get("errors", "HADOOP_REMEDY")
-        found = dict.fromkeys(self.get("context", "HADOOP_METHODS"), ("SparkContext", hadoop))
-        profiler = self.get("context", "PROFILER_REMEDY")
-        found.update(dict.fromkeys(self.get("context", "PROFILER_METHODS"), ("SparkContext", profiler)))
+        hadoop = self.get("base.refusals", "HADOOP_REMEDY")
+        found = dict.fromkeys(self.get("rdd.members", "HADOOP_METHODS"), ("SparkContext", hadoop))
         found.update({name: ("RDD", remedy) for name, remedy in self.get("rdd.context", "REFUSED").items()})
         for path, text in self._sources.items():
             if path.startswith("sparkc/"):
@@ -77,7 +79,7 @@ class Tables:
         return found
 
     def jvm_remedy(self, name: str) -> str:
-        """That module is the one that imports nothing, so it can run."""
+        """That module is the one that imports nothing of sparkc or PySpark, so it can run."""
         members: dict[str, Any] = {}
         exec(compile(self.tree("jvm.classes"), "sparkc/jvm/classes.py", "exec"), members)
         return str(members["remedy_for"](name))

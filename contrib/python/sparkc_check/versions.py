@@ -15,6 +15,7 @@ REQUIREMENT = re.compile(
     (?P<clauses> (?: [ ]*(?:[<>=!~^]{1,3}[ ]*|(?<=["']))\d[\w.*]*[ ]*,? ){1,8} )"""
 )
 CLAUSE = re.compile(r"([<>=!~^]*) *(\d{1,4})(?:\.(\d{1,4}))?(?:\.(\d{1,4}))?")
+RELEASES_MODULE = "sparkc_shared.releases"
 RELEASES = [(major, minor) for major in range(1, 10) for minor in range(10)]
 
 
@@ -38,12 +39,11 @@ class Pin(NamedTuple):
 
 def _judge(project: Project, pins: list[Pin]) -> None:
     """All findings about a pinned version belong here. The pins are those of one file."""
-    oldest, newest = project.tables.get("hook", "OLDEST"), project.tables.get("hook", "NEWEST")
+    oldest, newest = (project.tables.get(RELEASES_MODULE, name) for name in ("OLDEST", "NEWEST"))
     supported = "sparkc supports PySpark {}.{} to {}.{}".format(*oldest, *newest)
     # Pins that exclude each other are for different environments, as in a matrix of tests.
     shared = [release for release in RELEASES if all(release in pin.allowed for pin in pins)]
     has_alternative = not shared and any(max(pin.allowed) >= oldest for pin in pins)
-    project.requires_spark_3 |= bool(pins and shared) and oldest <= max(shared) < (4, 0)
     for place, text, allowed in pins:
         if max(allowed) < oldest and has_alternative:
             project.add(

@@ -43,7 +43,7 @@ def _open_remote(reference: str, has_codec: bool) -> Iterator[IO[bytes]]:
         yield codec(file) if codec else file
 
 
-def _open(path: str, mode: str, has_codec: bool = True) -> contextlib.AbstractContextManager[IO[bytes]]:
+def open_file(path: str, mode: str, has_codec: bool = True) -> contextlib.AbstractContextManager[IO[bytes]]:
     if is_reference(path):
         return _open_remote(path, has_codec)
     try:
@@ -77,7 +77,7 @@ def _next_line(file: IO[bytes], offset: int) -> int:
 
 
 def _blocks_of_lines(path: str, start: int, end: int) -> Iterator[list[str]]:
-    with _open(path, "rb") as file:
+    with open_file(path, "rb") as file:
         stream = file
         if os.path.splitext(path)[1] not in CODECS:
             first, last = _next_line(file, start) if start else 0, _next_line(file, end)
@@ -118,7 +118,7 @@ def read_delimited(delimiter: bytes, use_unicode: bool, split: Split) -> Iterato
     """As read_lines, for records that end with `delimiter`."""
     path, start, end = split
     is_whole = os.path.splitext(path)[1] in CODECS
-    with _open(path, "rb") as file:
+    with open_file(path, "rb") as file:
         offset = file.seek(_before_delimiters(file, start, delimiter)) if start else 0
         for record in _pieces(file, delimiter):
             if offset > start or not start:
@@ -130,13 +130,13 @@ def read_delimited(delimiter: bytes, use_unicode: bool, split: Split) -> Iterato
 
 
 def read_whole_text(use_unicode: bool, split: Split) -> list[tuple[Any, Any]]:
-    with _open(split[0], "rb") as file:
+    with open_file(split[0], "rb") as file:
         name, text = name_of(split[0]), file.read().decode(errors="replace")
     return [(name, text) if use_unicode else (os.fsencode(name), text.encode())]
 
 
 def read_whole_binary(split: Split) -> list[tuple[str, bytes]]:
-    with _open(split[0], "rb", has_codec=False) as file:
+    with open_file(split[0], "rb", has_codec=False) as file:
         return [(name_of(split[0]), file.read())]
 
 
@@ -144,7 +144,7 @@ def read_records(length: int, split: Split) -> Iterator[bytes]:
     path, start, end = split
     if (end - start) % length:
         raise ValueError(f"The size of {name_of(path)} is not a multiple of the record length, {length}.")
-    with _open(path, "rb", has_codec=False) as file:
+    with open_file(path, "rb", has_codec=False) as file:
         file.seek(start)
         for _ in range(start, end, length):
             yield read_exactly(file, length)
@@ -158,7 +158,7 @@ def _expect(stream: IO[bytes], expected: bytes, path: str) -> None:
 def read_pickles(loads: Callable[[bytes], Any], split: Split) -> Iterator[Any]:
     """A split has the records that begin in it."""
     path, start, end = split
-    with _open(path, "rb", has_codec=False) as file:
+    with open_file(path, "rb", has_codec=False) as file:
         _expect(file, SEQUENCE_HEADER, path)
         read_exactly(file, SYNC_BYTES)
         while (offset := file.tell()) < end:
@@ -176,7 +176,7 @@ def read_pickles(loads: Callable[[bytes], Any], split: Split) -> Iterator[Any]:
 
 def load(index: int, chunks: Chunks, directory: str) -> Chunks:
     """A partition of a checkpoint."""
-    with _open(os.path.join(directory, f"part-{index:05}"), "rb", has_codec=False) as file:
+    with open_file(os.path.join(directory, f"part-{index:05}"), "rb", has_codec=False) as file:
         yield from iter(lambda: file.read(CHUNK_BYTES), b"")
 
 
@@ -202,7 +202,12 @@ def _as_lines(chunks: Chunks) -> Chunks:
         yield b"\n".join(lines) + b"\n"
 
 
-FORMATS: dict[str, Callable[[Chunks], Chunks]] = {"text": _as_lines, "pickle": _as_pickle_file, "frames": iter}
+FORMATS: dict[str, Callable[[Chunks], Chunks]] = {
+    "text": _as_lines,
+    "pickle": _as_pickle_file,
+    "frames": iter,
+    "bytes": lambda chunks: read_frames(open_chunks(chunks)),
+}
 
 
 def _compressed(chunks: Chunks, extension: str) -> Chunks:
@@ -227,7 +232,7 @@ def save(index: int, chunks: Chunks, directory: str, file_format: str, extension
     if is_reference(directory):
         yield f"{name} {_save_remote(index, FORMATS[file_format](chunks), directory, name).hex()}".encode()
         return
-    with _open(os.path.join(directory, name), "wb") as file:
+    with open_file(os.path.join(directory, name), "wb") as file:
         for chunk in FORMATS[file_format](chunks):
             file.write(chunk)
     yield name.encode()

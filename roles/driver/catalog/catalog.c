@@ -1,5 +1,6 @@
 #include "functions.h"
 #include "information.h"
+#include "path_options.h"
 
 #include <pthread.h>
 
@@ -378,8 +379,11 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
     const struct sc_str *parts = what->parts + (3 - SC_MIN(what->n_parts, 3u));
     const struct sc_table *t;
     *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
-    if (what->is_path && sc_is_table_format(parts[0]))
-        return files_fact(s, a, &(struct sc_table){.format = parts[0], .path = parts[1], .external = true}, ret);
+    if (what->is_path && sc_is_table_format(parts[0])) {
+        struct sc_table at_path = {.format = parts[0], .path = parts[1], .external = true};
+        SC_TRY(sc_path_options_add(a, s->path_options, parts[1], &at_path));
+        return files_fact(s, a, &at_path, ret);
+    }
     if (what->is_path) {
         if (what->n_parts != 2 || !sc_format_find(parts[0])) return NULL;
         if (!parts[1].n) return SC_ERR(EMPTY_LOCATION, {"location", "``"});

@@ -199,6 +199,7 @@ struct sc_borrowed_views {
 
 struct sc_scope {
     const struct sc_table_set *temporary;
+    const struct sc_table_set *path_options; /* may be NULL; path_options.h */
     struct sc_borrowed_views borrowed; /* only with `temporary` */
     struct sc_str schema;            /* the current one */
     struct sc_str path;              /* where names without a schema are looked up: sc_path_next. Empty: in the current one */

@@ -120,7 +120,8 @@ static struct sc_error *source(struct request *r) {
 static struct sc_error *setting(struct request *r) {
     SC_TRY(sc_conf_set(&r->checker->settings, r->args[0], r->args[1], "the project"));
     sc_conf_warn_ignored(&r->warner, r->args[0], r->args[1]);
-    if (sc_conf_only_enables_built_in(r->args[0], r->args[1])) {
+    const bool names_jars = sc_str_eqc(r->args[0], "spark.jars") || sc_str_eqc(r->args[0], "spark.jars.packages");
+    if (names_jars && !sc_conf_missing_library(r->args[0], r->args[1]).n) {
         open_item(r->out, "built_in");
         sc_json_close(r->out, '}');
     }

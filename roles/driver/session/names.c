@@ -1,3 +1,4 @@
+#include "roles/driver/catalog/path_options.h"
 #include "roles/common/plan/table_formats.h"
 #include "loans.h"
 #include "roles/common/value/string/regex.h"
@@ -68,18 +69,19 @@ struct sc_error *sc_run_names(struct sc_run *x, const struct sc_ast_statement **
     return NULL;
 }
 
-static struct sc_error *table_at_path(struct sc_arena *a, struct sc_str format, struct sc_str path, const struct sc_table **ret) {
+static struct sc_error *table_at_path(struct sc_run *x, struct sc_str format, struct sc_str path, const struct sc_table **ret) {
+    struct sc_arena *a = x->a;
     struct sc_table *t = SC_NEW(a, struct sc_table);
     SC_TRY_ALLOC(*ret = t);
     *t = (struct sc_table){.external = true, .schema = format, .name = path, .format = format, .n_options = 1};
     SC_TRY_ALLOC(t->options = SC_NEW(a, struct sc_option));
     *t->options = (struct sc_option){SC_STR("path"), path};
-    return NULL;
+    return sc_path_options_add(a, &x->s->path_options, path, t);
 }
 
 struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret) {
     if (sc_names_table_path(n->parts, n->n))
-        return table_at_path(x->a, n->parts[n->n - 2], n->parts[n->n - 1], ret);
+        return table_at_path(x, n->parts[n->n - 2], n->parts[n->n - 1], ret);
     SC_TRY(sc_run_lookup(x, &x->scope, n->parts, n->n, ret));
     return *ret ? sc_run_borrow(x, SC_ACCESS_READ, ret) : sc_run_not_found(x, n);
 }

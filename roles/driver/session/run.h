@@ -34,6 +34,7 @@ struct sc_session {
     struct sc_conf base; /* what the session found out itself: the system's time zone */
     struct sc_conf conf; /* SET */
     struct sc_table_set temporary;
+    struct sc_table_set path_options; /* catalog/path_options.h */
     struct sc_borrowed_views borrowed;
     struct sc_function_set functions; /* temporary ones */
     struct sc_str schema; /* current, or a marked namespace (plan/table_names.h); malloc'ed */

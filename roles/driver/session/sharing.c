@@ -62,6 +62,8 @@ struct sc_error *sc_session_copy_state(const struct sc_session *from, struct sc_
         SC_TRY_ALLOC(to->path = strdup(from->path));
     for (uint32_t i = 0; i < from->temporary.n; i++)
         SC_TRY(sc_table_set_put(&to->temporary, from->temporary.v[i], true, false));
+    for (uint32_t i = 0; i < from->path_options.n; i++)
+        SC_TRY(sc_table_set_put(&to->path_options, from->path_options.v[i], true, false));
     for (uint32_t i = 0; i < from->functions.n; i++)
         SC_TRY(sc_function_set_put(&to->functions, &from->functions.v[i]->routine, true));
     for (uint32_t i = 0; i < from->python_sources.n; i++)

@@ -60,6 +60,7 @@ struct sc_output {
     const struct sc_table *table;   /* the target as the statement saw it; without a name for a directory */
     bool creates;                   /* it is put into the catalog with its rows */
     bool supersedes;                /* with `creates`: it takes the place of what has its name */
+    bool drops_table_format;        /* with `supersedes`: that is a managed table with a log, in the same directory */
     bool needs_file;                /* one is written even without rows, so that readers find the columns */
     bool if_not_exists;             /* of that table, or else of the partition `under`: nothing happens if it exists */
     bool is_static;                 /* `under` names one whole partition, which exists afterwards even without rows */

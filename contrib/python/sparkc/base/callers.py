@@ -23,6 +23,9 @@ if not versions.IS_SPARK_3:  # delta-spark 3 only calls the JVM
     CONNECT_PACKAGES.add("delta")
 CONNECT_PACKAGES.update(os.environ.get("SPARKC_CONNECT_PACKAGES", "").replace(",", " ").split())
 
+# Parts of PySpark that are told what a program is. The ML of 3.5 calls the stand-ins in sparkc/ml.
+CLASSIC_MODULES = ("pyspark.testing", *(["pyspark.ml."] if versions.IS_SPARK_3 else []))
+
 # Functions of PySpark that programs use beside `_jvm`.
 JVM_HELPERS = {
     "get_active_spark_context",
@@ -40,7 +43,7 @@ def connect_caller() -> str:
     """The module that has called this function's caller if it is in CONNECT_PACKAGES, or else ""."""
     frame = sys._getframe(1).f_back
     module = str(frame.f_globals.get("__name__")) if frame else ""
-    return module if module.partition(".")[0] in CONNECT_PACKAGES else ""
+    return module if module.partition(".")[0] in CONNECT_PACKAGES and not module.startswith(CLASSIC_MODULES) else ""
 
 
 class JvmMember:

@@ -36,3 +36,29 @@ class Loader:
         self.loader.exec_module(module)
         for bind in _waiting[self.spec.name]:
             bind(module)
+
+
+class Revival:
+    """Gives a module that is imported anew, after its removal from sys.modules, in place of a new one."""
+
+    def __init__(self, module: ModuleType) -> None:
+        self._module, self._spec = module, module.__spec__
+
+    @staticmethod
+    def find(name: str, root: ModuleType) -> ModuleSpec | None:
+        """`root` is the package as it was first imported. Nothing is revived below a substitute."""
+        parent, module = None, root
+        for part in name.split(".")[1:]:
+            member = vars(module).get(part)
+            if not isinstance(member, ModuleType) or not member.__name__.startswith(f"{root.__name__}."):
+                return None
+            parent, module = module, member
+        if parent and sys.modules.get(name.rpartition(".")[0]) is not parent:
+            return None
+        return ModuleSpec(name, Revival(module))  # type: ignore[arg-type]
+
+    def create_module(self, spec: ModuleSpec) -> ModuleType:
+        return self._module
+
+    def exec_module(self, module: ModuleType) -> None:
+        module.__spec__ = self._spec

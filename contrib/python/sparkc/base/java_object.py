@@ -19,9 +19,15 @@ class JavaObject:
             raise AttributeError(name)
         raise no_jvm(f"{self._java_name}.{name}", self._remedy)
 
+    def _java_classes(self) -> set[str]:
+        """Those that it is an instance of."""
+        return {self._java_name, *(vars(cls).get("_java_name", "") for cls in type(self).__mro__)}
+
     def getClass(self) -> Any:
         name = self._java_name
-        return types.SimpleNamespace(getName=lambda: name, getSimpleName=lambda: name.rpartition(".")[2])
+        return types.SimpleNamespace(
+            getName=lambda: name, getSimpleName=lambda: name.rpartition(".")[2], toString=lambda: f"class {name}"
+        )
 
     def toString(self) -> str:
         return f"{self._java_name}@{id(self):x}"

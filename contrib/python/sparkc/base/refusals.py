@@ -5,7 +5,7 @@ from __future__ import annotations
 import pyspark.errors
 import sparkc_shared.versions  # noqa: F401  (it gives the errors of 3.5 their keywords)
 
-HADOOP_REMEDY = "RDDs have text, binary and pickle files; use DataFrames for other formats."
+HADOOP_REMEDY = "RDDs have text, binary, pickle and sequence files; use DataFrames for other formats."
 # Parts of PySpark that consist of calls to the JVM.
 JVM_LIBRARIES = {
     "pyspark.mllib": ("the models and generators of pyspark.mllib", "Use pyspark.ml, which works on DataFrames."),

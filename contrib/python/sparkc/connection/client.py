@@ -255,8 +255,9 @@ class Client(stock.SparkConnectClient):  # type: ignore[misc, name-defined]
     # ---- kept plans ----
 
     def share_releases(self, other: Client) -> None:
-        """Any session can release a plan, so `other` does so for those that outlast this client."""
+        """Any session can release a plan or a model, so `other` does so for those that outlast this client."""
         self._collected, self._unreleased = other._collected, other._unreleased
+        self._collected_models = other._collected_models
 
     def release_later(self, relation_id: str, weight: int) -> None:
         """Safe inside the garbage collector: it takes no lock and makes no call."""

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import grpc
-from pyspark.errors import PySparkRuntimeError, PythonException
+from pyspark.errors import PySparkException, PySparkRuntimeError, PythonException
 from pyspark.sql.connect import client
 from pyspark.sql.connect.client import core
 from pyspark.sql.connect.dataframe import DataFrame
@@ -20,6 +20,7 @@ from pyspark.sql.connect.plan import CachedRemoteRelation
 from . import protocol35 as protocol
 
 SERVICE = "/spark.connect.SparkConnectService/"
+DETAILS_TIMEOUT_S = 30
 
 
 # Observations by the ID of their plans, until they have their metrics.
@@ -87,7 +88,24 @@ class SparkConnectClient(client.SparkConnectClient):  # type: ignore[misc]
     def _handle_error(self, error: Exception) -> None:
         if isinstance(error, grpc.RpcError) and self.is_closed:
             raise PySparkRuntimeError(error_class="NO_ACTIVE_SESSION", message_parameters={}) from None
-        super()._handle_error(error)
+        try:
+            super()._handle_error(error)
+        except PySparkException as converted:
+            self._complete_message(converted)
+            raise
+
+    def _complete_message(self, error: Any) -> None:
+        """A status has room for only the beginning, and a Python traceback has its cause at the end."""
+        shortened, error_id = vars(error).pop("_shortened", ("", None))
+        if not error_id:
+            return
+        request = protocol.ErrorRequest(
+            session_id=self._session_id, user_context={"user_id": self._user_id}, error_id=error_id
+        )
+        fetch = self._channel.unary_unary(f"{SERVICE}FetchErrorDetails", _serialize, protocol.ErrorDetails.FromString)
+        with contextlib.suppress(grpc.RpcError):  # the beginning is better than another error
+            for details in fetch(request, metadata=self._builder.metadata(), timeout=DETAILS_TIMEOUT_S).errors[:1]:
+                error.message = error.message.replace(shortened, details.message)
 
     def _answer(self, command: Any, field: str) -> Any:
         request = self._execute_plan_request_with_metadata()
@@ -99,7 +117,10 @@ class SparkConnectClient(client.SparkConnectClient):  # type: ignore[misc]
         return next(getattr(response, field) for response in responses if response.HasField(field))
 
     def execute_command(self, command: Any, observations: Any = None) -> Any:
-        if command.WhichOneof("command_type") != "checkpoint_command":
+        kind = command.WhichOneof("command_type")
+        if kind == "ml_command":
+            return None, {"ml_command_result": self._answer(command, "ml_command_result")}
+        if kind != "checkpoint_command":
             return super().execute_command(command)
         relation_id = self._answer(command, "checkpoint_command_result").relation.relation_id
         return None, {
@@ -119,6 +140,8 @@ def convert_exception(stock: Any, info: Any, message: str) -> Any:
         error.message = message
     error.error_class, error._sql_state = facts.get("errorClass") or None, facts.get("sqlState") or None
     error.message_parameters = json.loads(facts.get("messageParameters", "{}"))
+    if message.endswith("..."):
+        error._shortened = message, facts.get("errorId")
     return error
 
 

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from typing import Any
+
 # The Java name, and the module of this package with the class in it.
 CLASSES = {
     "java.io.BufferedInputStream": "streams.InputStream",
@@ -41,12 +44,17 @@ CLASSES = {
     "java.util.stream.Collectors": "readers.Collectors",
     "org.apache.commons.io.IOUtils": "readers.IOUtils",
     "org.apache.hadoop.conf.Configuration": "hadoop.configuration.Configuration",
+    "org.apache.hadoop.fs.ChecksumFileSystem": "hadoop.file_system.FileSystem",
     "org.apache.hadoop.fs.FileStatus": "hadoop.status.FileStatus",
     "org.apache.hadoop.fs.FileSystem": "hadoop.file_system.FileSystem",
     "org.apache.hadoop.fs.FileUtil": "hadoop.tools.FileUtil",
     "org.apache.hadoop.fs.GlobFilter": "hadoop.globs.GlobFilter",
+    "org.apache.hadoop.fs.LocalFileSystem": "hadoop.file_system.FileSystem",
     "org.apache.hadoop.fs.Path": "hadoop.path.Path",
+    "org.apache.hadoop.fs.RawLocalFileSystem": "hadoop.file_system.FileSystem",
     "org.apache.hadoop.fs.permission.FsPermission": "hadoop.status.FsPermission",
+    "org.apache.hadoop.fs.s3a.S3AFileSystem": "hadoop.file_system.FileSystem",
+    "org.apache.hadoop.hdfs.DistributedFileSystem": "hadoop.file_system.FileSystem",
     "org.apache.hadoop.io.IOUtils": "hadoop.tools.IOUtils",
     "org.apache.hadoop.security.UserGroupInformation": "hadoop.tools.UserGroupInformation",
     "org.apache.hadoop.util.VersionInfo": "hadoop.tools.VersionInfo",
@@ -59,13 +67,19 @@ CLASSES = {
     "org.apache.spark.api.python.PythonUtils": "functions.PythonUtils",
     "org.apache.spark.sql.SparkSession": "spark_session.SparkSession",
     "org.apache.spark.sql.api.python.PythonSQLUtils": "dataset.PythonSQLUtils",
+    "org.apache.spark.sql.catalyst.analysis.AnsiTypeCoercion": "catalyst.AnsiTypeCoercion",
+    "org.apache.spark.sql.catalyst.analysis.TypeCoercion": "catalyst.TypeCoercion",
     "org.apache.spark.sql.execution.ExplainMode": "dataset.ExplainMode",
     "org.apache.spark.sql.functions": "functions.functions",
     "org.apache.spark.sql.internal.SQLConf": "spark_session.SQLConf",
     "org.apache.spark.sql.types.DataType": "data_types.DataType",
     "org.apache.spark.sql.types.StructType": "data_types.DataType",
     "org.slf4j.LoggerFactory": "log4j.LoggerFactory",
+    "py4j.reflection.TypeUtil": "utilities.TypeUtil",
+    "scala.io.Source": "readers.Source",
 }
+# By the beginning of the name: what finds the implementation of a class that is not listed above, or returns None.
+FINDERS: dict[str, Callable[[str], Any]] = {}
 # Those of py4j and of PySpark's launch_gateway.
 DEFAULT_IMPORTS = (
     "java.lang.*",

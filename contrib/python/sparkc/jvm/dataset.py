@@ -37,7 +37,9 @@ class Dataset(Wrapper):
         return SparkSession(self._python.sparkSession)
 
     def rdd(self) -> RDD:
-        return RDD(self._python.rdd)
+        return RDD(self._python)
+
+    toJavaRDD = javaRDD = rdd
 
     def toDF(self) -> Dataset:
         return self
@@ -52,9 +54,33 @@ class Dataset(Wrapper):
 
 
 class RDD(Wrapper):
+    """Of a DataFrame's rows."""
+
     _java_name = "org.apache.spark.rdd.RDD"
     _remedy = "Use df.rdd."
-    _same = names("count getNumPartitions id isEmpty")
+    _same = names("count isEmpty")
+
+    def getNumPartitions(self) -> int:
+        return int(self._python.rdd.getNumPartitions())
+
+    def id(self) -> int:
+        return int(self._python.rdd.id())
+
+    def rdd(self) -> RDD:
+        return self
+
+    toJavaRDD = rdd
+
+    def cache(self) -> RDD:
+        """The DataFrame that is made of it keeps its rows in any case."""
+        return self
+
+    def _to_dataframe(self, session: Any, schema: Any) -> Any:
+        from sparkc.sql.dataframe import as_rdd
+
+        if schema == self._python.schema and session is self._python._session:
+            return as_rdd(self._python).toDF(*schema.names)  # whose columns are new ones
+        return session.createDataFrame(self._python.rdd, schema)
 
 
 class Statistics(JavaObject):

@@ -1,4 +1,4 @@
-"""The readers and writers of java.io, and commons-io's IOUtils."""
+"""The readers and writers of java.io, scala.io.Source, and commons-io's IOUtils."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from sparkc.base.java_object import JavaObject
 
 from .containers import ArrayList, Iterator
 from .exceptions import throws_io
-from .streams import ByteArrayInputStream, InputStream, OutputStream, span
+from .scala import Seq
+from .streams import ByteArrayInputStream, FileInputStream, InputStream, OutputStream, span
 from .text import Charset, codec_of
 from .values import text_of
 
@@ -92,6 +93,31 @@ class Reader(JavaObject):
     def close(self) -> None:
         self._text, self._at = "", 0
         self._stream.close()
+
+
+class Source(JavaObject):
+    _java_name = "scala.io.BufferedSource"
+    _remedy = "Use mkString() or getLines()."
+
+    def __init__(self, stream: InputStream, charset: str | None = None) -> None:
+        self._reader = Reader(stream, charset)
+
+    @staticmethod
+    def fromInputStream(stream: InputStream, charset: str | None = None) -> Source:
+        return Source(stream, charset)
+
+    @staticmethod
+    def fromFile(path: Any, charset: str | None = None) -> Source:
+        return Source(FileInputStream(path), charset)
+
+    def mkString(self, separator: str = "") -> str:
+        return separator.join(self._reader._rest())
+
+    def getLines(self) -> Seq:
+        return Seq(self._reader.lines())
+
+    def close(self) -> None:
+        self._reader.close()
 
 
 class Writer(JavaObject):

@@ -9,7 +9,7 @@ from pyspark import sql
 from sparkc.sql.spelling import quoted
 
 from .data_types import DataType
-from .dataset import Dataset, Plan, QueryExecution
+from .dataset import RDD, Dataset, Plan, QueryExecution
 from .hadoop.configuration import Configuration, HadoopConfiguration
 from .parser import Parser
 from .scala import Option
@@ -159,6 +159,9 @@ class SparkSession(Wrapper):
     def sql(self, text: str) -> Dataset:
         return Dataset(self._python.sql(text))
 
+    def createDataFrame(self, rows: RDD, schema: DataType) -> Dataset:
+        return Dataset(rows._to_dataframe(self._python, schema._python))
+
     def table(self, name: str) -> Dataset:
         return Dataset(self._python.table(name))
 
@@ -167,6 +170,9 @@ class SparkSession(Wrapper):
 
     def cloneSession(self) -> SparkSession:
         return SparkSession(self._python.cloneSession())
+
+    def cleanupPythonWorkerLogs(self) -> None:
+        """PySpark's test classes call it. The engine keeps no such logs."""
 
     def catalog(self) -> Catalog:
         return Catalog(self._python.catalog)

@@ -1,4 +1,4 @@
-"""UUID, TimeZone, Runtime and Thread."""
+"""UUID, TimeZone, Runtime, Thread and py4j's TypeUtil."""
 
 from __future__ import annotations
 
@@ -92,3 +92,11 @@ class Thread(JavaObject):
     @staticmethod
     def sleep(milliseconds: int) -> None:
         time.sleep(milliseconds / 1000)
+
+
+class TypeUtil(JavaObject):
+    """What py4j's `is_instance_of` asks."""
+
+    @staticmethod
+    def isInstanceOf(java_class: str, value: object) -> bool:
+        return isinstance(value, JavaObject) and java_class in value._java_classes()

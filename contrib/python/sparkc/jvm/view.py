@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import importlib
 import re
+import sys
 from typing import Any
 
 from sparkc.base.java_object import JavaObject
 from sparkc.base.refusals import no_jvm
 from sparkc.state.application import Application
 
-from .classes import CLASSES, DEFAULT_IMPORTS, remedy_for
+from .classes import CLASSES, DEFAULT_IMPORTS, FINDERS, remedy_for
 
 ZEROS = {"boolean": False, "byte": 0, "short": 0, "int": 0, "long": 0, "float": 0.0, "double": 0.0, "char": "\0"}
 
@@ -18,10 +19,13 @@ ZEROS = {"boolean": False, "byte": 0, "short": 0, "int": 0, "long": 0, "float": 
 class JavaClass:
     """Constructs, and has the static members."""
 
-    def __init__(self, name: str) -> None:
-        module, _, member = CLASSES[name].rpartition(".")
-        self._fqn = name
-        self._implementation = getattr(importlib.import_module(f".{module}", __package__), member)
+    def __init__(self, name: str, implementation: Any) -> None:
+        self._fqn, self._implementation = name, implementation
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> Any:
+        """py4j's functions accept only their own class, and a program may import them before PySpark."""
+        return getattr(sys.modules.get("py4j.java_gateway"), "JavaClass", JavaClass)
 
     def __call__(self, *arguments: Any) -> Any:
         return self._implementation(*arguments)
@@ -29,6 +33,8 @@ class JavaClass:
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
+        if name == "MODULE$":  # the instance of a Scala object
+            return self
         if not hasattr(self._implementation, name):
             raise no_jvm(f"{self._fqn}.{name}", getattr(self._implementation, "_remedy", "") or remedy_for(self._fqn))
         return getattr(self._implementation, name)
@@ -47,10 +53,17 @@ class JavaPackage:
         return _find(f"{self._fqn}.{name}")
 
 
+def _implementation(name: str) -> Any:
+    if name in CLASSES:
+        module, _, member = CLASSES[name].rpartition(".")
+        return getattr(importlib.import_module(f".{module}", __package__), member)
+    return next((find(name) for prefix, find in FINDERS.items() if name.startswith(prefix)), None)
+
+
 def _find(name: str) -> JavaClass | JavaPackage:
     """By Java's convention, a name with a capital is that of a class."""
-    if name in CLASSES:
-        return JavaClass(name)
+    if (implementation := _implementation(name.removesuffix("$"))) is not None:
+        return JavaClass(name, implementation)
     if any(part[:1].isupper() for part in name.split(".")):
         raise no_jvm(name, remedy_for(name))
     return JavaPackage(name)
@@ -95,6 +108,9 @@ class Gateway(JavaObject):
     def __init__(self, application: Application) -> None:
         self._application = application
         self.jvm = View(application)
+
+    def detach(self, java_object: object) -> None:
+        """Python's collector frees it."""
 
     def new_jvm_view(self, name: str = "custom jvm") -> View:
         return View(self._application)

@@ -22,6 +22,9 @@ class Wrapper(JavaObject):
     def equals(self, other: object) -> bool:
         return isinstance(other, type(self)) and self._python == other._python
 
+    def toString(self) -> str:
+        return f"{self._java_name}@{id(self._python):x}"
+
     def hashCode(self) -> int:
         return hash(self._python) & 0x7FFFFFFF
 

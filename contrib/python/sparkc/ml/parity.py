@@ -8,6 +8,7 @@ from typing import Any
 
 from pyspark.ml import Pipeline, PipelineModel, tuning, util
 from pyspark.ml.wrapper import JavaWrapper
+from sparkc_shared import versions
 
 from sparkc.base.refusals import unsupported
 
@@ -69,7 +70,8 @@ def with_jvm_names(stock: Any) -> Any:
         metadata["paramMap"].pop("language", None)
         for param_map in metadata["paramMap"].get("estimatorParamMaps", []):
             for param in param_map:  # the JVM writes these members as JSON in strings
-                param["value"] = param["value"] if param["isJson"] else json.dumps(param["value"])
+                is_encoded = param["isJson"] and not versions.IS_SPARK_3
+                param["value"] = param["value"] if is_encoded else json.dumps(param["value"])
                 param["isJson"] = json.dumps(param["isJson"])
         return json.dumps(metadata, separators=(",", ":"))
 

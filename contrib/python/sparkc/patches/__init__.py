@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import importlib
+import sys
 from types import ModuleType
 
 from sparkc.base.imports import after_import
@@ -21,6 +22,10 @@ def install() -> None:
         pyspark35.install_classic()
     after_import("sparkc.sql.session", _install_connect)  # before the classic session learns of Connect's members
     classic.install()
+    if hasattr(sys, "ps1"):  # Python's REPL and IPython set it
+        from . import console
+
+        console.install_tracebacks()
 
 
 def _install_connect(module: ModuleType) -> None:

@@ -41,9 +41,34 @@ def _connect_client() -> None:
         replace(JavaParams, "clear", Params.clear)  # over Connect it does nothing
 
 
+def _stand_ins() -> None:
+    """For 3.5, whose classes only call the JVM."""
+    from pyspark.ml import classification, common, pipeline, tuning, util
+
+    from sparkc.jvm.classes import FINDERS
+    from sparkc.ml import parity
+    from sparkc.ml.pyspark35 import compounds
+
+    def classes() -> Any:
+        """They import the Connect client, which is to load while the server starts."""
+        from sparkc.ml.pyspark35 import classes
+
+        return classes
+
+    FINDERS["org.apache.spark.ml."] = lambda name: classes().find(name)
+    replace_everywhere(("pyspark.ml.",), "_py2java", common._py2java, lambda *args: classes().to_java(*args))
+    replace_everywhere(("pyspark.ml.",), "_java2py", common._java2py, lambda *args: classes().to_python(*args))
+    decorate(util.DefaultParamsWriter, "_get_metadata_to_save", parity.with_jvm_names)
+    decorate(util.DefaultParamsReader, "_parseMetaData", compounds.as_pythons_metadata)
+    replace(pipeline.PipelineSharedReadWrite, "checkStagesForJava", staticmethod(lambda stages: False))
+    replace(tuning._ValidatorSharedReadWrite, "is_java_convertible", staticmethod(lambda instance: False))
+    replace(classification.OneVsRest, "write", lambda self: classification.OneVsRestWriter(self))
+    replace(classification.OneVsRestModel, "write", lambda self: classification.OneVsRestModelWriter(self))
+    replace(classification.OneVsRestModel, "__init__", compounds.initialize_one_vs_rest_model)
+
+
 def install() -> None:
-    if not versions.IS_SPARK_3:
-        _connect_client()
+    _stand_ins() if versions.IS_SPARK_3 else _connect_client()
 
 
 def install_mllib() -> None:

@@ -54,6 +54,7 @@ def _rdd_class() -> None:
     replace(RDD, "context", property(lambda rdd: rdd.ctx.context, doc=RDD.context.__doc__))
     replace_method("collect", lambda rdd: context.collect(rdd))
     replace_method("collectWithJobGroup", context.collect_with_job_group)
+    replace_method("saveAsSequenceFile", context.save_as_sequence_file)
     replace_method("toLocalIterator", context.to_local_iterator)
     replace_method("sumApprox", approximate.total)
     replace_method("meanApprox", approximate.mean)

@@ -38,7 +38,6 @@ REFUSED = {
     "saveAsHadoopFile": HADOOP_REMEDY,
     "saveAsNewAPIHadoopDataset": HADOOP_REMEDY,
     "saveAsNewAPIHadoopFile": HADOOP_REMEDY,
-    "saveAsSequenceFile": HADOOP_REMEDY,
 }
 
 
@@ -159,7 +158,14 @@ class RddContext:
             raise TypeError("storageLevel must be of type pyspark.StorageLevel")
         return level
 
-    def _read(self, name: str, split: Callable[[files.Input], list[list[Split]]], reader: str, *arguments: Any) -> Any:
+    def _read(
+        self,
+        name: str,
+        split: Callable[[files.Input], list[list[Split]]],
+        reader: str,
+        *arguments: Any,
+        module: str = "rdd_files",
+    ) -> Any:
         """The files are listed when the partitions are first needed."""
         serializer, hadoop = CPickleSerializer(), HadoopConfiguration(self.scheduler.application)
         recursive = hadoop.get(files.RECURSIVE) or hadoop.get(files.OLD_RECURSIVE) or ""
@@ -168,7 +174,7 @@ class RddContext:
             self.scheduler, lambda: [_dumps(partition, serializer) for partition in split(source)], is_inline=True
         )
         splits.kind, splits.label = "HadoopRDD", str(name)
-        return RDD(splits, self, serializer).flatMap(in_worker("rdd_files", reader, *arguments)).setName(str(name))
+        return RDD(splits, self, serializer).flatMap(in_worker(module, reader, *arguments)).setName(str(name))
 
     # ---- members of SparkContext ----
 
@@ -191,6 +197,22 @@ class RddContext:
     def pickleFile(self, name: str, minPartitions: int | None = None) -> Any:
         least = minPartitions or self.defaultMinPartitions
         return self._read(name, lambda source: files.split(source, least), "read_pickles", CPickleSerializer().loads)
+
+    def sequenceFile(
+        self,
+        path: str,
+        keyClass: str | None = None,
+        valueClass: str | None = None,
+        keyConverter: str | None = None,
+        valueConverter: str | None = None,
+        minSplits: int | None = None,
+        batchSize: int = 0,
+    ) -> Any:
+        """As in Spark, the file's own classes count, whichever the caller names."""
+        if keyConverter or valueConverter:
+            raise no_jvm(str(keyConverter or valueConverter), "Convert the pairs with map().")
+        least = minSplits or self.defaultMinPartitions
+        return self._read(path, lambda source: files.split_sequences(source, least), "read", module="sequence_files")
 
     def wholeTextFiles(self, path: str, minPartitions: int | None = None, use_unicode: bool = True) -> Any:
         least = minPartitions or self.defaultMinPartitions
@@ -216,6 +238,17 @@ def collect(rdd: Any, partitions: Sequence[int] | None = None) -> list[Any]:
     node = rdd._jrdd
     results = node.scheduler.run(node, range(node.count) if partitions is None else list(partitions))
     return [value for frames in results for value in rdd._jrdd_deserializer.load_stream(io.BytesIO(frames))]
+
+
+def save_as_sequence_file(rdd: Any, path: str, compressionCodecClass: str | None = None) -> None:
+    first = rdd.first()
+    if not isinstance(first, (tuple, list)) or len(first) != 2:
+        raise job_error(
+            "INVALID_PARAMETER_VALUE", f"RDD element of type {type(first).__name__} cannot be used as a pair"
+        )
+    pieces = rdd.mapPartitions(in_worker("sequence_files", "write", first, compressionCodecClass))
+    pieces._bypass_serializer = True
+    pieces._jrdd.save(path, "bytes", "")
 
 
 def collect_with_job_group(rdd: Any, groupId: str, description: str, interruptOnCancel: bool = False) -> list[Any]:

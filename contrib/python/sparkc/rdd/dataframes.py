@@ -17,19 +17,16 @@ from pyspark.sql import types
 from pyspark.sql.connect import functions as F
 from pyspark.sql.connect.plan import LogicalPlan
 from pyspark.sql.connect.types import pyspark_types_to_proto_types
-from sparkc_shared import versions
 
 from sparkc.base.refusals import unsupported
 from sparkc.connection.client import Client
-from sparkc.sql.dataframe import checkpoint
+from sparkc.sql.dataframe import as_rdd
 from sparkc.sql.parity.local_data import inference, renamed
 from sparkc.sql.parity.results import has_bytes, is_by_column
 
-from .jobs import classic_errors, of_rdd
+from .jobs import classic_errors
 from .lineage import Inputs, Node, Scheduler
 from .plans import Branch, Planner, Rows, arranged, in_worker
-
-proto = versions.module("pyspark.sql.connect.proto")
 
 PARTITIONS_MAX = 1024  # of a DataFrame that has not been repartitioned
 ENGINE_PARTITION = "CAST(shiftright(seq, 33) AS INT)"  # of a monotonically_increasing_id
@@ -80,8 +77,7 @@ class DataFrameRows(Node):
     @functools.cached_property
     def _numbered(self) -> Any:
         """No later change of a table reaches it."""
-        df = self._df.select(F.expr("`physical row id`() AS seq"), "*")
-        return checkpoint(df, proto.Command(checkpoint_command={"relation": of_rdd(df), "local": True}))
+        return as_rdd(self._df.select(F.expr("`physical row id`() AS seq"), "*"))
 
     @functools.cached_property
     def _starts(self) -> Sequence[int]:

@@ -141,9 +141,17 @@ def _total(files: list[Split]) -> int:
     return sum(size for _, _, size in files)
 
 
-def split(source: Input, least: int) -> list[list[Split]]:
-    files = _check_codecs(_files(source, refuses_directories=True))
+def _cut_evenly(files: list[Split], least: int) -> list[list[Split]]:
     return _cut(files, max(1, min(_total(files) // max(least, 1), BLOCK_BYTES)))
+
+
+def split(source: Input, least: int) -> list[list[Split]]:
+    return _cut_evenly(_check_codecs(_files(source, refuses_directories=True)), least)
+
+
+def split_sequences(source: Input, least: int) -> list[list[Split]]:
+    """Their names say nothing of their codecs."""
+    return _cut_evenly(_files(source, refuses_directories=True), least)
 
 
 def split_records(source: Input, length: int) -> list[list[Split]]:

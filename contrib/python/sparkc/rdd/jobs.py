@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import collections
 import contextlib
-import copy
 import threading
 import weakref
 from collections.abc import Callable, Iterator, Sequence
@@ -13,6 +12,7 @@ from typing import Any, TypeVar
 from pyspark import StorageLevel
 from pyspark.errors.exceptions.connect import PythonException, SparkConnectException
 
+from sparkc.sql.dataframe import of_rdd
 from sparkc.state.application import JOB_GROUP, Application
 from sparkc.state.broadcast import Command
 
@@ -26,13 +26,6 @@ ATTEMPTS_MAX = 4  # of a job whose local checkpoints are lost again and again
 CHECKPOINT_LOST = "CHECKPOINT_RDD_BLOCK_ID_NOT_FOUND"
 
 T = TypeVar("T")
-
-
-def of_rdd(df: Any) -> Any:
-    """Its relation, marked: clearCache() leaves it if it is cached, and it keeps its lineage in a checkpoint."""
-    relation = copy.deepcopy(df._plan.plan(df._session.client))
-    relation.common.source_info = "sparkc:rdd"
-    return relation
 
 
 class Kept:

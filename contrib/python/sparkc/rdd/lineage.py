@@ -148,12 +148,12 @@ class Node:
         return self
 
     def saveAsTextFile(self, path: str, codec: str | None = None) -> None:
-        self._save(path, "text", files.extension_of(codec))
+        self.save(path, "text", files.extension_of(codec))
 
     def saveAsObjectFile(self, path: str) -> None:
-        self._save(path, "pickle", "")
+        self.save(path, "pickle", "")
 
-    def _save(self, path: str, file_format: str, extension: str) -> None:
+    def save(self, path: str, file_format: str, extension: str) -> None:
         def write(directory: str) -> list[bytes]:
             return self.scheduler.run(Transform(self, ("save", directory, file_format, extension)), range(self.count))
 

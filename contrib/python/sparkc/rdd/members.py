@@ -10,9 +10,10 @@ from sparkc.base.refusals import HADOOP_REMEDY, no_rdds, unsupported
 from sparkc.sql.context import StockContext
 
 METHODS = """
-    binaryFiles binaryRecords emptyRDD parallelize pickleFile range runJob statusTracker textFile union wholeTextFiles
+    binaryFiles binaryRecords emptyRDD parallelize pickleFile range runJob sequenceFile statusTracker textFile union
+    wholeTextFiles
 """.split()
-HADOOP_METHODS = "hadoopFile hadoopRDD newAPIHadoopFile newAPIHadoopRDD sequenceFile".split()
+HADOOP_METHODS = "hadoopFile hadoopRDD newAPIHadoopFile newAPIHadoopRDD".split()
 STOCK_METHODS: dict[str, Any] = {name: getattr(StockContext, name, None) for name in METHODS}
 
 

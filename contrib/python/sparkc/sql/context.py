@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
+import collections
 import functools
 import getpass
 import os
 import re
 import sys
-import types
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 import pyspark
 
-from sparkc.base import accumulators, files, paths
+from sparkc.base import accumulators, call_site, files, paths
 from sparkc.base.refusals import unsupported
 from sparkc.base.storage import may_be_remote
 from sparkc.connection import uploads
@@ -22,7 +22,6 @@ from sparkc.state.application import JOB_GROUP, JOB_TAGS, Application, property_
 from sparkc.state.broadcast import Broadcast
 
 EXECUTOR_ENV = "spark.executorEnv."
-PROFILER_REMEDY = "Use cProfile in the function."
 
 # pyspark-client has no such class.
 StockContext: Any = getattr(pyspark, "SparkContext", object)
@@ -44,6 +43,18 @@ def get_or_start(options: Mapping[str, str]) -> Application:
 def active() -> SparkContext | None:
     application = applications.current()
     return SparkContext.of(application) if application else None
+
+
+class _Environment(collections.UserDict[str, str]):
+    """Of the Python workers, which cannot change any more. Test classes set TZ here."""
+
+    def __init__(self, variables: Mapping[str, str]) -> None:
+        self.data = dict(variables)
+
+    def __setitem__(self, name: str, value: str) -> None:
+        if value != self.data.get(name, os.environ.get(name)):
+            call_site.warn(f"Workers do not see a change of sc.environment. Set {EXECUTOR_ENV}{name} at the start.")
+        self.data[name] = value
 
 
 class _ActiveContext:
@@ -147,12 +158,11 @@ class SparkContext:
     def pythonExec(self) -> str:
         return self._setting("spark.pyspark.python") or os.environ.get("PYSPARK_PYTHON", "python3")
 
-    @property
-    def environment(self) -> Mapping[str, str]:
-        """Of the Python workers, which cannot change any more."""
+    @functools.cached_property
+    def environment(self) -> _Environment:
         settings = self._application.settings.items()
         named = {key.removeprefix(EXECUTOR_ENV): value for key, value in settings if key.startswith(EXECUTOR_ENV)}
-        return types.MappingProxyType({"PYTHONHASHSEED": "0", **named})
+        return _Environment({"PYTHONHASHSEED": "0", **named})
 
     @property
     def version(self) -> str:
@@ -309,10 +319,10 @@ class SparkContext:
     # ---- profilers ----
 
     def dump_profiles(self, *args: object, **kwargs: object) -> None:
-        raise unsupported("SparkContext.dump_profiles", PROFILER_REMEDY)
+        raise unsupported("SparkContext.dump_profiles", "Use cProfile in the function.")
 
     def show_profiles(self, *args: object, **kwargs: object) -> None:
-        raise unsupported("SparkContext.show_profiles", PROFILER_REMEDY)
+        raise unsupported("SparkContext.show_profiles", "Use cProfile in the function.")
 
 
 PublicContext: Any = SparkContext if StockContext is object else StockContext

@@ -15,6 +15,7 @@ from pyspark.errors import PySparkAttributeError
 from pyspark.sql.connect import plan as plans
 from pyspark.sql.connect import proto
 from pyspark.sql.connect.column import Column
+from sparkc_shared import versions
 
 from sparkc.base.refusals import no_jvm
 from sparkc.connection.client import RELEASE_WEIGHT, Client
@@ -128,7 +129,7 @@ def _analyze(plan: Any, client: Client) -> Any:
         return plan
     _thread.saw_outer, _thread.commands = False, frozenset()
     relation = plan.plan(client)
-    kind = relation.WhichOneof("rel_type")
+    kind = relation.WhichOneof("rel_type") or "ml_relation"  # which the protocol of 3.5 does not know
     if kind in ACTIONS:
         return plan
     if _thread.saw_outer or _is_correlated(plan):
@@ -241,6 +242,19 @@ def checkpoint(df: Any, command: Any) -> Any:
     result = properties["checkpoint_command_result"]
     result._session = result._plan._spark_session = df._session
     return result
+
+
+def of_rdd(df: Any) -> Any:
+    """Its relation, marked: clearCache() leaves it if it is cached, and it keeps its lineage in a checkpoint."""
+    relation = copy.deepcopy(df._plan.plan(df._session.client))
+    relation.common.source_info = "sparkc:rdd"
+    return relation
+
+
+def as_rdd(df: Any) -> Any:
+    """Its rows behind a plan that ends there. They are computed once, and again if they are lost."""
+    protocol = versions.module("pyspark.sql.connect.proto")
+    return checkpoint(df, protocol.Command(checkpoint_command={"relation": of_rdd(df), "local": True}))
 
 
 def reliable_checkpoint(self: Any, eager: bool = True) -> Any:

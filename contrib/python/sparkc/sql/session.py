@@ -8,6 +8,7 @@ import html
 from typing import Any
 
 from pyspark.sql import SparkSession as ClassicSession
+from pyspark.sql import SQLContext
 from pyspark.sql.connect.session import SparkSession as ConnectSession
 
 from sparkc.base.refusals import no_jvm
@@ -47,6 +48,7 @@ class SparkSession(ConnectSession):  # type: ignore[misc]
 
     def disconnect(self) -> None:
         ClassicSession._instantiatedSession = ClassicSession._activeSession = None
+        SQLContext._instantiatedContext = None
         self._client.close()
 
     def __del__(self) -> None:

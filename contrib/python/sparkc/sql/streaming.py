@@ -30,6 +30,7 @@ NEXT_BATCH = "sparkc/next-batch"
 IN_CLIENT = "sparkc:client"
 USE_CLONE = "spark.sql.connect.streaming.foreachBatch.useClonedSession"
 FAILURE_BYTES_MAX = 60 << 10  # the server cuts the end off a longer message
+FAILURE_PREFIX = "An exception was raised by the Python Proxy. Return Message: "  # handlers look for py4j's words
 CALLBACKS = {
     "QueryStartedEvent": "onQueryStarted",
     "QueryProgressEvent": "onQueryProgress",
@@ -70,7 +71,7 @@ def _call(function: BatchFunction, session: Any, batch: dict[str, Any]) -> dict[
         function(DataFrame(CachedRemoteRelation(batch["relationId"], session), session), batch["batchId"])
     except BaseException:  # also sys.exit(), which would leave the query waiting
         text = traceback.format_exc().replace("\0", "\\0").encode(errors="backslashreplace")
-        return {"done": batch["batchId"], "failure": text[-FAILURE_BYTES_MAX:].decode(errors="ignore")}
+        return {"done": batch["batchId"], "failure": FAILURE_PREFIX + text[-FAILURE_BYTES_MAX:].decode(errors="ignore")}
     return {"done": batch["batchId"]}
 
 

@@ -20,6 +20,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Protocol
 
 import pyspark
+from pyspark.errors import AnalysisException
 from sparkc_shared import versions
 from sparkc_shared.python39 import zip
 
@@ -198,8 +199,6 @@ class Application:
 
     def apply(self, session: Session, options: Mapping[str, str]) -> None:
         """Sets those of a builder's options that can still change."""
-        from pyspark.errors import AnalysisException
-
         options = _without_facts(options)
         refused = [k for k in ("spark.master",) if k in options]
         for key, value in options.items():

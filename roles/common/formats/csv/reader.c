@@ -189,7 +189,7 @@ static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct 
 static struct sc_error *malformed(const struct reader *r) {
     struct sc_str text = {r->records.scan.buf + r->records.scan.record, r->records.scan.record_n};
     struct sc_str path = r->records.window.stream.file->path;
-    return SC_ERR(MALFORMED_RECORD, {"badRecord", SC_F("[" SC_STR_FMT "]", (int)SC_MIN(text.n, (size_t)200), text.p)}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))});
+    return SC_ERR(MALFORMED_CSV_RECORD, {"badRecord", SC_F("[" SC_STR_FMT "]", (int)SC_MIN(text.n, (size_t)200), text.p)}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))});
 }
 
 static void put_null(struct column *c, uint32_t row) {

@@ -178,6 +178,17 @@ static struct sc_error *register_table(struct sc_run *x, const struct sc_ast_cre
     return sc_run_store(x, t, false, false);
 }
 
+/* Spark drops a managed Delta table, with its history, when a writer that names no format overwrites it. */
+static bool drops_table_format(struct sc_run *x, const struct sc_table *old, const struct sc_table *t) {
+    if (old->external || t->external || !sc_str_eq(old->path, t->path) || !sc_table_format_of(x->s, old->format) ||
+        sc_table_format_has(old->format, SC_TABLE_SPARK_RULES))
+        return false;
+    sc_warn(x->s->env.warner, SC_F("saveAsTable replaces the " SC_STR_FMT " table " SC_STR_FMT " and its history with a table of the format " SC_STR_FMT
+                                   ". To keep them, give the writer the table's format.",
+                                   SC_STR_ARG(old->format), SC_STR_ARG(old->name), SC_STR_ARG(t->format)));
+    return true;
+}
+
 /* A DataFrame's saveAsTable in the mode overwrite: one commit exchanges the definition and the files. */
 static struct sc_error *replace_as(struct sc_run *x, struct sc_table *t, const struct sc_logical *plan) {
     const struct sc_table *old;
@@ -197,6 +208,7 @@ static struct sc_error *replace_as(struct sc_run *x, struct sc_table *t, const s
         SC_TRY(sc_run_overwrites_dynamically(x, &o, &dynamic));
     o.creates = true;
     o.supersedes = true;
+    o.drops_table_format = old && drops_table_format(x, old, t);
     o.replace = dynamic ? SC_REPLACE_PARTITIONS : SC_REPLACE_ALL;
     struct sc_error *e = sc_run_write(x, plan, &o);
     if (e && !old && !t->external)
@@ -289,7 +301,7 @@ static struct sc_error *check_beyond(struct sc_run *x, const struct sc_ast_creat
     const char *what = !c->redefines ? c->beyond : c->query ? "REPLACE TABLE AS SELECT" : "REPLACE TABLE";
     for (uint32_t i = 0; i < c->n_columns && !what; i++) what = sc_ast_column_beyond(&c->columns[i]);
     if (what && !sc_table_format_of(x->s, t->format)) return sc_error_at(SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", what}), c->name.at);
-    if (c->external && !c->location.p && !c->like.n) return sc_error_at(SC_ERR(EXTERNAL_WITHOUT_LOCATION), c->name.at);
+    if (c->external && !c->location.p && !c->like.n && !sc_table_format_of(x->s, t->format)) return sc_error_at(SC_ERR(EXTERNAL_WITHOUT_LOCATION), c->name.at);
     if (c->n_cluster && (c->n_partition || c->n_partition_columns)) return sc_error_at(SC_ERR(CLUSTER_AND_PARTITION), c->name.at);
     return c->n_cluster && c->n_bucket_columns ? sc_error_at(SC_ERR(CLUSTER_AND_BUCKETS), c->name.at) : NULL;
 }

@@ -1,5 +1,6 @@
 #include "private.h"
 #include "roles/common/plan/table_formats.h"
+#include "roles/driver/catalog/path_options.h"
 #include "roles/driver/planner/unpack.h"
 #include "roles/driver/session/statement.h"
 
@@ -27,13 +28,30 @@ struct sc_error *sc_connect_delta_identifier(struct sc_df_planner *p, const char
 
 struct probe {
     struct sc_ast_name name;
+    const Connect__DeltaTable__Path *path; /* NULL: the table has a name */
     bool is_delta;
 };
+
+/* An update or a merge comes without the hadoopConf of its table, so the session keeps that. */
+static struct sc_error *keep_options(struct sc_run *x, const struct probe *probe) {
+    const size_t n = probe->path->n_hadoop_conf;
+    struct sc_option *options = SC_NEW_N(x->a, struct sc_option, n);
+    SC_TRY_ALLOC(options);
+    for (size_t i = 0; i < n; i++) {
+        const struct sc_str key = sc_str_c(probe->path->hadoop_conf[i]->key);
+        if (!sc_str_starts(key, SC_STR("fs.")) && !sc_str_starts(key, SC_STR("dfs.")))
+            return SC_ERR(DELTA_FOR_PATH_OPTION, {"unsupportedOptions", SC_F(SC_STR_FMT, SC_STR_ARG(key))});
+        options[i] = (struct sc_option){key, sc_str_c(probe->path->hadoop_conf[i]->value)};
+    }
+    return sc_path_options_put(x->a, &x->s->path_options, probe->name.parts[1], options, (uint32_t)n);
+}
 
 static struct sc_error *look_up(struct sc_run *x, void *arg) {
     struct probe *probe = arg;
     const struct sc_table *t;
     struct sc_table described;
+    if (probe->path && probe->path->n_hadoop_conf)
+        SC_TRY(keep_options(x, probe));
     struct sc_error *e = sc_run_find(x, &probe->name, &t);
     if (!e && sc_table_format_of(x->s, t->format) == &sc_provider_delta)
         probe->is_delta = !(e = sc_provider_delta.describe(x, t, &described));
@@ -44,9 +62,7 @@ static struct sc_error *look_up(struct sc_run *x, void *arg) {
 }
 
 static struct sc_error *probe_table(struct sc_df_planner *p, const Connect__DeltaTable *m, struct probe *ret) {
-    if (m->path && m->path->n_hadoop_conf)
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "hadoopConf of DeltaTable.forPath; set its keys in the session"});
+    ret->path = m->path;
     SC_TRY(m->path ? sc_connect_delta_path(p, m->path->path, &ret->name)
                    : sc_connect_delta_identifier(p, m->table_or_view_name, &ret->name));
     return sc_session_statement(p->session, p->cancel, SC_STR(""), look_up, ret);

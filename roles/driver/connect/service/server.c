@@ -251,5 +251,6 @@ void sc_connect_stop(struct sc_connect *c) {
     pthread_cond_destroy(&c->model_released);
     pthread_mutex_destroy(&c->mutex);
     sc_plan_cache_free(c->common_plans);
+    sc_models_clear(&c->common_models);
     free(c);
 }

@@ -29,9 +29,16 @@ struct sc_closed_session {
     uint64_t user_hash;
 };
 
+struct sc_session_models {
+    struct sc_arena mem;
+    struct sc_map by_id; /* to struct sc_model, counted */
+    uint32_t n_removed;  /* since `mem` was new */
+};
+
 struct sc_connect {
     struct sc_connect_options options;
     struct sc_plan_cache *common_plans; /* NULL unless it serves one program */
+    struct sc_session_models common_models; /* with serves_one_program, of all sessions; under the mutex */
     struct sc_grpc_server *grpc;
     struct sc_cancel shutdown;
     pthread_t reaper;
@@ -68,12 +75,6 @@ struct sc_session_streams {
     /* The query whose function of foreachBatch has this session as its own; NULL: there is none, or it has ended. */
     struct sc_stream_context *batches_of;
     struct sc_table_set left_views; /* that the functions of its ended queries have created */
-};
-
-struct sc_session_models {
-    struct sc_arena mem;
-    struct sc_map by_id; /* to struct sc_model, counted */
-    uint32_t n_removed;  /* since `mem` was new */
 };
 
 struct sc_connect_session {

@@ -485,7 +485,7 @@ static struct sc_error *begin(struct sc_run *x, const struct sc_output *o, bool 
         o->replace != SC_REPLACE_REMOVALS)
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, o->table)},
                       {"operation", "writing Hive's buckets, which are hashed otherwise than sparkc's"});
-    if (!o->publisher) /* a stream has checked when it started */
+    if (!o->publisher && !o->drops_table_format) /* a stream has checked when it started */
         SC_TRY(sc_table_formats_check_write(x->a, x->reader.storage, o->path));
     /* Under the catalog's lock: an interrupted change of the table is completed first, and a dropped table gets no new
      * directory. */

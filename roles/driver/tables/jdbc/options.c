@@ -72,7 +72,7 @@ static void take_table(struct reading *r, struct sc_jdbc_options *o) {
     const char *table = take(r, "dbtable"), *query = take(r, "query");
     const struct sc_str text = sc_str_trim(sc_str_c(table ? table : query));
     if (!table == !query)
-        fail(r, "dbtable", "specify either it or the option query");
+        fail(r, "dbtable", table ? "specify either it or the option query" : "Option 'dbtable' or 'query' is required");
     else if (!text.n)
         fail(r, table ? "dbtable" : "query", "it cannot be empty");
     o->is_query = query != NULL;
@@ -208,7 +208,7 @@ struct sc_error *sc_jdbc_parse_options(struct sc_run *x, const struct sc_option 
     SC_TRY_ALLOC(ret->db.time_zone = sc_arena_strdup(x->a, sc_conf_system_time_zone(&x->s->conf, zone)));
     const char *url = take(&r, "url"), *timestamp_type = sc_conf_shown(&x->s->conf, SC_STR("spark.sql.timestampType"));
     if (!url)
-        fail(&r, "url", "it is required");
+        fail(&r, "url", "Option 'url' is required");
     take_table(&r, ret);
     take_partitioning(&r, ret);
     take_inert(&r);

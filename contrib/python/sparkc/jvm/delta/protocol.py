@@ -15,7 +15,7 @@ TYPE_URL = "type.googleapis.com/delta.connect."
 _classes = declare(
     "sparkc.delta",
     {
-        "Path": "string path 1",
+        "Path": "string path 1, map string hadoop_conf 2",
         "Table": "Path path 1, string table_or_view_name 2",
         "DeltaRelation": """
             Read scan 1, Read describe_history 2, Read describe_detail 3, Convert convert_to_delta 4,

@@ -12,7 +12,6 @@ from pyspark.sql.connect.types import pyspark_types_to_proto_types
 from pyspark.sql.types import StructType
 
 from sparkc.base.java_object import JavaObject
-from sparkc.base.refusals import unsupported
 
 from ..dataset import Dataset
 from . import protocol
@@ -64,9 +63,7 @@ class DeltaTable(JavaObject):
 
     @staticmethod
     def forPath(session: Any, path: str, hadoopConf: Mapping[str, str] | None = None) -> DeltaTable:
-        if hadoopConf:
-            raise unsupported("hadoopConf of DeltaTable.forPath", "Set its keys with spark.conf.set.")
-        return DeltaTable(session._python, {"path": {"path": path}})
+        return DeltaTable(session._python, {"path": {"path": path, "hadoop_conf": dict(hadoopConf or {})}})
 
     @staticmethod
     def forName(session: Any, name: str) -> DeltaTable:

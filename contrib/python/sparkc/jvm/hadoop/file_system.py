@@ -25,6 +25,9 @@ from .store import Store
 from .tools import FileUtil, UserGroupInformation
 
 HDFS_PORT = ":8020"
+# Below org.apache.hadoop, by scheme.
+JAVA_CLASSES = {"hdfs": "hdfs.DistributedFileSystem", "s3a": "fs.s3a.S3AFileSystem", "file": "fs.RawLocalFileSystem"}
+WITH_CHECKSUMS = ("fs.LocalFileSystem", "fs.ChecksumFileSystem", "fs.FilterFileSystem")
 
 
 def _accepted(statuses: list[FileStatus], path_filter: Any) -> list[FileStatus]:
@@ -41,6 +44,11 @@ class FileSystem(JavaObject):
         self._is_local = isinstance(store, LocalStore)
         self._working = root._with(working_directory()) if self._is_local else self.getHomeDirectory()
         self._temporary: list[Path] = []
+
+    def _java_classes(self) -> set[str]:
+        has_checksums = isinstance(self._store, LocalStore) and self._store.hides_checksums
+        own = WITH_CHECKSUMS if has_checksums else [JAVA_CLASSES.get(self.getScheme(), "fs.FileSystem")]
+        return super()._java_classes() | {f"org.apache.hadoop.{name}" for name in own}
 
     @staticmethod
     def get(first: Any, conf: Configuration | None = None, user: str | None = None) -> FileSystem:

@@ -31,7 +31,7 @@ class _Output(io.BufferedWriter):
 
 class LocalStore(Store):
     def __init__(self, hides_checksums: bool = True) -> None:
-        self._hides_checksums = hides_checksums
+        self.hides_checksums = hides_checksums
 
     def status(self, path: Path) -> FileStatus | None:
         try:
@@ -42,7 +42,7 @@ class LocalStore(Store):
 
     def children(self, directory: Path) -> list[FileStatus]:
         names = sorted(os.listdir(directory._path))
-        shown = (n for n in names if not (self._hides_checksums and n.startswith(".") and n.endswith(".crc")))
+        shown = (n for n in names if not (self.hides_checksums and n.startswith(".") and n.endswith(".crc")))
         return [status for name in shown if (status := self.status(directory._child(name)))]
 
     def make_directory(self, path: Path) -> None:

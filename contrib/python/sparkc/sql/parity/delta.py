@@ -9,7 +9,6 @@ from pyspark.errors import AnalysisException
 from pyspark.sql.connect.dataframe import DataFrame
 from pyspark.sql.types import StructField, StructType
 
-from sparkc.base.refusals import unsupported
 from sparkc.connection.client import Client
 
 from .support import Method, spread
@@ -50,13 +49,18 @@ def table_class(stock: Any) -> type:
     class DeltaTable(stock):  # type: ignore[misc]
         def __init__(self, *args: Any, **kwargs: Any) -> None:
             super().__init__(*args, **kwargs)
-            if isinstance(self._spark._client, Client) and self._hadoopConf:
-                raise unsupported("hadoopConf of DeltaTable.forPath", "Set its keys with spark.conf.set.")
             try:
                 self._plan = super().toDF()._plan
             except AnalysisException as error:
                 if error.getCondition() != "DELTA_SCHEMA_NOT_PROVIDED":  # a write will give the table its columns
                     raise
+
+        def _to_proto(self) -> Any:
+            """The client drops the options of `forPath`."""
+            table = super()._to_proto()
+            if self._hadoopConf and isinstance(self._spark._client, Client):
+                table.path.hadoop_conf.update(self._hadoopConf)
+            return table
 
         @classmethod
         def isDeltaTable(cls, sparkSession: Any, identifier: str) -> bool:

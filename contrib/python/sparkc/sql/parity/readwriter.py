@@ -56,8 +56,8 @@ def set_mode(stock: Method, writer: Any, saveMode: str | None) -> Any:
 
 
 def partition_by(stock: Method, writer: Any, *cols: Any) -> Any:
-    """The client would keep the caller's list."""
-    return stock(*spread(cols))
+    """The client would keep the caller's list. Generic writers pass None for no columns."""
+    return stock(*(column for column in spread(cols) if column is not None))
 
 
 def bucket_by(stock: Method, writer: Any, numBuckets: Any, col: Any, *cols: Any) -> Any:

@@ -136,6 +136,24 @@ static struct sc_error *load(struct sc_request *r, const Connect__MlCommand__Rea
 
 /* ---- the cache ---- */
 
+static bool has_model(struct sc_request *r, const char *id) {
+    pthread_mutex_lock(&r->server->mutex);
+    const bool exists = sc_map_get(&sc_models_of(r)->by_id, sc_str_c(id)) != NULL;
+    pthread_mutex_unlock(&r->server->mutex);
+    return exists;
+}
+
+/* Returns how many there were. */
+static uint32_t clean_cache(struct sc_request *r) {
+    pthread_mutex_lock(&r->server->mutex);
+    struct sc_session_models taken = *sc_models_of(r);
+    *sc_models_of(r) = (struct sc_session_models){0};
+    pthread_mutex_unlock(&r->server->mutex);
+    const uint32_t n = taken.by_id.live;
+    sc_models_clear(&taken);
+    return n;
+}
+
 /* Models are never moved to disk, so evicting one does nothing. */
 static struct sc_error *delete_models(struct sc_request *r, const Connect__MlCommand__Delete *m, result *out) {
     char **deleted = SC_NEW_N(&r->mem, char *, m->n_obj_refs);
@@ -143,8 +161,7 @@ static struct sc_error *delete_models(struct sc_request *r, const Connect__MlCom
     SC_TRY_ALLOC(deleted);
     for (size_t i = 0; i < m->n_obj_refs; i++) {
         char *id = m->obj_refs[i]->id;
-        if (m->evict_only ? sc_map_get(&r->session->models.by_id, sc_str_c(id)) != NULL
-                          : sc_models_remove(r->session, id))
+        if (m->evict_only ? has_model(r, id) : sc_models_remove(r, id))
             deleted[n++] = id;
     }
     return answer_ids(r, deleted, n, out);
@@ -160,7 +177,7 @@ static struct sc_error *inspect(struct sc_request *r, const Connect__ObjectRef *
 }
 
 static struct sc_error *describe_cache(struct sc_request *r, result *out) {
-    const struct sc_map *models = &r->session->models.by_id;
+    const struct sc_map *models = &sc_models_of(r)->by_id;
     struct sc_str *lines = SC_NEW_N(&r->mem, struct sc_str, models->live);
     size_t n = 0;
     SC_TRY_ALLOC(lines);
@@ -195,11 +212,12 @@ static struct sc_error *run(struct sc_request *r, const Connect__MlCommand *m, r
     case COMMAND(DELETE):
         return delete_models(r, m->delete_, out);
     case COMMAND(CLEAN_CACHE):
-        number = r->session->models.by_id.live;
-        sc_models_clear(&r->session->models);
-        return answer_value(r, sc_ml_int_value((int32_t)number), out);
+        return answer_value(r, sc_ml_int_value((int32_t)clean_cache(r)), out);
     case COMMAND(GET_CACHE_INFO):
-        return describe_cache(r, out);
+        pthread_mutex_lock(&r->server->mutex);
+        e = describe_cache(r, out);
+        pthread_mutex_unlock(&r->server->mutex);
+        return e;
     case COMMAND(GET_MODEL_SIZE):
         SC_TRY(inspect(r, m->get_model_size->model_ref, &number, &o));
         return answer_value(r, sc_ml_long_value(number), out);

@@ -20,7 +20,9 @@ struct sc_model {
 
 /* *ret_id is in r->mem. */
 struct sc_error *sc_models_add(struct sc_request *r, struct sc_ml_object *o, char **ret_id);
-bool sc_models_remove(struct sc_connect_session *s, const char *id); /* false: there is none */
+bool sc_models_remove(struct sc_request *r, const char *id); /* false: there is none */
+/* Those that the request may use. They are read and changed under the server's mutex. */
+struct sc_session_models *sc_models_of(struct sc_request *r);
 /* Waits, without the session's lock, until no other request uses the model. A request claims one model at a time, and
  * so plans its inputs first. The planner holds *ret. */
 struct sc_error *sc_model_claim(struct sc_request *r, const Connect__ObjectRef *ref, struct sc_model **ret);

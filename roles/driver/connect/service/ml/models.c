@@ -29,19 +29,26 @@ void sc_models_clear(struct sc_session_models *models) {
     *models = (struct sc_session_models){0};
 }
 
+struct sc_session_models *sc_models_of(struct sc_request *r) {
+    return r->server->options.serves_one_program ? &r->server->common_models : &r->session->models;
+}
+
 struct sc_error *sc_models_add(struct sc_request *r, struct sc_ml_object *o, char **ret_id) {
-    if (r->session->models.by_id.live >= MODELS_MAX)
-        return SC_ERR(CONNECT_LIMIT, {"limit", SC_F("%u models in a session", MODELS_MAX)},
-                      {"remedy", "drop the references to those that are no longer needed"});
+    struct sc_session_models *models = sc_models_of(r);
     struct sc_model *m = sc_shared_new(sizeof *m, model_free);
+    struct sc_error *e;
     SC_TRY_ALLOC(m);
     m->object = sc_shared_ref(o);
     m->bytes = o->shared.mem.total;
     pthread_mutex_lock(&r->server->mutex);
     m->id = sc_connect_new_uuid(r->server);
-    pthread_mutex_unlock(&r->server->mutex);
     *ret_id = sc_arena_strdup(&r->mem, m->id.text);
-    struct sc_error *e = *ret_id ? insert(&r->session->models, m) : sc_error_no_memory();
+    if (models->by_id.live >= MODELS_MAX)
+        e = SC_ERR(CONNECT_LIMIT, {"limit", SC_F("%u models in a session", MODELS_MAX)},
+                   {"remedy", "drop the references to those that are no longer needed"});
+    else
+        e = *ret_id ? insert(models, m) : sc_error_no_memory();
+    pthread_mutex_unlock(&r->server->mutex);
     sc_shared_unref(m);
     return e;
 }
@@ -56,14 +63,16 @@ static void compact(struct sc_session_models *models) {
     sc_error_free(e);
 }
 
-bool sc_models_remove(struct sc_connect_session *s, const char *id) {
-    struct sc_model *m = sc_map_remove(&s->models.by_id, sc_str_c(id));
-    if (!m)
-        return false;
+bool sc_models_remove(struct sc_request *r, const char *id) {
+    struct sc_session_models *models = sc_models_of(r);
+    pthread_mutex_lock(&r->server->mutex);
+    struct sc_model *m = sc_map_remove(&models->by_id, sc_str_c(id));
+    if (m && ++models->n_removed > models->by_id.live + REMOVED_KEYS_MIN)
+        compact(models);
+    pthread_mutex_unlock(&r->server->mutex);
+    const bool has_existed = m != NULL;
     sc_shared_unref(m);
-    if (++s->models.n_removed > s->models.by_id.live + REMOVED_KEYS_MIN)
-        compact(&s->models);
-    return true;
+    return has_existed;
 }
 
 static bool try_claim(struct sc_connect *c, struct sc_model *m) {
@@ -76,10 +85,14 @@ static bool try_claim(struct sc_connect *c, struct sc_model *m) {
 
 struct sc_error *sc_model_claim(struct sc_request *r, const Connect__ObjectRef *ref, struct sc_model **ret) {
     const char *id = ref && ref->id ? ref->id : "";
-    struct sc_model *m = sc_map_get(&r->session->models.by_id, sc_str_c(id));
+    pthread_mutex_lock(&r->server->mutex);
+    struct sc_model *m = sc_map_get(&sc_models_of(r)->by_id, sc_str_c(id));
+    if (m)
+        sc_shared_ref(m);
+    pthread_mutex_unlock(&r->server->mutex);
     if (!m)
         return SC_ERR(ML_CACHE_INVALID, {"objectName", SC_F("the object %s", id)});
-    SC_TRY(sc_hold_add(&r->planner.hold, sc_shared_ref(m)));
+    SC_TRY(sc_hold_add(&r->planner.hold, m));
     while (!try_claim(r->server, m)) {
         sc_request_unlock(r);
         pthread_mutex_lock(&r->server->mutex);

@@ -227,6 +227,23 @@ static struct sc_error *describe(const struct insert *in, struct sc_data_files f
                                           c && c->n_partition ? t->partition : (struct sc_delta_columns){0});
 }
 
+/* Takes the error of the write. That of a cast has no column in it, and Delta 4.0 refuses such rows as a whole. */
+static struct sc_error *name_cast_column(struct sc_delta_transaction *t, struct sc_error *e) {
+    const char *target = e && e->cls == SC_E_CAST_INVALID_INPUT && !e->cause ? sc_error_param(e, SC_STR("targetType")) : NULL;
+    const struct sc_delta_column *found = NULL;
+    SC_DELTA_EACH(c, t->row->children) {
+        const char *type = target && c->source && sc_type_is_string(c->source->type) ? sc_type_sql(t->a, c->type) : NULL;
+        if (!type || strcmp(SC_F("\"%s\"", type), target) != 0)
+            continue;
+        if (found) /* it could be either */
+            return e;
+        found = c;
+    }
+    return found ? sc_error_because(e, SC_DELTA_ERR(t, MERGE_FIELDS, sc_delta_column_path(t->a, found),
+                                                    SC_F("%s, but the rows have strings", target)))
+                 : e;
+}
+
 struct sc_error *sc_delta_insert(struct sc_delta_transaction *t) {
     struct insert in = {t, t->change->insert, .rows = sc_delta_new_row(t->a)};
     const bool is_new = !t->snapshot || t->change->kind == SC_CHANGE_CREATE;
@@ -245,7 +262,7 @@ struct sc_error *sc_delta_insert(struct sc_delta_transaction *t) {
     const bool is_checked =
         in.o.predicate.tree &&
         sc_conf_flag(&t->x->s->conf, "spark.databricks.delta.replaceWhere.constraintCheck.enabled", true);
-    SC_TRY(sc_delta_write_rows(t, in.plan, is_checked ? &in.o.predicate : NULL, in.o.output));
+    SC_TRY(name_cast_column(t, sc_delta_write_rows(t, in.plan, is_checked ? &in.o.predicate : NULL, in.o.output)));
     const struct sc_data_files inserted = t->added;
     if (in.s->overwrite)
         SC_TRY(remove_old_rows(&in));
