@@ -1,5 +1,6 @@
 /* Delta's rules for whether a transaction may follow commits that it has not seen. */
 #include "commit.h"
+#include "roles/driver/tables/delta/write/definition.h"
 #include "roles/driver/tables/delta/write/files.h"
 
 struct winners {
@@ -60,6 +61,34 @@ static struct sc_error *visit_file(struct winners *w, const struct sc_json_tree 
     return sc_vec_push(a, &w->added, file) ? NULL : sc_error_no_memory();
 }
 
+static bool has_delta_properties_of(const struct sc_json_tree *metadata, const struct sc_json_tree *other) {
+    for (const struct sc_json_tree *p = sc_json_get_first(other, "configuration"); p; p = p->next) {
+        const struct sc_json_tree *same = sc_json_member(sc_json_get(metadata, "configuration"), p->key);
+        if (sc_delta_key_after(p->key, "delta.").p && (!same || !sc_str_eq(same->text, p->text)))
+            return false;
+    }
+    return true;
+}
+
+static bool has_same_partitioning(const struct sc_json_tree *metadata, const struct sc_json_tree *other) {
+    const struct sc_json_tree *a = sc_json_get_first(metadata, "partitionColumns"),
+                              *b = sc_json_get_first(other, "partitionColumns");
+    for (; a && b && sc_str_eq(a->text, b->text); a = a->next)
+        b = b->next;
+    return !a && !b;
+}
+
+/* Programs label a table while a stream writes to it. Spark fails the batch that this overlaps, but the table's comment
+ * and the users' own properties have no bearing on appended files. */
+static bool can_follow_metadata(const struct sc_delta_transaction *t, const struct sc_json_tree *now) {
+    const struct sc_json_tree *before = t->snapshot->metadata.action.tree;
+    return sc_delta_is_blind_append(t) && !t->is_redefined &&
+           sc_str_eq(sc_json_get_text(now, "id"), sc_json_get_text(before, "id")) &&
+           sc_str_eq(sc_json_get_text(now, "schemaString"), sc_json_get_text(before, "schemaString")) &&
+           has_same_partitioning(now, before) && has_delta_properties_of(now, before) &&
+           has_delta_properties_of(before, now);
+}
+
 static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_tree *action) {
     struct winners *w = SC_CONTAINER_OF(v, struct winners, visitor);
     if (sc_str_eqc(action->key, "add") || sc_str_eqc(action->key, "remove"))
@@ -71,7 +100,7 @@ static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_t
     if (sc_str_eqc(sc_json_get_text(action, "operation"), "VACUUM START") && !strcmp(w->t->operation, "RESTORE") &&
         w->t->added.n) /* which may be deleting those files */
         return conflict(w->t, SC_E_DELTA_CONCURRENT_DELETE_READ, v->version, v->version);
-    w->has_metadata |= sc_str_eqc(action->key, "metaData");
+    w->has_metadata |= sc_str_eqc(action->key, "metaData") && !can_follow_metadata(w->t, action);
     w->is_blind_append |=
         sc_str_eqc(action->key, "commitInfo") && sc_str_eqc(sc_json_get_text(action, "isBlindAppend"), "true");
     return sc_str_eqc(action->key, "domainMetadata") ? visit_domain(w, action) : NULL;
