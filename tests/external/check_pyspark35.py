@@ -88,7 +88,8 @@ def run_stock(kind, module, scratch, arguments):
     (scratch / "data").symlink_to(spark_home() / "data")
     prepare(scratch)
     engine = [python] if arguments.spark else [servers.BUILD / "sparkc", "submit", "--master", "local[4]"]
-    variables = {"PYSPARK_PYTHON": str(python), "PYTHONPATH": str(unpacked()), "SPARK_HOME": str(spark_home())}
+    home = spark_home() if arguments.spark else scratch  # some tests change to it, and workers import from there
+    variables = {"PYSPARK_PYTHON": str(python), "PYTHONPATH": str(unpacked()), "SPARK_HOME": str(home)}
     done = run([*engine, TESTS / "suite_runner.py", kind, module, results, selection], scratch, **variables)
     found = {r["name"]: (r["status"], r["detail"]) for r in map(json.loads, results.read_text().splitlines())}
     return found | ({module: ("failed", done.stdout[-3000:])} if done.returncode else {})

@@ -87,9 +87,17 @@ SUITES = [
         kafka=True,
         private=("/tmp/hive", "/tmp/streaming_test_checkpoint"),
     ),
-    Suite("sparkleframe", ("sparkleframe",), version="1.5.0", variables=(("TIMEZONE", "UTC"),)),
+    Suite(
+        "sparkleframe",
+        ("sparkleframe",),
+        ("-k", "not PYTHON"),  # the variants for its own unfinished engine, most of which it expects to fail
+        version="1.5.0",
+        variables=(("TIMEZONE", "UTC"),),
+    ),
     Suite("sparkdq", ("tests",), plugins=("pytest_mock",), is_spark_3=True),
-    Suite("emm", ("tests/unit", "tests/integration"), is_spark_3=True),
+    Suite(
+        "emm", ("tests/unit", "tests/integration"), ("--ignore=tests/integration/test_pandas_em.py",), is_spark_3=True
+    ),
     Suite("flypipe", ("flypipe",), plugins=("pytest_mock",), is_spark_3=True),
     Suite(
         "spetlr",

@@ -59,6 +59,12 @@ def _new(cls: type, /, *args: Any, **kwargs: Any) -> Any:
     return object.__new__(cls)
 
 
+def _equal_to(classic: type, base: type) -> type:
+    """A metaclass, so that `type(column) == Column` holds for the instances of a subclass."""
+    members = {"__eq__": lambda cls, other: other is cls or other is classic, "__hash__": lambda cls: hash(classic)}
+    return type(base.__name__, (base,), members)
+
+
 class _Pair:
     """A classic class and its counterpart, which is imported when it is first needed."""
 
@@ -94,7 +100,8 @@ class _Pair:
         initialize = self._method("__init__", None)
         namesake = connect if self.can_disguise else classic
         members = {"__module__": namesake.__module__, "__init__": initialize, "__new__": _new}
-        both = type(namesake.__name__, (classic, connect), members)
+        metaclass = type if self.can_disguise else _equal_to(classic, type(connect))
+        both = metaclass(namesake.__name__, (classic, connect), members)
 
         def apparent_class(instance: Any) -> type:
             """`isinstance` and `super` ask for it when the type is not the class in question."""

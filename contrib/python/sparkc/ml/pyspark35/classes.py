@@ -88,7 +88,7 @@ class OperatorClass(JavaObject):
         else:
             return super().__getattr__("constructor")
         (handle,) = call_helper(maker, uid, first)
-        return Model(self._java_name, uid, handle)
+        return Model(self._java_name, uid, handle, {"outputCol": f"{uid}__output"})
 
     def read(self) -> Reader:
         return Reader(self._java_name, self._is_model)

@@ -6,7 +6,6 @@ import copy
 import functools
 import sys
 import types
-from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from pyspark.ml.linalg import DenseVector
@@ -62,7 +61,10 @@ class Operator(JavaObject):
         raise NotImplementedError
 
     def _sent(self) -> dict[str, Any]:
-        return {name: value for name, value in self._defaults.items() if self._differs(name, value)} | self._set
+        defaults = {name: value for name, value in self._defaults.items() if self._differs(name, value)}
+        if "outputCols" in self._set:
+            defaults.pop("outputCol", None)  # the server would take it for set, and refuses both together
+        return defaults | self._set
 
     # ---- parameters ----
 
@@ -167,10 +169,10 @@ class Stage(Operator):
 class Model(Operator):
     """A model or a summary. The server answers for the methods that are not here."""
 
-    def __init__(self, java_name: str, uid: str | None, handle: Handle, fitted: Iterable[str] = ()) -> None:
-        """`fitted` names the parameters that the server's object has a value for."""
+    def __init__(self, java_name: str, uid: str | None, handle: Handle, fitted: dict[str, Any] | None = None) -> None:
+        """`fitted` has the parameters that the server's object has a value for."""
         super().__init__(java_name, uid or "")
-        self._handle, self._fitted = handle, frozenset(fitted)
+        self._handle, self._fitted = handle, fitted or {}
 
     def _differs(self, name: str, default: Any) -> bool:
         return name in self._fitted
@@ -201,6 +203,11 @@ class Model(Operator):
 
     def toString(self) -> str:
         return str(self._fetch("toString"))
+
+    def toLocal(self) -> Any:
+        local = self._fetch("toLocal")
+        local._set = self._fitted | self._set
+        return local
 
     def predictions(self) -> Any:
         return self._handle.fetch("predictions", is_value=self._java_name.endswith("IsotonicRegressionModel"))
@@ -269,8 +276,9 @@ class Reader(JavaObject):
         session = self._session or SparkSession._getActiveSessionOrCreate()
         wanted = Stage(self._class, "")._operator() | ({"type": OPERATOR_TYPE_MODEL} if self._is_model else {})
         info = remote.command(session, read={"operator": wanted, "path": path}).operator_info
+        values = {name: literals.decode(value) for name, value in info.params.params.items()}
         loaded: Operator = Stage(self._class, info.uid)
         if self._is_model:
-            loaded = Model(self._class, info.uid, Handle(session, info.obj_ref.id), info.params.params)
-        loaded._set = {name: literals.decode(value) for name, value in info.params.params.items()}
+            loaded = Model(self._class, info.uid, Handle(session, info.obj_ref.id), values)
+        loaded._set = dict(values)
         return loaded
