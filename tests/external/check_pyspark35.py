@@ -29,9 +29,8 @@ DOCTESTS = """accumulators broadcast context rdd sql.avro.functions sql.catalog 
     sql.protobuf.functions sql.readwriter sql.session sql.streaming.query sql.streaming.readwriter sql.types sql.udf
     sql.udtf sql.window ml.classification ml.clustering ml.evaluation ml.feature ml.fpm ml.functions ml.recommendation
     ml.regression ml.stat ml.tuning""".split()
-# These tests of the project submit programs. The others talk to a server, whichever client they have.
-PROGRAMS = """barrier delta_api delta_pipeline hook jvm_classes ml_connect observe rdd rdd_examples rdd_saves shell
-    side_data streaming_foreach_batch submit udfs workers""".split()
+# These tests of the project choose their own PySpark or need none, measure sizes, or need GraphFrames.
+NOT_PROGRAMS = "check classic clients graphs growth jar package patches pyspark35 python_at_size".split()
 
 
 def spark_home():
@@ -57,7 +56,11 @@ def modules():
             dotted = ".".join(path.relative_to(directory).with_suffix("").parts)
             if not dotted.startswith("connect."):
                 found[f"{suite}:{dotted.replace('test_', '')}"] = ("unittest", f"pyspark.{suite}.tests.{dotted}")
-    return found | {f"programs:{name}": ("pytest", f"test_{name}") for name in PROGRAMS}
+    for path in sorted(TESTS.glob("test_*.py")):  # those without a sandbox talk to a server, whichever client they have
+        name = path.stem.removeprefix("test_")
+        if name not in NOT_PROGRAMS and re.search(r"def test_\w+\([^)]*\bsandbox\b", path.read_text()):
+            found[f"programs:{name}"] = "pytest", path.stem
+    return found
 
 
 def prepare(directory):

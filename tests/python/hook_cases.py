@@ -21,6 +21,8 @@ from pyspark.errors.exceptions import captured, connect
 from pyspark.sql import Observation, SparkSession, SQLContext, Window
 from pyspark.sql import functions as F
 
+IS_SPARK_3 = pyspark.__version__ < "4"
+
 
 @pytest.fixture
 def spark():
@@ -103,6 +105,7 @@ def test_self_join_and_columns_of_collected_dataframes(spark):
     assert sorted(row[0] for row in joined.select(column).collect()) == [1, 2]
 
 
+@pytest.mark.skipif(IS_SPARK_3, reason="they came with 4.0")
 def test_correlated_subqueries(spark):
     outer, inner = spark.range(4).toDF("a"), spark.range(2).toDF("b")
     matching = inner.where(F.col("b") == F.col("a").outer()).select("b")
@@ -130,7 +133,7 @@ def test_a_long_chain_sends_small_requests_and_releases_its_steps(spark):
 
 def test_round_trips(spark):
     df = spark.range(3)
-    df.collect()
+    df.show()  # 3.5 reads settings for it
     for action, expected in [
         (lambda: spark.sql("SELECT 1").collect(), ["AnalyzePlan", "ExecutePlan"]),
         *((action, ["ExecutePlan"]) for action in (df.count, df.first, df.show, df.isEmpty)),
@@ -172,7 +175,7 @@ def test_context(spark, tmp_path):
     with pytest.raises(PySparkException, match="LOUD"):
         sc.setLogLevel("LOUD")
     for use in (lambda: sc.parallelize([1]), lambda: sc.textFile("f"), lambda: spark.range(1).rdd):
-        if find_spec("pyspark.core"):
+        if IS_SPARK_3 or find_spec("pyspark.core"):
             assert use().context is sc
         else:
             with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE.*install"):
@@ -232,8 +235,9 @@ def test_a_column_works_in_every_dataframe_that_has_it_from_the_same_source(spar
     for stranger in derived.n, spark.range(1).id:
         with pytest.raises(AnalysisException, match="CANNOT_RESOLVE_DATAFRAME_COLUMN"):
             base.select(stranger)
-    inner = base.filter(F.col("id") > derived.id.outer())
-    assert derived.filter(~inner.exists()).count() == 1
+    if not IS_SPARK_3:
+        inner = base.filter(F.col("id") > derived.id.outer())
+        assert derived.filter(~inner.exists()).count() == 1
     assert base.withColumn("z", F.lit(0)).filter(base.filter("n > 10").id > 1).count() == 1
 
 
@@ -273,6 +277,7 @@ def test_pandas_data_that_arrow_cannot_convert(spark):
     assert df.first() == ("1", datetime(2020, 1, 1, 10, 0, 0, 123456))
     with pytest.raises(TypeError):
         other.createDataFrame(data, "mixed int, t timestamp")
+    other.conf.set("spark.sql.execution.arrow.pyspark.enabled", True)
     other.conf.set("spark.sql.execution.arrow.pyspark.fallback.enabled", False)
     with pytest.raises((TypeError, ValueError)):
         other.createDataFrame(data)
@@ -282,7 +287,7 @@ def test_the_libraries_of_pyspark_can_be_patched(spark):
     from pyspark.ml.feature import Tokenizer
 
     assert Tokenizer(inputCol="s", outputCol="w").transform(spark.sql("SELECT 'a b' s")).first().w == ["a", "b"]
-    if find_spec("pyspark.core"):
+    if IS_SPARK_3 or find_spec("pyspark.core"):
         from pyspark.mllib.evaluation import MulticlassMetrics
 
         assert MulticlassMetrics(spark.sparkContext.parallelize([(0.0, 0.0), (1.0, 0.0)])).accuracy == 0.5
@@ -305,7 +310,8 @@ def test_an_error_has_the_classes_of_both_clients(spark):
 
 def test_members_of_the_jvm(spark, tmp_path, monkeypatch):
     df = spark.range(1)
-    assert df._jdf.schema().simpleString() == "struct<id:bigint>" and (df.id + 1)._jc.toString() == "+(id, 1)"
+    assert df._jdf.schema().simpleString() == "struct<id:bigint>"
+    assert (df.id + 1)._jc.toString() == ("(id + 1)" if IS_SPARK_3 else "+(id, 1)")
     for owner, remedy in (df._jdf, "DataFrame"), (df.id._jc, "Column"), (spark._jsc.sc(), "SparkContext"):
         with pytest.raises(AttributeError, match=f"org.apache.spark.*other.*Use.*{remedy}"):
             owner.other()
@@ -330,6 +336,23 @@ def test_a_fixture_resets_pysparks_globals_and_reuses_the_settings(stopped, capf
     assert SparkContext._active_spark_context is second and SparkContext._jvm is second._gateway.jvm
     assert (type(second), second.appName) == (Own, "second") and second.applicationId != first_id
     assert "WARN" not in capfd.readouterr().err
+
+
+def test_a_session_may_become_garbage_while_a_file_is_added(spark, tmp_path, monkeypatch):
+    from sparkc.connection import uploads
+
+    def upload(client, *arguments):
+        others.clear()
+        gc.collect()
+        stock(client, *arguments)
+        assert not any(each.is_closed for each in clients)
+
+    others, stock = [spark.newSession()], uploads.upload
+    clients = [spark.client, others[0].client]
+    monkeypatch.setattr(uploads, "upload", upload)
+    (tmp_path / "g.txt").write_text("text")
+    spark.sparkContext.addFile(str(tmp_path / "g.txt"))
+    assert not others
 
 
 def test_context_first(stopped):

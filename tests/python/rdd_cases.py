@@ -159,7 +159,7 @@ def test_very_many_partitions(spark, sc):
     assert pairs.values().aggregate(1, add, add) == 4 + count + 1
     pairs.foreachPartition(lambda _: calls.add(1))
     tasks = pairs.mapPartitions(lambda _: [(TaskContext.get().partitionId(), TaskContext.get().taskAttemptId())])
-    numbers, attempts = zip(*tasks.collect(), strict=True)
+    numbers, attempts = zip(*tasks.collect())  # noqa: B905 (it runs on Python 3.9 too)
     assert numbers == tuple(range(count)) and calls.value == len(set(attempts)) == count
     assert pairs.zip(pairs).coalesce(299).keys().keys().collect() == [0, 7, count - 1]
     assert sum(map(len, parts(spark.range(9).repartition(300).rdd))) == 9
@@ -286,8 +286,8 @@ def test_a_file_that_an_executor_lacks(sc, tmp_path):
 
 
 def test_an_executor_with_another_pyspark(sc, monkeypatch):
-    monkeypatch.setattr("pyspark.__version__", "3.5.1")
-    with pytest.raises(Py4JJavaError, match=r"The executor has PySpark 4\.\d.*driver 3\.5\.1"):
+    monkeypatch.setattr("pyspark.__version__", "3.4.1")
+    with pytest.raises(Py4JJavaError, match=r"The executor has PySpark \d\.\d.*driver 3\.4\.1"):
         sc.range(1).count()
 
 
@@ -365,7 +365,8 @@ def test_the_dataframe_of_an_rdd(spark, sc):
     assert spark.read.schema("a long").json(sc.parallelize([b'{"b": 1}'])).collect() == [Row(a=None)]
     assert spark.read.csv(sc.parallelize(["1;x"]), both.toDF().schema, sep=";").collect() == [(1, "x")]
     assert spark.read.option("header", True).csv(sc.parallelize(["a", "x"], 1)).collect() == [Row(a="x")]
-    assert spark.read.xml(sc.parallelize(["<r><a>1</a></r>"]), rowTag="r").collect() == [Row(a=1)]
+    if hasattr(spark.read, "xml"):
+        assert spark.read.xml(sc.parallelize(["<r><a>1</a></r>"]), rowTag="r").collect() == [Row(a=1)]
     with pytest.raises(PySparkException, match="can not accept"):
         spark.createDataFrame(sc.parallelize([("x",)]), "a int").collect()
 

@@ -1,6 +1,5 @@
 """The cases of border_cases.py, in time zones that take different paths."""
 
-import sys
 from pathlib import Path
 
 import pytest
@@ -14,6 +13,6 @@ CASES = str(Path(__file__).with_name("border_cases.py"))
 @pytest.mark.parametrize(("zone", "cases"), [("UTC", ""), ("America/Sao_Paulo", "time")])
 def test_cases(sandbox, zone, cases):
     options = "-q --tb=short --noconftest -p no:cacheprovider -p sparkc.pytest_plugin --sparkc".split()
-    command = [sys.executable, "-m", "pytest", *options, "-k", cases, CASES]
+    command = [sandbox.python, "-m", "pytest", *options, "-k", cases, CASES]
     result = sandbox.run(*command, timeout=DEADLINE_S, TZ=zone, PYTHONHASHSEED="0", **installed(sandbox))
     assert " passed" in output(result)[-1]

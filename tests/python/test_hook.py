@@ -1,6 +1,5 @@
 """Classic PySpark's behaviour under the hook. The hook changes a whole process, so its cases run in another one."""
 
-import sys
 from pathlib import Path
 
 from programs import SESSION, output
@@ -17,7 +16,7 @@ def installed(sandbox):
 
 def test_classic_behaviour_through_the_pytest_plugin(sandbox):
     options = "-q --tb=short --noconftest -p no:cacheprovider -p sparkc.pytest_plugin --sparkc".split()
-    assert " passed" in output(sandbox.run(sys.executable, "-m", "pytest", *options, CASES, **installed(sandbox)))[-1]
+    assert " passed" in output(sandbox.run(sandbox.python, "-m", "pytest", *options, CASES, **installed(sandbox)))[-1]
 
 
 def test_install_after_the_import_of_pyspark(sandbox):
@@ -31,7 +30,7 @@ def test_install_after_the_import_of_pyspark(sandbox):
     """
     sandbox.write("conf/spark-defaults.conf", "spark.from.defaults yes\nspark.connect.authenticate.token other\n")
     env = installed(sandbox) | {"SPARK_CONF_DIR": "conf", "SPARK_REMOTE": "sc://localhost:1"}
-    result = sandbox.run(sys.executable, sandbox.write("app.py", program), **env)
+    result = sandbox.run(sandbox.python, sandbox.write("app.py", program), **env)
     assert output(result) == ["3 yes"] and "SPARK_REMOTE is ignored" in result.stderr
 
 

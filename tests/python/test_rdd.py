@@ -1,6 +1,5 @@
 """RDDs: the cases of rdd_cases.py, and lost executors."""
 
-import sys
 from pathlib import Path
 
 from engines import executors, kill
@@ -14,7 +13,7 @@ CASES = str(Path(__file__).with_name("rdd_cases.py"))
 def run_cases(sandbox, master, **env):
     options = "-q --tb=short --noconftest -p no:cacheprovider -p sparkc.pytest_plugin --sparkc".split()
     result = sandbox.run(
-        sys.executable,
+        sandbox.python,
         "-m",
         "pytest",
         *options,

@@ -4,7 +4,6 @@ import contextlib
 import os
 import signal
 import subprocess
-import sys
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -239,4 +238,4 @@ def test_many_files_and_invalid_requests(sandbox: Sandbox) -> None:
         with Output(find_binary()) as output:
             fails(lambda: output.commit([], "true"), "begun no write")
     """
-    output(sandbox.run(sys.executable, sandbox.write("app.py", HELPERS, program), **installed(sandbox)))
+    output(sandbox.run(sandbox.python, sandbox.write("app.py", HELPERS, program), **installed(sandbox)))

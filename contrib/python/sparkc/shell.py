@@ -12,6 +12,7 @@ from .base import launch
 def _connect() -> dict[str, Any]:
     from pyspark.sql import SparkSession
 
+    from .base.callers import is_really_remote
     from .patches import console
 
     if not hasattr(sys, "ps1"):  # the REPL sets it only after this file has run
@@ -21,7 +22,7 @@ def _connect() -> dict[str, Any]:
         console.install_progress_bar()
     spark = SparkSession.builder.getOrCreate()
     names = {"SparkSession": SparkSession, "spark": spark, "sql": spark.sql}
-    context = getattr(spark, "sparkContext", None)  # not with --remote
+    context = None if is_really_remote() else spark.sparkContext
     if context:
         names["sc"] = context
     where = f"master {context.master}" if context else f"server {spark.client.host}"

@@ -12,7 +12,8 @@ static const struct sc_table *find(const struct sc_table_set *set, struct sc_str
 struct sc_error *sc_path_options_put(struct sc_arena *scratch, struct sc_table_set *set, struct sc_str path,
                                      struct sc_option *options, uint32_t n) {
     const struct sc_table *old = find(set, path);
-    const struct sc_str name = old ? sc_arena_str(scratch, old->name) : sc_str_c(sc_arena_printf(scratch, "%u", set->n));
+    const struct sc_str name =
+        old ? sc_arena_str(scratch, old->name) : sc_str_c(sc_arena_printf(scratch, "%u", set->n));
     SC_TRY_ALLOC(name.p);
     const struct sc_table entry = {.name = name, .path = path, .options = options, .n_options = n};
     return sc_table_set_put(set, &entry, true, false);

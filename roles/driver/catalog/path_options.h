@@ -1,6 +1,7 @@
 /* The options of the file system that a session has for single tables at paths, as from DeltaTable.forPath. Every
  * statement of the session that names the path uses them. A set belongs to one thread at a time. */
-#pragma once
+#ifndef SC_CATALOG_PATH_OPTIONS_H
+#define SC_CATALOG_PATH_OPTIONS_H
 
 #include "roles/driver/catalog/catalog.h"
 
@@ -11,3 +12,5 @@ struct sc_error *sc_path_options_put(struct sc_arena *scratch, struct sc_table_s
 /* Appends copies in `a` to t's options. `set` may be NULL. */
 struct sc_error *sc_path_options_add(struct sc_arena *a, const struct sc_table_set *set, struct sc_str path,
                                      struct sc_table *t);
+
+#endif

@@ -251,7 +251,8 @@ class SparkContext:
 
     def _upload_files(self) -> None:
         with applications.lock:
-            uploads.upload_new_files([session.client for session in self._application.sessions])
+            sessions = list(self._application.sessions)  # one that is collected meanwhile would close its client
+            uploads.upload_new_files([session.client for session in sessions])
 
     @property
     def listFiles(self) -> list[str]:

@@ -244,7 +244,8 @@ struct sc_error *sc_run_create_in_format(struct sc_run *x, const struct sc_ast_c
     if (is_named)
         SC_TRY(sc_txn_schema(&x->txn, t->schema, &schema));
     if (is_named && c->external && !t->external)
-        sc_warn(x->s->env.warner, "EXTERNAL is ignored without a LOCATION: the table is managed, and DROP TABLE deletes its files.");
+        sc_warn(x->s->env.warner,
+                "EXTERNAL is ignored without a LOCATION: the table is managed, and DROP TABLE deletes its files.");
     SC_TRY(make_entry(x, t, &entry));
     if (is_named && x->txn.external && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) {
         struct sc_ast_create located = *c; /* Iceberg makes the entry itself, with its first commit */

@@ -191,7 +191,8 @@ static struct sc_error *check_row(const struct sc_modify *m, const struct sc_ast
         if (rule->identity && slots[i].value && !rule->allows_explicit_identity)
             return SC_ERR(DELTA_IDENTITY_GIVEN, {"path", m->name}, {"name", TEXT(name)});
         if (c->is_star && !slots[i].is_assigned && !m->change->evolves_schema && !rule->identity && !rule->generation)
-            return SC_MODIFY_ERR(m, UNRESOLVED, {"name", TEXT(name)}, {"clause", c->match == SC_NOT_MATCHED ? "INSERT" : "UPDATE"});
+            return SC_MODIFY_ERR(m, UNRESOLVED, {"name", TEXT(name)},
+                                 {"clause", c->match == SC_NOT_MATCHED ? "INSERT" : "UPDATE"});
     }
     return NULL;
 }

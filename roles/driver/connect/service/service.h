@@ -37,7 +37,7 @@ struct sc_session_models {
 
 struct sc_connect {
     struct sc_connect_options options;
-    struct sc_plan_cache *common_plans; /* NULL unless it serves one program */
+    struct sc_plan_cache *common_plans;     /* NULL unless it serves one program */
     struct sc_session_models common_models; /* with serves_one_program, of all sessions; under the mutex */
     struct sc_grpc_server *grpc;
     struct sc_cancel shutdown;

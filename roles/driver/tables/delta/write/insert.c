@@ -229,10 +229,12 @@ static struct sc_error *describe(const struct insert *in, struct sc_data_files f
 
 /* Takes the error of the write. That of a cast has no column in it, and Delta 4.0 refuses such rows as a whole. */
 static struct sc_error *name_cast_column(struct sc_delta_transaction *t, struct sc_error *e) {
-    const char *target = e && e->cls == SC_E_CAST_INVALID_INPUT && !e->cause ? sc_error_param(e, SC_STR("targetType")) : NULL;
+    const char *target =
+        e && e->cls == SC_E_CAST_INVALID_INPUT && !e->cause ? sc_error_param(e, SC_STR("targetType")) : NULL;
     const struct sc_delta_column *found = NULL;
     SC_DELTA_EACH(c, t->row->children) {
-        const char *type = target && c->source && sc_type_is_string(c->source->type) ? sc_type_sql(t->a, c->type) : NULL;
+        const char *type =
+            target && c->source && sc_type_is_string(c->source->type) ? sc_type_sql(t->a, c->type) : NULL;
         if (!type || strcmp(SC_F("\"%s\"", type), target) != 0)
             continue;
         if (found) /* it could be either */
