@@ -12,9 +12,10 @@ $(OWN_VENVS:%=$(BUILD)/%-venv/ready): $(BUILD)/%-venv/ready: tests/external/%/re
 $(BUILD)/projects35-venv/ready: $(addprefix tests/external/projects/pyspark35/,requirements.txt requirements-unchecked.txt) FORCE
 	$(venv)
 
-# A check starts several JVMs, and one wait may cover a whole application of Spark's. Kubernetes takes ten minutes.
+# A check starts several JVMs, and one wait may cover a whole application of Spark's. Kubernetes takes ten minutes,
+# and the tests of projects and of PySpark 3.5 twenty.
 interop: export SC_TEST_WAIT ?= 300
-interop: export SC_TEST_DEADLINE ?= 1200
+interop: export SC_TEST_DEADLINE ?= $(if $(filter projects pyspark35,$(INTEROP)),2100,1200)
 interop: export SC_TEST_RUN_DEADLINE ?= $(if $(ONLY),2400,7200)
 interop: export SC_TEST_MEMORY_MIB ?= 8192
 interop: export SC_TEST_FILES_MIB ?= 16384
@@ -34,12 +35,16 @@ interop: DEPS += $(if $(filter metastore_releases,$(INTEROP)),postgresql)
 interop: DEPS += $(if $(filter mesos,$(INTEROP)),libsvn1 libapr1 libsasl2-2)
 interop: DEPS += $(if $(filter proxy,$(INTEROP)),nginx)
 interop: DEPS += $(if $(filter ui,$(INTEROP)),chromium chromium-driver)
-interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py
+interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py, and PART=word is its argument
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex \
 	    $(patsubst %,$(BUILD)/%-venv/ready,$(sort $(if $(filter pyspark35,$(INTEROP)),connect) $(if $(filter projects,$(INTEROP)),projects35) \
 	        $(filter $(OWN_VENVS),$(INTEROP)) $(if $(filter kubernetes yarn,$(INTEROP)),airflow)))
 	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory image)
 	$(if $(filter wheel,$(INTEROP)),@$(MAKE) --no-print-directory portable-wheel)
 	$(RUN_TESTS) --command $(SPARK_VENV)/bin/python tests/external/install.py $(INTEROP)
+ifdef PART
+	$(RUN_TESTS) --no-network --command $(SPARK_VENV)/bin/python tests/external/check_$(ONLY).py $(PART)
+else
 	$(RUN_TESTS) --no-network --jobs 1 $(INTEROP:%=tests/external/check_%.py) \
 	    $(if $(filter delta,$(INTEROP)),tests/external/delta_writes.py tests/external/delta_turns.py)
+endif

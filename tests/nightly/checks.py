@@ -6,6 +6,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 FUZZ_TARGETS_TOGETHER = 8
 RANDOM_SECONDS = 120
+PARTS = {
+    "projects": sorted(path.stem for path in ROOT.glob("tests/external/projects/not_passed_by_spark/*.txt")),
+    "pyspark35": ["doctests", "sql", "ml", "programs"],
+}
 
 
 @dataclass
@@ -38,7 +42,12 @@ def all_checks(seed):
         yield make(f"random-{name}-checked", "test", "CHECKED=1", *variables)
     yield make("random-queries", "random", f"SEED={seed}", f"SECONDS={RANDOM_SECONDS}")
     for name in names_of("tests/external/check_*.py"):
-        yield make(f"interop-{name}", "interop", f"ONLY={name}", needs_root=name == "wheel")
+        if name in PARTS:
+            yield from (
+                make(f"interop-{name}-{part}", "interop", f"ONLY={name}", f"PART={part}") for part in PARTS[name]
+            )
+        else:
+            yield make(f"interop-{name}", "interop", f"ONLY={name}", needs_root=name == "wheel")
     for suite in "doctests", "parity", "pandas", "core", "ml", "examples":
         yield make(f"pyspark-{suite}", "pyspark", f"ONLY={suite}")
     targets = names_of("tests/fuzz/fuzz_*.c")
