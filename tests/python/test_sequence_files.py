@@ -3,6 +3,7 @@
 SC_SECONDS=600 damages files for that long, from the seed SC_SEED.
 """
 
+import io
 import os
 import random
 import sys
@@ -14,7 +15,7 @@ from server import ROOT
 
 sys.path.append(str(ROOT / "contrib/python"))
 
-from sparkc_worker import sequence_files
+from sparkc_worker import sequence_files, writables
 
 CODECS = [None, *(sequence_files.CODEC_PACKAGE + name for name in sequence_files.CODECS)]
 # What Spark 4.3 wrote for [(1, {"a": 1.5}), (-200, {})].
@@ -50,6 +51,11 @@ def test_each_record_is_in_one_split(tmp_path, monkeypatch, codec):
     size = write(tmp_path / "f", pairs, codec)
     for cut in range(1, size, 1 if codec is None else 7):
         assert read(tmp_path / "f", cut, min(cut + 30, size)) == pairs, cut
+
+
+def test_a_length_beyond_a_long():
+    with pytest.raises(ValueError, match="more than 64 bits"):
+        writables.read_text(io.BytesIO(b"\x88" + b"\xa9" * 8))
 
 
 def test_a_damaged_file_gives_records_or_an_error_with_its_name(tmp_path):

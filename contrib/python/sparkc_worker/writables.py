@@ -51,6 +51,8 @@ def read_varint(stream: IO[bytes]) -> int:
         return first
     is_negative = first < -120
     magnitude = int.from_bytes(read_exactly(stream, (-120 if is_negative else -112) - first), "big")
+    if magnitude >> 63:
+        raise ValueError("The data is corrupt: a number has more than 64 bits.")
     return ~magnitude if is_negative else magnitude
 
 
