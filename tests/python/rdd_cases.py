@@ -71,6 +71,15 @@ def test_partitions_and_their_order(sc):
     assert sc.range(1).context is sc
 
 
+def test_one_of_many_partitions_keeps_its_order(sc):
+    wide = sc.range(3000, numSlices=5).map(lambda i: (i % 2, (i, "x" * 2000))).partitionBy(300, lambda key: 299 * key)
+    assert [sc.runJob(wide.values().keys(), list, [p]) for p in (0, 1, 299)] == [
+        list(range(0, 3000, 2)),
+        [],
+        list(range(1, 3000, 2)),
+    ]
+
+
 def test_the_partitions_of_small_inputs_run_at_the_same_time(spark, sc, tmp_path):
     def meet(name):
         (tmp_path / name).touch()

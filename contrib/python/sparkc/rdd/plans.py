@@ -38,6 +38,8 @@ INLINE_BYTES_MAX = 1 << 20  # of the driver's data in a function; the engine wou
 RANGE_NUMBERS_EACH, RANGE_NUMBERS_MAX = 1 << 20, 1 << 28
 # A partition of the engine costs about a millisecond in each stage, even if it is empty.
 ENGINE_PARTITIONS_MIN, ENGINE_PARTITIONS_PER_CORE = 256, 8
+# A job for one partition, as of toLocalIterator, would call the function for all the others too, without rows.
+EMPTY_CALLS_MAX = 16
 
 Call = tuple[Any, ...]  # the name of something in the worker, then its arguments
 SAME_PARTITION: Call = ("copies", 1, 1, 1)
@@ -108,7 +110,10 @@ class Branch:
             raise job_error("UNSUPPORTED_CALL", message)
         is_range = parts[-1] - parts[0] < len(parts)
         wanted = F.col("part").between(parts[0], parts[-1]) if is_range else F.col("part").isin(parts)
-        return [dataclasses.replace(self, rows=self.rows.then(self.rows.df.where(wanted)))]
+        df = self.rows.df.where(wanted)
+        if len(parts) == 1 and self.count > EMPTY_CALLS_MAX:
+            df = df.coalesce(1)
+        return [dataclasses.replace(self, rows=self.rows.then(df))]
 
 
 def count_of(branches: Sequence[Branch]) -> int:
