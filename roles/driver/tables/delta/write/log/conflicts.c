@@ -79,10 +79,12 @@ static bool has_same_partitioning(const struct sc_json_tree *metadata, const str
 }
 
 /* Programs label a table while a stream writes to it. Spark fails the batch that this overlaps, but the table's comment
- * and the users' own properties have no bearing on appended files. */
+ * and the users' own properties have no bearing on appended files. VACUUM reads and removes nothing either, but must not
+ * follow a RESTORE, which makes old files live again. */
 static bool can_follow_metadata(const struct sc_delta_transaction *t, const struct sc_json_tree *now) {
     const struct sc_json_tree *before = t->snapshot->metadata.action.tree;
-    return sc_delta_is_blind_append(t) && !t->is_redefined &&
+    const bool writes_rows = !strcmp(t->operation, "WRITE") || !strcmp(t->operation, "STREAMING UPDATE");
+    return writes_rows && sc_delta_is_blind_append(t) && !t->is_redefined &&
            sc_str_eq(sc_json_get_text(now, "id"), sc_json_get_text(before, "id")) &&
            sc_str_eq(sc_json_get_text(now, "schemaString"), sc_json_get_text(before, "schemaString")) &&
            has_same_partitioning(now, before) && has_delta_properties_of(now, before) &&
