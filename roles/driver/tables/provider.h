@@ -102,7 +102,8 @@ enum sc_provider_capability {
     /* `begin_write` creates a missing target, and obeys `if_not_exists` and `fails_if_replacing` for one that exists.
      */
     SC_PROVIDER_CREATES_TARGET = 1 << 5,
-    SC_PROVIDER_PREDICATES = 1 << 6, /* it takes those of DataFrameReader.jdbc, as options */
+    SC_PROVIDER_PREDICATES = 1 << 6,     /* it takes those of DataFrameReader.jdbc, as options */
+    SC_PROVIDER_REFUSES_LAYOUT = 1 << 7, /* DataFrameWriter.save fails with partitionBy or clusterBy, as in Spark */
 };
 
 /* One for each row of roles/common/plan/providers.def. Each group of methods is optional as a whole. */

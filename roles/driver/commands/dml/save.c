@@ -219,10 +219,11 @@ static struct sc_error *save_to_provider(struct sc_run *x, enum sc_save_mode mod
         return SC_ERR(DATA_SOURCE_SAVE_MODE, {"source", SC_F(SC_STR_FMT, SC_STR_ARG(c->format))},
                       {"createMode", mode == SC_SAVE_IGNORE ? "Ignore" : "ErrorIfExists"});
     struct sc_ast_create plain = *c; /* generic writers give every format its layout, and Spark passes over it */
-    plain.n_partition = plain.n_cluster = 0;
-    if (c->n_partition || c->n_cluster)
+    if ((c->n_partition || c->n_cluster) && !sc_provider_has(x->s, c->format, SC_PROVIDER_REFUSES_LAYOUT)) {
+        plain.n_partition = plain.n_cluster = 0;
         sc_warn(x->s->env.warner, SC_F("%s is ignored: the data source " SC_STR_FMT " has no such layout.",
                                        c->n_partition ? "partitionBy" : "clusterBy", SC_STR_ARG(c->format)));
+    }
     SC_TRY(sc_run_define_provided(x, &plain, &t));
     SC_TRY(sc_run_analyze(x, c->query, &plan));
     const struct sc_output to = {

@@ -90,7 +90,7 @@ static bool is_registered(const struct sc_session *s, struct sc_str format) {
 
 const struct sc_provider sc_provider_python = {
     .has_format = is_registered,
-    .capabilities = SC_PROVIDER_PATHS_OPTION,
+    .capabilities = SC_PROVIDER_PATHS_OPTION | SC_PROVIDER_REFUSES_LAYOUT,
     .open = sc_source_open,
     .scan = sc_source_scan,
     .begin_write = sc_source_begin_write,
