@@ -1,4 +1,4 @@
-"""The workers' shortcuts give what PySpark's own worker does. That runs where PySpark's version is unknown."""
+"""The workers' shortcuts give what PySpark's own worker does. That runs where an unknown release has changed it."""
 
 import contextlib
 import enum
@@ -33,7 +33,9 @@ COLUMNS = {
 def stock_server(tmp_path_factory):
     site = tmp_path_factory.mktemp("site")
     version = "sys.modules['pyspark.version'] = types.SimpleNamespace(__version__='4.99.0')"
-    (site / "sitecustomize.py").write_text(f"import sys, types\n{version}\n")
+    digests = "{'pyspark.worker.read_udfs': ('other', 'other')}"
+    changed = f"sys.modules['sparkc_shared.patch_list'] = types.SimpleNamespace(DIGESTS={digests})"
+    (site / "sitecustomize.py").write_text(f"import sys, types\n{version}\n{changed}\n")
     with connect_server("--master", "local[1]", env={"PYTHONPATH": str(site)}) as process:
         yield process
 
