@@ -57,6 +57,14 @@ static uint32_t max_tasks(const struct sc_plan *n) {
     return most;
 }
 
+/* The scheduler gives the branches of a union tasks of their own, and takes a limit above them for a partial one. */
+static bool limits_union(const struct sc_plan *n, bool is_limited) {
+    bool does = is_limited && n->op == SC_OP_UNION;
+    for (uint32_t i = 0; i < n->n_children && !does; i++)
+        does = limits_union(n->children[i], is_limited || n->op == SC_OP_TOPN || n->op == SC_OP_LIMIT);
+    return does;
+}
+
 static bool is_same_exchange(const struct sc_planner *p, const struct sc_draft *d, const struct sc_submitted *was) {
     const struct sc_stage *st = &p->submissions->stages.v[was->stage];
     bool is_same = st->output == d->stage.output && st->n_partitions == d->stage.n_partitions &&
@@ -96,7 +104,7 @@ static struct sc_error *end_stage(struct sc_planner *p, struct sc_frag *f, struc
     st.gang = p->gang;
     st.excluded = p->excluded;
     sc_physical_find_determinacy(&st);
-    st.max_tasks = max_tasks(st.root);
+    st.max_tasks = !p->gang && sc_frag_is_one(f) && limits_union(st.root, false) ? 1 : max_tasks(st.root);
     struct sc_draft draft = {.stage = st, .key = p->key, .cols = f->cols, .rows = f->rows};
     SC_TRY(recognize(p, &draft, f));
     p->key.exchange++;
