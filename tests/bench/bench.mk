@@ -55,7 +55,7 @@ RUNS  ?= 3
 # The rows to sort take 1.6 GB.
 MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 SQL_ENGINES := sparkc,duckdb,polars,sail,spark
-ifneq ($(filter etl events tpcds clickbench h2o,$(SUITE)),)
+ifneq ($(filter analyst etl events tpcds clickbench h2o,$(SUITE)),)
 SQL_ENGINES := sparkc,duckdb
 else ifeq ($(SUITE),lakehouse)
 SQL_ENGINES := sparkc,polars,sail,spark
@@ -73,7 +73,7 @@ else ifeq ($(SUITE),jdbc)
 ENGINES ?= sparkc,spark,connectorx,psql
 endif
 ENGINES ?= $(if $(filter python,$(SUITE)),$(PYTHON_ENGINES),$(SQL_ENGINES))
-BENCH_DATA = $(BUILD)/$(if $(filter tpch connect s3,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
+BENCH_DATA = $(BUILD)/$(if $(filter tpch analyst connect s3,$(SUITE)),tpch,bench-$(SUITE))-$(SCALE)/ready
 
 define BENCH_SUITE
 $(BUILD)/bench-$1-%/ready: tests/bench/suites.py $(BENCH_VENV)/ready $(if $(filter csv json parquet etl shuffled,$1),$(BUILD)/tpch-%/ready) FORCE
@@ -109,7 +109,7 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python programs ml,$(SUITE)),,$(
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|jvm|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS=
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|analyst|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|jvm|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS= BRANCHES=
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)

@@ -3,7 +3,7 @@
 
 usage: bench.py --build DIR [--suite tpch] [--scale 1] [--runs 3] [--engines sparkc,cluster,duckdb,polars,sail,spark] [--queries 1,6] [--small]
 
---suite: tpch, shuffled, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl, events. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
+--suite: tpch, shuffled, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl, events, analyst. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
 "cluster" is sparkc on EXECUTORS workers (2) of one core: --engines cluster,sparkc tells what that costs. --small: start-up, a cluster's first answer, latency, idle memory, size. Engines take turns, each in a process of its own, on the
 same files and cores (CORES=2 takes the first two); peak memory is that of the engine's largest process.
 """
@@ -79,7 +79,7 @@ def faults(results, scratch):
 
 
 def table(a):
-    data = a.build / (f"tpch-{a.scale}" if a.suite == "tpch" else f"bench-{a.suite}-{a.scale}")
+    data = a.build / (f"tpch-{a.scale}" if a.suite in ("tpch", "analyst") else f"bench-{a.suite}-{a.scale}")
     try:
         results = run_in_turns(a, data)
         wrong = list(faults(results, a.build / "bench-scratch")) if all(results) else ["an engine did not run"]
@@ -88,21 +88,21 @@ def table(a):
     if wrong:
         sys.exit("\n".join(wrong))
     names, queries = [r["engine"] for r in results], list(results[0]["times"])
-    show = lambda t: f"{t:9.3f}"
+    show, width = lambda t: f"{t:9.3f}", max(7, *map(len, queries))
     print(f"\n{a.suite} at scale {a.scale}, {gigabytes(data):.2f} GB, best of {a.runs}, seconds, {len(os.sched_getaffinity(0))} cores"
-          f"{', memory limited to ' + os.environ['MEMORY'] if 'MEMORY' in os.environ else ''}\n\nquery  " + "".join(f"{n:>10}" for n in names) + "   ratio to the best other")
+          f"{', memory limited to ' + os.environ['MEMORY'] if 'MEMORY' in os.environ else ''}\n\n" + "query".ljust(width) + "".join(f"{n:>10}" for n in names) + "   ratio to the best other")
     for q in queries:
         row = [r["times"][q] for r in results]
         others = [t for t in row[1:] if t]
-        print(f"{q:<7}" + "".join(" " + show(t) for t in row) + (f"   {row[0] / min(others):5.2f}" if others and row[0] else ""))
+        print(q.ljust(width) + "".join(" " + show(t) for t in row) + (f"   {row[0] / min(others):5.2f}" if others and row[0] else ""))
     totals = [sum(r["times"].values()) for r in results]
-    print("total  " + "".join(" " + show(t) for t in totals) + (f"   {totals[0] / min(totals[1:]):5.2f}" if totals[1:] else ""))
+    print("total".ljust(width) + "".join(" " + show(t) for t in totals) + (f"   {totals[0] / min(totals[1:]):5.2f}" if totals[1:] else ""))
     if results[1:]:
         ratios = [max(results[0]["times"][q], 0.001) / min(r["times"][q] for r in results[1:]) for q in queries]
-        print("geometric mean of the ratios".ljust(7 + 10 * len(results)) + f"   {statistics.geometric_mean(ratios):5.2f}")
+        print("geometric mean of the ratios".ljust(width + 10 * len(results)) + f"   {statistics.geometric_mean(ratios):5.2f}")
     if a.suite in ("csv", "json", "parquet"):
         print("GB/s   " + "".join(f" {gigabytes(data) / r['times']['all'] if r['times'].get('all') else 0:9.2f}" for r in results) + "   (all columns)")
-    print("CPU s  " + "".join(f" {r['cpu_s']:9.1f}" for r in results) + "\nMB     " + "".join(f" {r['peak']:9.0f}" for r in results))
+    print("CPU s".ljust(width) + "".join(f" {r['cpu_s']:9.1f}" for r in results) + "\n" + "MB".ljust(width) + "".join(f" {r['peak']:9.0f}" for r in results))
 
 
 def median_ms(command, n=20, **kw):

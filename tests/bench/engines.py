@@ -9,6 +9,7 @@ SCRATCH/ENGINE/QUERY for answers.py.
 import json, mmap, os, re, resource, shutil, subprocess, sys, time
 from pathlib import Path
 
+import analyst
 import etl
 import events
 import suites
@@ -206,6 +207,8 @@ def sail(tables, runs, queries, answers):
 
 
 def suite_queries(engine, suite, data, answers):
+    if suite == "analyst":
+        return analyst.queries(engine)
     if suite == "events":
         return events.queries(engine, answers)
     return etl.queries(engine, data, answers) if suite == "etl" else suites.queries(suite, answers)

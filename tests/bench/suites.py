@@ -7,6 +7,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "peers"))
+import analyst  # noqa: E402
 import etl  # noqa: E402
 import events  # noqa: E402
 import tpch  # noqa: E402
@@ -45,7 +46,7 @@ def tolerance(suite, name, query):
     """For answers.difference. ClickBench's LIMITs cut through ties, so any of several rows is right."""
     if suite == "clickbench" and "LIMIT" in query:
         return None
-    return events.TOLERANCES.get(name, 1e-9) if suite == "events" else 1e-9
+    return {"events": events.TOLERANCES, "analyst": analyst.TOLERANCES}.get(suite, {}).get(name, 1e-9)
 
 
 LINEITEM = ("l_orderkey l_partkey l_suppkey l_linenumber l_quantity l_extendedprice l_discount l_tax l_returnflag l_linestatus l_shipdate "
@@ -57,7 +58,7 @@ def tables(suite, data):
         return tpcds.tables(data)
     if suite == "events":
         return events.tables(data)
-    if suite in ("tpch", "shuffled"):
+    if suite in ("tpch", "shuffled", "analyst"):
         return {t: ("parquet", f"{data}/{t}.parquet") for t in tpch.TABLES}
     if suite == "etl":
         return etl.tables(data)
