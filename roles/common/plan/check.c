@@ -165,6 +165,8 @@ static bool window_args_ok(const struct sc_expr *call) {
     return true;
 }
 
+static bool is_distinct_count(const struct sc_expr *c) { return c->fn == SC_F_COUNT && c->n_args == 1 && !c->args[0]->type->n_fields && c->args[0]->kind == SC_X_COLUMN; }
+
 static const char *check_window(const struct sc_plan *n) {
     const struct sc_schema *in = &n->children[0]->out;
     if (n->out.n != in->n + n->window.n_fns) return "a window's output does not match its input";
@@ -179,7 +181,7 @@ static const char *check_window(const struct sc_plan *n) {
         const struct sc_window_fn *f = &n->window.fns[i];
         const struct sc_expr *c = f->call;
         bool place = c->kind == SC_X_CALL && sc_fn_info((enum sc_fn)c->fn)->cls == SC_FC_WINDOW;
-        if ((!place && c->kind != SC_X_AGG) || c->distinct || c->filter || !window_args_ok(c)) return "a window expression is not a valid window function";
+        if ((!place && c->kind != SC_X_AGG) || (c->distinct && !is_distinct_count(c)) || c->filter || !window_args_ok(c)) return "a window expression is not a valid window function";
         if (!sc_type_eq(c->type, n->out.fields[in->n + i].type)) return "a window function returns the wrong type";
         for (uint32_t k = 0; k < c->n_args; k++)
             if (!expr_ok(c->args[k], in, NULL)) return "a window function's argument does not match its input";

@@ -564,6 +564,7 @@ struct sc_error *sc_task_run(const struct sc_task_spec *t) {
         if (SC_CHECKED) sc_exec_shrink(&r.x);
         r.x.cap_rows = reads_blocks(t->stage->root) ? SC_BATCH_ROWS_MAX : r.x.batch_rows;
         r.x.env = (struct sc_eval_env){.time_zone = t->time_zone, .batch_rows = r.x.cap_rows};
+        r.x.env.tests_in_turn = !sc_optimizes(t->stage->excluded, SC_OPTIMIZE_LOOKUPS);
         r.x.env.repeats_calls = !sc_optimizes(t->stage->excluded, SC_OPTIMIZE_SUBEXPRESSIONS);
         r.x.env.bank = sc_pool_bank(r.x.pool);
         r.x.env.value_bytes = sc_memory_limit(t->memory) / VALUE_SHARE;

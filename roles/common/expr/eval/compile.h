@@ -4,6 +4,7 @@
 
 #include "base/map.h"
 #include "base/vec.h"
+#include "roles/common/column/sizes.h"
 #include "step.h"
 
 /* A value that exists already. */
@@ -31,14 +32,17 @@ struct compile {
     SC_VEC(struct document) documents;
     uint32_t max_args;
     unsigned depth;
-    bool repeats_calls;
+    bool repeats_calls, tests_in_turn;
 };
 
 struct sc_error *sc_c_reg(struct compile *c, const struct sc_type *t, unsigned phys, uint32_t *ret);
+struct sc_error *sc_c_new_sel(struct compile *c, uint32_t parent, uint32_t *ret);
 struct sc_error *sc_c_step(struct compile *c, struct step s, const uint32_t *args, uint32_t n);
 /* `no` may be NULL. */
 struct sc_error *sc_c_split(struct compile *c, const struct sc_expr *e, enum split_test test, uint32_t sel, uint32_t reg, uint32_t *yes, uint32_t *no);
 struct sc_error *sc_c_expr(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret);
+/* Likewise, for a user to whom null and false are the same. */
+struct sc_error *sc_c_condition(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret);
 
 struct sc_error *sc_c_no_kernel(const struct sc_expr *e);
 
@@ -47,6 +51,19 @@ struct sc_error *sc_c_no_kernel(const struct sc_expr *e);
 struct sc_error *sc_c_find_documents(struct compile *c, const struct sc_expr *const *exprs, uint32_t n);
 /* Replaces *e by an equal expression that shares work, where there is one. */
 struct sc_error *sc_c_share(struct compile *c, const struct sc_expr **e);
+
+/* ---- compile_lookup.c ---- */
+struct sc_c_branches {
+    struct sc_error *(*take)(struct sc_c_branches *b, uint32_t reg, uint32_t sel); /* a value for those rows */
+    bool needs_rest;
+};
+/* The WHEN branches of a CASE. With needs_rest, *sel becomes the rows that none of them has taken. */
+struct sc_error *sc_c_branches(struct compile *c, const struct sc_expr *e, struct sc_c_branches *b, uint32_t *sel);
+/* The arguments of an OR, with those side by side that may share a look-up, if their order does not matter. */
+struct sc_error *sc_c_group_disjuncts(struct compile *c, const struct sc_expr *e, const struct sc_expr *const **ret);
+/* The OR of the first *ret_n of them, at least one. */
+struct sc_error *sc_c_disjuncts(struct compile *c, const struct sc_expr *const *disjuncts, uint32_t n,
+                                bool null_is_false, uint32_t sel, uint32_t *ret_n, uint32_t *ret);
 
 /* ---- compile_nested.c ---- */
 /* CASE and COALESCE of arrays, maps and structs. */

@@ -5,27 +5,29 @@
 /* ---- CASE and COALESCE ---- */
 
 struct branches {
+    struct sc_c_branches base;
     struct compile *c;
     SC_VEC(uint32_t) regs;
     SC_VEC(uint32_t) sels;
 };
 
-static struct sc_error *branch(struct branches *b, const struct sc_expr *value, uint32_t sel, uint32_t *reg) {
-    SC_TRY(sc_c_expr(b->c, value, sel, reg));
-    SC_TRY_ALLOC(sc_vec_push(b->c->a, &b->regs, *reg));
+static struct sc_error *add_branch(struct sc_c_branches *base, uint32_t reg, uint32_t sel) {
+    struct branches *b = SC_CONTAINER_OF(base, struct branches, base);
+    SC_TRY_ALLOC(sc_vec_push(b->c->a, &b->regs, reg));
     SC_TRY_ALLOC(sc_vec_push(b->c->a, &b->sels, sel));
     return NULL;
 }
 
+static struct sc_error *branch(struct branches *b, const struct sc_expr *value, uint32_t sel, uint32_t *reg) {
+    SC_TRY(sc_c_expr(b->c, value, sel, reg));
+    return add_branch(&b->base, *reg, sel);
+}
+
 struct sc_error *sc_c_choice(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
-    struct branches b = {.c = c};
+    struct branches b = {{add_branch, true}, c};
     uint32_t rest = sel, reg, yes;
     bool is_case = e->kind == SC_X_CASE;
-    for (uint32_t i = 0; is_case && i + 1 < e->n_args; i += 2) {
-        SC_TRY(sc_c_expr(c, e->args[i], rest, &reg));
-        SC_TRY(sc_c_split(c, e, IS_TRUE, rest, reg, &yes, &rest));
-        SC_TRY(branch(&b, e->args[i + 1], yes, &reg));
-    }
+    if (is_case) SC_TRY(sc_c_branches(c, e, &b.base, &rest));
     if (is_case && e->n_args & 1) SC_TRY(branch(&b, e->args[e->n_args - 1], rest, &reg));
     for (uint32_t i = 0; !is_case && i < e->n_args; i++) {
         SC_TRY(branch(&b, e->args[i], rest, &reg));
@@ -191,7 +193,7 @@ static struct sc_error *compile_lambda(struct compile *c, const struct sc_expr *
     const struct sc_expr **body = SC_NEW(c->a, const struct sc_expr *);
     SC_TRY_ALLOC(body);
     SC_TRY(inside(&b, lambda->args[0], &(struct scope){lambda, NULL}, body));
-    SC_TRY(sc_program_compile(c->a, body, 1, &(struct sc_eval_env){.time_zone = c->env.zone_name, .batch_rows = SC_LAMBDA_ROWS}, &p));
+    SC_TRY(sc_program_compile(c->a, body, 1, &(struct sc_eval_env){.time_zone = c->env.zone_name, .batch_rows = SC_LAMBDA_ROWS, .tests_in_turn = c->tests_in_turn}, &p));
     *ret = (struct sc_lambda){.program = p, .type = lambda->type, .n_params = b.n_params, .from = *n, .n_outer = (uint32_t)b.outer.n};
     if (b.outer.n > room - *n) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("lambda functions that refer to more than %u columns", room)});
     for (size_t i = 0; i < b.outer.n; i++) SC_TRY(sc_c_expr(c, b.outer.v[i], sel, &regs[(*n)++]));

@@ -117,6 +117,8 @@ static inline void sc_call_null(struct sc_call *c, uint32_t row) {
 }
 /* A row cannot have a value: returns `e` where that is an error, else (or when it is NULL) frees it and makes the row null. */
 struct sc_error *sc_call_fail(struct sc_call *c, uint32_t row, struct sc_error *e);
+/* Likewise, but the error is made only if it is raised: that takes a microsecond, and try_cast may fail in every row. */
+#define SC_CALL_FAIL(c, row, make_error) sc_call_fail(c, row, (c)->raises ? (make_error) : NULL)
 struct sc_error *sc_call_overflow(const struct sc_call *c, const char *message, const char *try_function);
 
 /* Bytes as a value of the result: kept in the heap when they are long; false when memory is exhausted. */
@@ -158,7 +160,7 @@ static inline struct sc_str sc_arg_str(const struct sc_call *c, uint32_t k, uint
         const uint32_t n = c->n;                                                                  \
         if (c->exact) {                                                                           \
             SC_EACH(c, i)                                                                         \
-            if (op(a[i & c->mask[0]], b[i & c->mask[1]], &o[i]) < 0) SC_TRY(sc_call_fail(c, i, why(c, i))); \
+            if (op(a[i & c->mask[0]], b[i & c->mask[1]], &o[i]) < 0) SC_TRY(SC_CALL_FAIL(c, i, why(c, i))); \
             return NULL;                                                                          \
         }                                                                                         \
         if (c->rows) {                                                                            \
@@ -188,7 +190,7 @@ static inline struct sc_str sc_arg_str(const struct sc_call *c, uint32_t k, uint
         const uint32_t n = c->n;                                                                  \
         if (c->exact) {                                                                           \
             SC_EACH(c, i)                                                                         \
-            if (op(a[i & c->mask[0]], &o[i]) < 0) SC_TRY(sc_call_fail(c, i, why(c, i)));          \
+            if (op(a[i & c->mask[0]], &o[i]) < 0) SC_TRY(SC_CALL_FAIL(c, i, why(c, i)));          \
             return NULL;                                                                          \
         }                                                                                         \
         if (c->rows)                                                                              \

@@ -19,7 +19,7 @@ struct sc_error *sc_c_reg(struct compile *c, const struct sc_type *t, unsigned p
     return NULL;
 }
 
-static struct sc_error *new_sel(struct compile *c, uint32_t parent, uint32_t *ret) {
+struct sc_error *sc_c_new_sel(struct compile *c, uint32_t parent, uint32_t *ret) {
     *ret = (uint32_t)c->parents.n;
     SC_TRY_ALLOC(sc_vec_push(&c->scratch, &c->parents, parent));
     SC_TRY_ALLOC(sc_vec_push(&c->scratch, &c->guards, NO_SEL));
@@ -249,54 +249,71 @@ static bool is_cheap(const struct sc_expr *e) {
     return true;
 }
 
-static struct sc_error *compile_logic(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
+/* An operand of AND that is null must not pass for false: those behind it are still evaluated. */
+static struct sc_error *compile_operands(struct compile *c, const struct sc_expr *e, const struct sc_expr *const *args, uint32_t i, bool null_is_false,
+                                         uint32_t sel, uint32_t *ret_n, uint32_t *ret) {
+    *ret_n = 1;
+    return e->fn == SC_F_AND ? sc_c_expr(c, args[i], sel, ret) : sc_c_disjuncts(c, args + i, e->n_args - i, null_is_false, sel, ret_n, ret);
+}
+
+static struct sc_error *compile_logic(struct compile *c, const struct sc_expr *e, bool null_is_false, uint32_t sel, uint32_t *ret) {
     bool is_and = e->fn == SC_F_AND;
-    uint32_t arg;
-    SC_TRY(sc_c_expr(c, e->args[0], sel, &arg));
+    const struct sc_expr *const *args = e->args;
+    uint32_t arg, n;
+    if (!is_and) SC_TRY(sc_c_group_disjuncts(c, e, &args));
+    SC_TRY(compile_operands(c, e, args, 0, null_is_false, sel, &n, &arg));
     SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
     SC_TRY(sc_c_step(c, (struct step){.kind = STEP_FIRST, .sel = sel, .out = *ret, .e = e}, &arg, 1));
-    for (uint32_t i = 1; i < e->n_args; i++) {
-        if (!is_cheap(e->args[i]) || !sc_expr_is_safe(e->args[i])) { /* only where the answer is still open */
+    for (uint32_t i = n; i < e->n_args; i += n) {
+        if (!is_cheap(args[i]) || !sc_expr_is_safe(args[i])) { /* only where the answer is still open */
             uint32_t open;
-            SC_TRY(new_sel(c, sel, &open));
+            SC_TRY(sc_c_new_sel(c, sel, &open));
             struct step split = {.kind = STEP_SPLIT, .sel = sel, .e = e, .test = is_and ? NOT_FALSE : IS_TRUE, .yes = is_and ? open : NO_SEL,
                                  .no = is_and ? NO_SEL : open};
             SC_TRY(sc_c_step(c, split, ret, 1));
             sel = open;
         }
-        SC_TRY(sc_c_expr(c, e->args[i], sel, &arg));
+        SC_TRY(compile_operands(c, e, args, i, null_is_false, sel, &n, &arg));
         SC_TRY(sc_c_step(c, (struct step){.kind = is_and ? STEP_AND : STEP_OR, .sel = sel, .out = *ret, .e = e}, &arg, 1));
     }
     return NULL;
 }
 
 struct sc_error *sc_c_split(struct compile *c, const struct sc_expr *e, enum split_test test, uint32_t sel, uint32_t reg, uint32_t *yes, uint32_t *no) {
-    SC_TRY(new_sel(c, sel, yes));
-    if (no) SC_TRY(new_sel(c, sel, no));
+    SC_TRY(sc_c_new_sel(c, sel, yes));
+    if (no) SC_TRY(sc_c_new_sel(c, sel, no));
     return sc_c_step(c, (struct step){.kind = STEP_SPLIT, .sel = sel, .e = e, .test = (uint8_t)test, .yes = *yes, .no = no ? *no : NO_SEL}, &reg, 1);
 }
 
-static struct sc_error *blend(struct compile *c, const struct sc_expr *e, const struct sc_expr *value, uint32_t sel, uint32_t out, bool first) {
-    uint32_t arg;
-    SC_TRY(sc_c_expr(c, value, sel, &arg));
-    return sc_c_step(c, (struct step){.kind = first ? STEP_FIRST : STEP_BLEND, .sel = sel, .out = out, .e = e}, &arg, 1);
+struct blend {
+    struct sc_c_branches base;
+    struct compile *c;
+    const struct sc_expr *e;
+    uint32_t out;
+    bool has_begun;
+};
+
+static struct sc_error *blend(struct sc_c_branches *base, uint32_t reg, uint32_t sel) {
+    struct blend *b = SC_CONTAINER_OF(base, struct blend, base);
+    const struct step s = {.kind = b->has_begun ? STEP_BLEND : STEP_FIRST, .sel = sel, .out = b->out, .e = b->e};
+    b->has_begun = true;
+    return sc_c_step(b->c, s, &reg, reg != NO_SEL);
+}
+
+static struct sc_error *blend_else(struct blend *b, uint32_t sel) {
+    uint32_t reg = NO_SEL;
+    if (b->e->n_args & 1) SC_TRY(sc_c_expr(b->c, b->e->args[b->e->n_args - 1], sel, &reg));
+    return blend(&b->base, reg, sel);
 }
 
 /* An ELSE that is a literal, or missing, comes first and for all rows, so that those left over need not be listed. */
 static struct sc_error *compile_case(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
-    const struct sc_expr *otherwise = e->n_args & 1 ? e->args[e->n_args - 1] : NULL;
-    const bool is_preset = !otherwise || otherwise->kind == SC_X_LITERAL;
+    const bool is_preset = !(e->n_args & 1) || e->args[e->n_args - 1]->kind == SC_X_LITERAL;
     SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
-    if (!otherwise) SC_TRY(sc_c_step(c, (struct step){.kind = STEP_FIRST, .sel = sel, .out = *ret, .e = e}, NULL, 0));
-    else if (is_preset) SC_TRY(blend(c, e, otherwise, sel, *ret, true));
-    for (uint32_t i = 0; i + 1 < e->n_args; i += 2) {
-        uint32_t when, yes, no = NO_SEL;
-        SC_TRY(sc_c_expr(c, e->args[i], sel, &when));
-        SC_TRY(sc_c_split(c, e, IS_TRUE, sel, when, &yes, is_preset && i + 3 >= e->n_args ? NULL : &no));
-        SC_TRY(blend(c, e, e->args[i + 1], yes, *ret, i == 0 && !is_preset));
-        sel = no;
-    }
-    return is_preset ? NULL : blend(c, e, otherwise, sel, *ret, false);
+    struct blend b = {{blend, !is_preset}, c, e, *ret};
+    if (is_preset) SC_TRY(blend_else(&b, sel));
+    SC_TRY(sc_c_branches(c, e, &b.base, &sel));
+    return is_preset ? NULL : blend_else(&b, sel);
 }
 
 static struct sc_error *compile_coalesce(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
@@ -343,7 +360,7 @@ static struct sc_error *compile_node(struct compile *c, const struct sc_expr *e,
         return is_nested(e->phys) && is_nested(e->args[0]->phys) ? sc_c_nested_cast(c, e, sel, ret) : compile_cast(c, e, sel, ret);
     case SC_X_IN: return compile_call(c, e, sel, ret);
     case SC_X_CALL:
-        if (e->fn == SC_F_AND || e->fn == SC_F_OR) return compile_logic(c, e, sel, ret);
+        if (e->fn == SC_F_AND || e->fn == SC_F_OR) return compile_logic(c, e, false, sel, ret);
         if (e->fn == SC_F_COALESCE) return is_nested(e->phys) ? sc_c_choice(c, e, sel, ret) : compile_coalesce(c, e, sel, ret);
         if (e->fn == SC_F_FIELD) return compile_field(c, e, sel, ret);
         if (sc_c_has_lambda(e)) return sc_c_higher(c, e, sel, ret);
@@ -357,6 +374,15 @@ struct sc_error *sc_c_expr(struct compile *c, const struct sc_expr *e, uint32_t 
     if (c->depth == DEPTH_MAX) return SC_ERR(PARSE_DEPTH, {"limit", SC_F("%u", DEPTH_MAX)});
     c->depth++;
     struct sc_error *err = compile_node(c, e, sel, ret);
+    c->depth--;
+    return err;
+}
+
+struct sc_error *sc_c_condition(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
+    const bool is_long = e->kind == SC_X_CALL && e->fn == SC_F_OR && e->n_args >= SC_SIZE(LOOKUP_CONDITIONS, 0);
+    if (!is_long || c->tests_in_turn || c->depth == DEPTH_MAX) return sc_c_expr(c, e, sel, ret);
+    c->depth++;
+    struct sc_error *err = compile_logic(c, e, true, sel, ret);
     c->depth--;
     return err;
 }
@@ -386,7 +412,7 @@ static struct sc_error *assign_slots(struct compile *c, struct sc_program *p) {
             }
         }
         for (uint32_t k = 0; k <= s->n_args; k++) { /* the result too: it may never be read */
-            if (k == s->n_args && s->kind == STEP_SPLIT) break;
+            if (k == s->n_args && step_makes_selections(s->kind)) break;
             struct reg *dead = &p->regs[p->regs[k < s->n_args ? s->args[k] : s->out].owner];
             if (dead->last != i || dead->slot == NO_SEL) continue;
             SC_TRY_ALLOC(sc_vec_push(&c->scratch, &free_slots, dead->slot));
@@ -402,13 +428,13 @@ static void find_last_uses(struct sc_program *p) {
     for (uint32_t i = 0; i < p->n_steps; i++) {
         const struct step *s = &p->steps[i];
         for (uint32_t k = 0; k < s->n_args; k++) p->regs[p->regs[s->args[k]].owner].last = i;
-        if (s->kind != STEP_SPLIT) p->regs[p->regs[s->out].owner].last = i;
+        if (!step_makes_selections(s->kind)) p->regs[p->regs[s->out].owner].last = i;
     }
     for (uint32_t i = 0; i < p->n_exprs; i++) p->regs[p->regs[p->outs[i]].owner].last = UINT32_MAX;
     /* What is nested may refer to the values it was made of: these keep their buffers. */
     for (uint32_t i = 0; i < p->n_steps; i++) {
         const struct step *s = &p->steps[i];
-        if (s->kind == STEP_SPLIT || !is_nested(p->regs[s->out].phys)) continue;
+        if (step_makes_selections(s->kind) || !is_nested(p->regs[s->out].phys)) continue;
         for (uint32_t k = 0; k < s->n_args; k++) p->regs[p->regs[s->args[k]].owner].last = UINT32_MAX;
     }
 }
@@ -444,7 +470,7 @@ static struct sc_error *compile_filter(struct compile *c, const struct sc_expr *
             k->from = (uint32_t)c->steps.n;
             c->values = (struct sc_map){0}; /* any may run first: nothing is shared */
             SC_TRY(sc_c_find_documents(c, &list.v[i], 1));
-            SC_TRY(sc_c_expr(c, list.v[i], 0, &k->out));
+            SC_TRY(sc_c_condition(c, list.v[i], 0, &k->out));
             k->to = (uint32_t)c->steps.n;
             const struct step *last = &c->steps.v[k->to - 1];
             if (last->kind == STEP_KERNEL && last->out == k->out && last->kernel.choose_select)
@@ -456,7 +482,7 @@ static struct sc_error *compile_filter(struct compile *c, const struct sc_expr *
 
 static struct sc_error *compile_all(struct compile *c, const struct sc_expr *const *exprs, uint32_t n, struct sc_program *p) {
     p->is_filter = true;
-    SC_TRY(new_sel(c, 0, &(uint32_t){0}));
+    SC_TRY(sc_c_new_sel(c, 0, &(uint32_t){0}));
     SC_TRY(sc_c_find_documents(c, exprs, n));
     for (uint32_t i = 0; i < n; i++) {
         p->types[i] = exprs[i]->type;
@@ -481,7 +507,7 @@ static struct sc_error *compile_all(struct compile *c, const struct sc_expr *con
 struct sc_error *sc_program_compile(struct sc_arena *a, const struct sc_expr *const *exprs, uint32_t n, const struct sc_eval_env *env,
                                     struct sc_program **ret) {
     struct sc_program *p = SC_NEW(a, struct sc_program);
-    struct compile c = {.a = a, .repeats_calls = env && env->repeats_calls};
+    struct compile c = {.a = a, .repeats_calls = env && env->repeats_calls, .tests_in_turn = env && env->tests_in_turn};
     SC_TRY_ALLOC(p);
     *p = (struct sc_program){.n_exprs = n, .batch_rows = env && env->batch_rows ? env->batch_rows : SC_BATCH_ROWS,
                              .value_bytes = env ? env->value_bytes : 0, .bank = env ? env->bank : NULL,

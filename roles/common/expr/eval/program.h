@@ -16,6 +16,7 @@ struct sc_eval_env {
     const char *time_zone;           /* IANA name of the session's zone; NULL is UTC */
     uint32_t batch_rows;             /* most rows a batch will have; 0 is SC_BATCH_ROWS */
     bool repeats_calls;              /* equal subexpressions are not shared */
+    bool tests_in_turn;              /* many comparisons with constants do not become a look-up (lookup.h) */
     size_t value_bytes;              /* most bytes that what is computed for one row may take: more is VALUE_MEMORY; 0: not bounded */
     struct sc_arena_bank *bank;      /* who gives that memory. With it several rows together get SC_RUN_BYTES only: BATCH_MEMORY
                                       * says that fewer have to come at a time. NULL: no one is asked */

@@ -524,6 +524,28 @@ static struct sc_error *run_split(struct sc_run *r, const struct step *s) {
     return NULL;
 }
 
+/* A counting sort into the buffer of the first selection. */
+static struct sc_error *run_dispatch(struct sc_run *r, const struct step *s) {
+    const struct selection *from = &r->sels[s->sel];
+    const struct sc_vec *v = &r->regs[s->args[0]];
+    const uint32_t *numbers = v->data, mask = v->form == SC_CONST ? 0 : UINT32_MAX, n = s->no - s->yes + 1;
+    struct selection *to = &r->sels[s->yes];
+    if (!to->buf) SC_TRY_ALLOC(to->buf = SC_NEW_N(&r->mem, uint32_t, r->p->batch_rows));
+    for (uint32_t i = 0; i < n; i++) to[i].n = 0;
+    for (uint32_t k = 0; k < from->n; k++) to[numbers[(from->rows ? from->rows[k] : k) & mask]].n++;
+    for (uint32_t i = 0, at = 0; i < n; i++) {
+        to[i].rows = to[i].buf = to->buf + at;
+        at += to[i].n;
+        to[i].n = 0;
+    }
+    for (uint32_t k = 0; k < from->n; k++) {
+        const uint32_t row = from->rows ? from->rows[k] : k;
+        struct selection *t = &to[numbers[row & mask]];
+        t->buf[t->n++] = row;
+    }
+    return NULL;
+}
+
 /* ---- values put together from several ---- */
 
 /* Starts or goes on: the register has a buffer of its own and bits for every row. */
@@ -563,6 +585,7 @@ static struct sc_error *run_logic(struct sc_run *r, const struct step *s) {
     struct sc_vec *out = &r->regs[s->out], v = r->regs[s->args[0]];
     bool is_or = s->kind == STEP_OR;
     uint8_t *o = out->data;
+    if (!sel->n) return NULL;
     if (v.form == SC_DICT) SC_TRY(sc_vec_flatten(&r->heap, &v, r->rows, sel->rows, sel->n, &v));
     const uint8_t *x = v.data;
     uint32_t m = v.form == SC_CONST ? 0 : UINT32_MAX;
@@ -608,6 +631,7 @@ static struct sc_error *run_any(struct sc_run *r, const struct step *s) {
         r->regs[s->out].type = s->e->type;
         return NULL;
     case STEP_SPLIT: return run_split(r, s);
+    case STEP_DISPATCH: return run_dispatch(r, s);
     case STEP_MERGE: return sc_run_merge(r, s);
     case STEP_FIELD: return sc_run_field(r, s);
     case STEP_AND:

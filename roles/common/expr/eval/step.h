@@ -13,6 +13,7 @@ enum step_kind {
     STEP_KERNEL, /* out = kernel(args) */
     STEP_RETYPE, /* out = args[0] under another type of equal bits */
     STEP_SPLIT,  /* rows of `sel` by args[0] into selections yes and no; `test` says which are which */
+    STEP_DISPATCH, /* rows of `sel` by the number args[0] into the selections from yes to no */
     STEP_FIRST,  /* out = args[0], or null, in a buffer of its own: begins a value that further steps add to */
     STEP_BLEND,  /* out = args[0], for the rows of `sel` only */
     STEP_MERGE,  /* arrays, maps and structs: out = args[k] for the rows of sels[k], the last that has the row; else null */
@@ -22,6 +23,8 @@ enum step_kind {
 };
 
 enum split_test { IS_TRUE, NOT_FALSE, NOT_NULL };
+
+static inline bool step_makes_selections(unsigned kind) { return kind == STEP_SPLIT || kind == STEP_DISPATCH; }
 
 #define NO_SEL UINT32_MAX
 

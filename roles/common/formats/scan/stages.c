@@ -89,7 +89,7 @@ struct sc_error *sc_stages_init(struct sc_arena *a, const struct sc_scan *scan, 
     for (uint32_t i = 0; i < scan->table.n; i++)
         ret->entries[i] = (struct sc_vec){.type = scan->table.fields[i].type, .phys = sc_phys_of(scan->table.fields[i].type), .form = SC_CONST, .data = zero, .valid = (uint64_t *)zero + 2};
     SC_TRY(add_filters(a, scan, ret));
-    struct sc_eval_env eval = {.time_zone = env->time_zone, .batch_rows = batch_rows};
+    struct sc_eval_env eval = {.time_zone = env->time_zone, .batch_rows = batch_rows, .tests_in_turn = env->tests_in_turn};
     for (uint32_t i = 0; i < ret->n; i++) SC_TRY(compile(a, scan, &eval, &ret->v[i]));
     return add_row_filters(a, env, ret);
 }

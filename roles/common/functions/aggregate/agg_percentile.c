@@ -7,15 +7,14 @@
 
 #include "agg.h"
 #include "multiset.h"
+#include "percentile.h"
 #include "roles/common/expr/eval/nested.h"
 
 #define AHEAD 16u     /* rows whose place is fetched before it is written */
 #define IS_MULTISET -1 /* in the second column */
 
-/* percentile_cont(share) WITHIN GROUP (ORDER BY value) has its arguments the other way round. */
-static bool is_within(const struct sc_expr *agg) { return agg->fn == SC_F_PERCENTILE_CONT || agg->fn == SC_F_PERCENTILE_DISC; }
-static bool is_descending(const struct sc_expr *agg) { return is_within(agg) && agg->window->order[0] & 1; }
-static const struct sc_expr *value_of(const struct sc_expr *agg) { return agg->args[is_within(agg)]; }
+static bool is_descending(const struct sc_expr *agg) { return sc_percentile_is_within(agg) && agg->window->order[0] & 1; }
+static const struct sc_expr *value_of(const struct sc_expr *agg) { return agg->args[sc_percentile_is_within(agg)]; }
 static bool is_of_doubles(const struct sc_expr *agg) { return value_of(agg)->type->id == SC_T_DOUBLE; }
 
 static void init(void *s) { memset(s, 0, sizeof(struct sc_multiset)); }
@@ -32,7 +31,7 @@ static const double *doubles_of(const struct sc_vec *v, const uint32_t *sel, uin
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
     (void)n_args;
-    args += is_within(f->agg);
+    args += sc_percentile_is_within(f->agg);
     bool nulls = sc_agg_has_nulls(&args[0]);
     double room[SC_AGG_CHUNK];
     if (args[0].phys == SC_P_NONE) return NULL;
@@ -119,17 +118,36 @@ static double place_of(const struct sc_expr *agg, uint64_t n, double share) {
     return agg->legacy ? floor(share * (double)(n - 1)) : fmax(ceil(share * (double)n) - 1, 0);
 }
 
+struct sc_percentile sc_percentile_locate(const struct sc_expr *agg, uint64_t n, double share) {
+    const double at = place_of(agg, n, share), low = floor(at), high = ceil(at);
+    return (struct sc_percentile){at, is_descending(agg) ? n - 1 - SC_MIN((uint64_t)high, n - 1) : SC_MIN((uint64_t)low, n - 1), high > low};
+}
+
+double sc_percentile_between(const struct sc_expr *agg, struct sc_percentile p, double less, double more) {
+    const double y = is_descending(agg) ? more : less, z = is_descending(agg) ? less : more;
+    return !p.has_next || y == z ? y : (ceil(p.place) - p.place) * y + (p.place - floor(p.place)) * z;
+}
+
+int64_t sc_percentile_key(double value) { return sc_agg_real_key(value); }
+double sc_percentile_value(int64_t key) { return sc_agg_key_real(key); }
+
+const struct sc_value *sc_percentile_share(const struct sc_expr *agg) {
+    static const struct sc_value half = {.f = 0.5};
+    const bool has_share = sc_percentile_is_within(agg) || agg->fn == SC_F_PERCENTILE;
+    if ((!has_share && agg->fn != SC_F_MEDIAN) || !is_of_doubles(agg)) return NULL;
+    if (agg->n_args > 2 && (agg->args[2]->kind != SC_X_LITERAL || agg->args[2]->value->i != 1)) return NULL;
+    if (!has_share) return &half;
+    const struct sc_expr *share = agg->args[!sc_percentile_is_within(agg)];
+    return share->kind == SC_X_LITERAL && share->phys == SC_P_F64 && !share->value->null ? share->value : NULL;
+}
+
 static struct sc_error *put_percentile(struct sc_ranks *ranks, double share, struct sc_build *to) {
-    const uint64_t n = sc_multiset_size(ranks->set);
-    const double at = place_of(ranks->f->agg, n, share), low = floor(at), high = ceil(at);
-    const bool descends = is_descending(ranks->f->agg);
-    const uint64_t first = descends ? n - 1 - SC_MIN((uint64_t)high, n - 1) : SC_MIN((uint64_t)low, n - 1);
+    const struct sc_percentile p = sc_percentile_locate(ranks->f->agg, sc_multiset_size(ranks->set), share);
     double less, more;
-    SC_TRY(sc_ranks_value(ranks, first, &less));
+    SC_TRY(sc_ranks_value(ranks, p.rank, &less));
     more = less;
-    if (high > low) SC_TRY(sc_ranks_value(ranks, first + 1, &more));
-    const double y = descends ? more : less, z = descends ? less : more;
-    sc_agg_put_real(to, high == low || y == z ? y : (high - at) * y + (at - low) * z);
+    if (p.has_next) SC_TRY(sc_ranks_value(ranks, p.rank + 1, &more));
+    sc_agg_put_real(to, sc_percentile_between(ranks->f->agg, p, less, more));
     return NULL;
 }
 
@@ -146,7 +164,7 @@ static struct sc_error *put_group(struct sc_ranks *ranks, const struct sc_multis
 }
 
 static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
-    const struct sc_value half = {.f = 0.5}, *shares = f->agg->n_args > 1 ? f->agg->args[!is_within(f->agg)]->value : &half;
+    const struct sc_value half = {.f = 0.5}, *shares = f->agg->n_args > 1 ? f->agg->args[!sc_percentile_is_within(f->agg)]->value : &half;
     struct sc_ranks ranks = {.f = f};
     struct sc_build b;
     struct sc_vec r = {0};
@@ -159,7 +177,7 @@ static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, u
 }
 
 bool sc_agg_percentile(const struct sc_expr *agg, struct sc_agg_fn *ret) {
-    bool within = is_within(agg), shares = within || agg->fn == SC_F_PERCENTILE;
+    bool within = sc_percentile_is_within(agg), shares = within || agg->fn == SC_F_PERCENTILE;
     if (within && (agg->n_args != 2 || !agg->window || agg->window->n_order != 1)) return false;
     if ((!shares && agg->fn != SC_F_MEDIAN) || agg->n_args < 1u + shares) return false;
     const enum sc_type_id type = (enum sc_type_id)value_of(agg)->type->id;

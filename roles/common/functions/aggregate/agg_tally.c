@@ -12,6 +12,7 @@
 
 #define FEW 8u /* values that are compared one by one */
 #define AHEAD 64u
+#define RECENT_BITS 8u
 
 struct entry {
     struct entry *next;
@@ -33,6 +34,7 @@ struct tally {
 
 static void init(void *s) { memset(s, 0, sizeof(struct tally)); }
 static struct sc_str bytes_of(const struct entry *e) { return (struct sc_str){e->bytes, e->n}; }
+static uint32_t hash_of(struct sc_str v) { return (uint32_t)XXH3_64bits(v.p, v.n); }
 static bool is_by_position(const struct sc_agg_fn *f) { return f->agg->order == SC_ORDER_BY_POSITION; }
 static const struct occurrence *first_of(const struct entry *e) { return (const struct occurrence *)(const void *)e - 1; }
 static struct sc_str shown_of(const struct sc_agg_fn *f, const struct entry *e) { return is_by_position(f) ? first_of(e)->shown : (struct sc_str){e->bytes + e->n, e->n_shown}; }
@@ -54,9 +56,9 @@ static struct entry **find(struct tally *t, uint32_t hash, struct sc_str v) {
 }
 
 /* position: NULL unless the function has one. */
-static struct sc_error *add(struct tally *t, struct sc_str v, struct sc_str shown, uint64_t times, const struct sc_position *position, struct sc_agg_heap *heap) {
-    uint32_t hash = (uint32_t)XXH3_64bits(v.p, v.n);
-    struct entry **at = find(t, hash, v), *e = *at;
+static struct sc_error *add(struct tally *t, struct sc_str v, uint32_t hash, struct sc_str shown, uint64_t times, const struct sc_position *position,
+                            struct sc_agg_heap *heap, struct entry **ret) {
+    struct entry **at = find(t, hash, v), *e = *ret = *at;
     if (e) {
         e->times += times;
         return position && sc_position_compare(position, &first_of(e)->at) < 0 ? set_first(e, position, shown, heap) : NULL;
@@ -64,7 +66,7 @@ static struct sc_error *add(struct tally *t, struct sc_str v, struct sc_str show
     const size_t before = position ? sizeof(struct occurrence) : 0;
     char *room = sc_agg_room(heap, before + sizeof *e + v.n + shown.n);
     SC_TRY_ALLOC(room);
-    e = (struct entry *)(void *)(room + before);
+    e = *ret = (struct entry *)(void *)(room + before);
     if (position) SC_TRY(set_first(e, position, shown, heap));
     *e = (struct entry){NULL, times, hash, (uint32_t)v.n, (uint32_t)shown.n};
     if (v.n) memcpy(e->bytes, v.p, v.n);
@@ -101,22 +103,85 @@ static void warm(void *const *states, uint32_t at, uint32_t n) {
     }
 }
 
+/* An entry that a row of this call has had. Where groups and values are few, most rows need neither packing nor a search. */
+struct recent {
+    const void *state;
+    uint64_t value[2]; /* as the vector has it */
+    struct entry *entry;
+};
+
+/* A row on its way: the cache misses of several overlap. */
+struct pending {
+    struct recent own, *recent;
+    uint32_t row, hash;
+    size_t start, shown, end; /* in the buffer */
+};
+
+static struct recent *recent_of(struct recent *all, const struct sc_vec *key, uint32_t row, struct recent *own) {
+    const size_t size = sc_phys_size((enum sc_phys)key->phys), at = sc_vec_index(key, row);
+    if (size == sizeof own->value) memcpy(own->value, (const char *)sc_vec_values(key) + at * size, sizeof own->value);
+    else own->value[0] = (uint64_t)sc_int_at(sc_vec_values(key), size == 8 ? SC_P_I64 : size == 4 ? SC_P_I32 : key->phys, (uint32_t)at);
+    const uint64_t mixed = ((uintptr_t)own->state * UINT64_C(0xd6e8feb86659fd93) ^ own->value[0]) + own->value[1] * UINT64_C(0xff51afd7ed558ccd);
+    return &all[(mixed ^ mixed >> 32) * UINT64_C(0x9e3779b97f4a7c15) >> (64 - RECENT_BITS)];
+}
+
+static bool is_later(const struct sc_vec *positions, uint32_t row, const struct entry *e) {
+    struct sc_position at;
+    return sc_position_at(positions, row, &at) && sc_position_compare(&at, &first_of(e)->at) >= 0;
+}
+
+static struct sc_error *add_pending(const struct sc_vec *positions, struct pending *rows, uint32_t n, const struct sc_buf *b, struct sc_agg_heap *heap) {
+    const char *bytes = (const char *)b->p;
+    for (struct pending *p = rows; p < rows + n; p++) {
+        const struct tally *t = p->own.state;
+        p->hash = hash_of((struct sc_str){bytes + p->start, p->shown - p->start});
+        if (t->slots) __builtin_prefetch(&t->slots[p->hash & (t->n_slots - 1)]);
+    }
+    for (const struct pending *p = rows; p < rows + n; p++) {
+        const struct tally *t = p->own.state;
+        if (t->slots) __builtin_prefetch(t->slots[p->hash & (t->n_slots - 1)]);
+    }
+    for (struct pending *p = rows; p < rows + n; p++) {
+        struct sc_position at;
+        if (positions && !sc_position_at(positions, p->row, &at)) continue;
+        SC_TRY(add((struct tally *)(uintptr_t)p->own.state, (struct sc_str){bytes + p->start, p->shown - p->start}, p->hash,
+                   (struct sc_str){bytes + p->shown, p->end - p->shown}, 1, positions ? &at : NULL, heap, &p->own.entry));
+        if (p->recent) *p->recent = p->own;
+    }
+    return NULL;
+}
+
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
-    struct sc_position at, *position = is_by_position(f) ? &at : NULL;
-    n_args -= position ? SC_POSITION_ARGS : 0;
-    const struct sc_vec *key = f->agg->fn == SC_F_MODE ? &args[n_args - 1] : args;
+    n_args -= is_by_position(f) ? SC_POSITION_ARGS : 0;
+    const struct sc_vec *key = f->agg->fn == SC_F_MODE ? &args[n_args - 1] : args, *positions = is_by_position(f) ? args + n_args : NULL;
+    const bool remembers = n > AHEAD && !key->type->n_fields && key->phys != SC_P_STRUCT;
+    struct recent recent[1u << RECENT_BITS];
+    struct pending pending[AHEAD];
     struct sc_buf b = {0};
     struct sc_error *e = NULL;
-    for (uint32_t i = 0; i < n && !e; i++) {
-        warm(states, i, n);
-        if (sc_agg_is_null(args, sel, i) || sc_agg_is_null(key, sel, i)) continue;
-        if (position && !sc_position_at(args + n_args, sel ? sel[i] : i, position)) continue;
+    if (remembers) memset(recent, 0, sizeof recent);
+    for (uint32_t i = 0; i < n && !e;) {
+        struct pending *p = pending;
         b.n = 0;
-        sc_pack(&b, key, sel ? sel[i] : i, true);
-        size_t end = b.n;
-        if (key != args) sc_pack(&b, args, sel ? sel[i] : i, true);
-        e = b.failed ? sc_error_no_memory() : add(states[i], (struct sc_str){(const char *)b.p, end}, (struct sc_str){(const char *)b.p + end, b.n - end}, 1, position, heap);
+        warm(states, i, n);
+        for (const uint32_t end = SC_MIN(i + AHEAD, n); i < end; i++) {
+            if (sc_agg_is_null(args, sel, i) || sc_agg_is_null(key, sel, i)) continue;
+            p->own = (struct recent){states[i]};
+            p->row = sel ? sel[i] : i;
+            const struct recent *r = p->recent = remembers ? recent_of(recent, key, p->row, &p->own) : NULL;
+            if (r && r->state == p->own.state && r->value[0] == p->own.value[0] && r->value[1] == p->own.value[1] &&
+                (!positions || is_later(positions, p->row, r->entry))) {
+                r->entry->times++;
+                continue;
+            }
+            p->start = b.n;
+            sc_pack(&b, key, p->row, true);
+            p->shown = b.n;
+            if (key != args) sc_pack(&b, args, p->row, true);
+            p++->end = b.n;
+        }
+        e = b.failed ? sc_error_no_memory() : add_pending(positions, pending, (uint32_t)(p - pending), &b, heap);
     }
     sc_buf_free(&b);
     return e;
@@ -135,7 +200,7 @@ static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, co
                 at.ordinal = sc_get_varint(&r);
                 at.prefix = sc_get_str(&r);
             }
-            SC_TRY(r.failed ? sc_agg_damaged(f) : add(states[i], v, shown, times, position, heap));
+            SC_TRY(r.failed ? sc_agg_damaged(f) : add(states[i], v, hash_of(v), shown, times, position, heap, &(struct entry *){NULL}));
         }
     }
     return NULL;

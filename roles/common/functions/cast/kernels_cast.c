@@ -229,7 +229,7 @@ static struct sc_error *k_exact(struct sc_call *c) {
         unsigned scale;
         bool wraps = c->e->mode == SC_LEGACY && (c->e->args[0]->type->id == SC_T_DECIMAL || c->e->legacy) && c->e->type->id >= SC_T_BYTE && c->e->type->id <= SC_T_LONG; /* the low bits stand there */
         exact_at(c, i, &v, &scale);
-        if (!put_exact(c, i, v, scale) && !wraps) SC_TRY(sc_call_fail(c, i, sc_cast_overflow(c, i)));
+        if (!put_exact(c, i, v, scale) && !wraps) SC_TRY(SC_CALL_FAIL(c, i, sc_cast_overflow(c, i)));
     }
     return NULL;
 }
@@ -249,7 +249,7 @@ static struct sc_error *k_real_decimal(struct sc_call *c) {
         if (sc_decimal_from_f64(x, to->precision, to->scale, &r))
             put_whole(c, i, r);
         else
-            SC_TRY(sc_call_fail(c, i, sc_cast_overflow(c, i)));
+            SC_TRY(SC_CALL_FAIL(c, i, sc_cast_overflow(c, i)));
     }
     return NULL;
 }
@@ -259,9 +259,9 @@ static struct sc_error *k_real_timestamp(struct sc_call *c) {
         double s = c->args[0].phys == SC_P_F32 ? (double)SC_ARG(c, float, 0, i) : SC_ARG(c, double, 0, i);
         if (!isfinite(s)) {
             char text[SC_TEXT_MAX];
-            SC_TRY(sc_call_fail(c, i, sc_cast_invalid(c, (struct sc_str){text, value_text(c, i, text)})));
+            SC_TRY(SC_CALL_FAIL(c, i, sc_cast_invalid(c, (struct sc_str){text, value_text(c, i, text)})));
         } else if (double_int64_t(s * 1e6, &((int64_t *)c->out)[i]) < 0 && c->e->mode != SC_LEGACY) {
-            SC_TRY(sc_call_fail(c, i, sc_cast_overflow(c, i)));
+            SC_TRY(SC_CALL_FAIL(c, i, sc_cast_overflow(c, i)));
         }
     }
     return NULL;
@@ -284,7 +284,7 @@ static struct sc_error *k_moment(struct sc_call *c) {
         int64_t local = 0;
         if (from == SC_T_DATE) {
             if (__builtin_mul_overflow((int64_t)SC_ARG(c, int32_t, 0, i), SC_DAY_US, &local)) {
-                SC_TRY(sc_call_fail(c, i, SC_ERR(DATETIME_OVERFLOW, {"operation", "Casting the date to a timestamp"})));
+                SC_TRY(SC_CALL_FAIL(c, i, SC_ERR(DATETIME_OVERFLOW, {"operation", "Casting the date to a timestamp"})));
                 continue;
             }
         } else {

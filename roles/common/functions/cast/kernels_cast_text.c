@@ -105,11 +105,11 @@ static bool has_fields_of(const struct sc_type *t, struct sc_str s) {
 
 static struct sc_error *refuse(struct sc_call *c, uint32_t i, struct sc_str s, bool overflow) {
     const struct sc_type *t = c->e->type;
-    if (overflow && sc_number_exceeds_decimals(s)) return sc_call_fail(c, i, SC_ERR(NUMERIC_UNSUPPORTED_RANGE, {"value", SC_F(SC_STR_FMT, SC_STR_ARG(s))}));
+    if (overflow && sc_number_exceeds_decimals(s)) return SC_CALL_FAIL(c, i, SC_ERR(NUMERIC_UNSUPPORTED_RANGE, {"value", SC_F(SC_STR_FMT, SC_STR_ARG(s))}));
     if (overflow)
-        return sc_call_fail(c, i, SC_ERR(NUMERIC_OUT_OF_RANGE, {"value", SC_F(SC_STR_FMT, SC_STR_ARG(s))}, {"precision", SC_F("%u", t->precision)},
+        return SC_CALL_FAIL(c, i, SC_ERR(NUMERIC_OUT_OF_RANGE, {"value", SC_F(SC_STR_FMT, SC_STR_ARG(s))}, {"precision", SC_F("%u", t->precision)},
                                          {"scale", SC_F("%u", t->scale)}, {"config", "\"spark.sql.ansi.enabled\""}));
-    if (t->id != SC_T_INTERVAL_YM && t->id != SC_T_INTERVAL_DT) return sc_call_fail(c, i, sc_cast_invalid(c, s));
+    if (t->id != SC_T_INTERVAL_YM && t->id != SC_T_INTERVAL_DT) return SC_CALL_FAIL(c, i, sc_cast_invalid(c, s));
     struct sc_error *e = t->id == SC_T_INTERVAL_YM && has_fields_of(t, s) ? SC_ERR(INTERVAL_YM_RANGE, {"interval", "year-month"}, {"input", SC_F(SC_STR_FMT, SC_STR_ARG(s))})
         : t->id == SC_T_INTERVAL_YM
         ? SC_ERR(INTERVAL_YM_FORMAT, {"intervalStr", "year-month"}, {"input", SC_F(SC_STR_FMT, SC_STR_ARG(s))}, {"supportedFormat", "1-2 or INTERVAL '1-2' YEAR TO MONTH"})
@@ -189,7 +189,7 @@ static struct sc_error *k_length(struct sc_call *c) {
         size_t blank = at;
         while (blank < s.n && s.p[blank] == ' ') blank++;
         if (blank < s.n && c->e->mode != SC_LEGACY) {
-            SC_TRY(sc_call_fail(c, i, SC_ERR(EXCEED_LIMIT_LENGTH, {"limit", SC_F("%u", t->length)})));
+            SC_TRY(SC_CALL_FAIL(c, i, SC_ERR(EXCEED_LIMIT_LENGTH, {"limit", SC_F("%u", t->length)})));
             continue;
         }
         size_t pad = t->id == SC_T_CHAR ? t->length - chars : 0;

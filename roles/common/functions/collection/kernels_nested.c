@@ -44,7 +44,7 @@ static struct sc_error *k_element(struct sc_call *c) {
             at = index > 0 ? index - 1 : l.n + index;
         }
         rows[i] = at < 0 || at >= l.n ? SC_NO_ROW : l.off + (uint32_t)at;
-        if (rows[i] == SC_NO_ROW) SC_TRY(sc_call_fail(c, i, outside(c, index, l.n)));
+        if (rows[i] == SC_NO_ROW) SC_TRY(SC_CALL_FAIL(c, i, outside(c, index, l.n)));
     }
     return sc_call_pick(c, &c->args[0].child[0], rows);
 }

@@ -65,7 +65,7 @@ static struct sc_error *k_next_day(struct sc_call *c) {
             if (sc_str_ieqc(s, names[k / 3][k % 3])) want = k / 3;
         int64_t d = SC_ARG(c, int32_t, 0, i), today = sc_floor_mod(d + 3, 7);
         if (want < 0)
-            SC_TRY(sc_call_fail(c, i, SC_ERR(ILLEGAL_DAY_OF_WEEK, {"string", SC_F(SC_STR_FMT, SC_STR_ARG(s))})));
+            SC_TRY(SC_CALL_FAIL(c, i, SC_ERR(ILLEGAL_DAY_OF_WEEK, {"string", SC_F(SC_STR_FMT, SC_STR_ARG(s))})));
         else
             ((int32_t *)c->out)[i] = (int32_t)(d + (want > today ? want - today : want - today + 7));
     }
@@ -392,7 +392,7 @@ static struct sc_error *k_time_move(struct sc_call *c) {
         if (ok && t >= 0 && t < DAY_NS)
             ((int64_t *)c->out)[i] = t;
         else
-            SC_TRY(sc_call_fail(c, i, SC_ERR(DATETIME_OVERFLOW, {"operation", "Adding the interval to the time"})));
+            SC_TRY(SC_CALL_FAIL(c, i, SC_ERR(DATETIME_OVERFLOW, {"operation", "Adding the interval to the time"})));
     }
     return NULL;
 }
@@ -430,7 +430,7 @@ static struct sc_error *k_make_interval(struct sc_call *c) {
         int64_t m = SC_ARG(c, int32_t, 0, i) * INT64_C(12) + SC_ARG(c, int32_t, 1, i), d = SC_ARG(c, int32_t, 2, i) * INT64_C(7) + SC_ARG(c, int32_t, 3, i);
         o->months = (int32_t)m;
         o->days = (int32_t)d;
-        if (!clock_us(c, 4, i, 0, &o->micros) || m != o->months || d != o->days) SC_TRY(sc_call_fail(c, i, sc_call_overflow(c, "Interval overflow", "try_make_interval")));
+        if (!clock_us(c, 4, i, 0, &o->micros) || m != o->months || d != o->days) SC_TRY(SC_CALL_FAIL(c, i, sc_call_overflow(c, "Interval overflow", "try_make_interval")));
     }
     return NULL;
 }

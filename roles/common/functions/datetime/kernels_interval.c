@@ -49,7 +49,7 @@ static struct sc_error *k_calendar(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_interval a = one ? (struct sc_interval){0} : SC_ARG(c, struct sc_interval, 0, i);
         struct sc_interval b = one ? SC_ARG(c, struct sc_interval, 0, i) : SC_ARG(c, struct sc_interval, 1, i);
-        if (!add_parts(a, b, one || c->e->fn == SC_F_SUB, &o[i])) SC_TRY(sc_call_fail(c, i, overflow(c, i)));
+        if (!add_parts(a, b, one || c->e->fn == SC_F_SUB, &o[i])) SC_TRY(SC_CALL_FAIL(c, i, overflow(c, i)));
     }
     return NULL;
 }
@@ -101,7 +101,7 @@ static struct sc_error *k_move(struct sc_call *c) {
             if (to_date) ((int32_t *)c->out)[i] = (int32_t)sc_floor_div(sc_zone_to_local(c->state, t), SC_DAY_US);
             else ((int64_t *)c->out)[i] = t;
         }
-        if (!ok) SC_TRY(sc_call_fail(c, i, !is_valid ? SC_ERR(INTERVAL_ARITHMETIC) : to_date ? sc_call_overflow(c, "integer overflow", NULL) : beyond(c)));
+        if (!ok) SC_TRY(SC_CALL_FAIL(c, i, !is_valid ? SC_ERR(INTERVAL_ARITHMETIC) : to_date ? sc_call_overflow(c, "integer overflow", NULL) : beyond(c)));
     }
     return NULL;
 }
@@ -118,7 +118,7 @@ static int64_t local_at(const struct sc_call *c, uint32_t k, uint32_t i) {
 static struct sc_error *k_difference(struct sc_call *c) {
     int64_t *o = c->out;
     SC_EACH(c, i)
-    if (__builtin_sub_overflow(local_at(c, 0, i), local_at(c, 1, i), &o[i])) SC_TRY(sc_call_fail(c, i, overflow(c, i)));
+    if (__builtin_sub_overflow(local_at(c, 0, i), local_at(c, 1, i), &o[i])) SC_TRY(SC_CALL_FAIL(c, i, overflow(c, i)));
     return NULL;
 }
 
@@ -134,7 +134,7 @@ static struct sc_error *k_period(struct sc_call *c) {
             else if (months < 0 && days > 0) months++, days -= sc_month_days(b.year, b.month);
             v = (struct sc_interval){.months = (int32_t)months, .days = (int32_t)days};
         } else if (__builtin_sub_overflow(SC_ARG(c, int64_t, 0, i), SC_ARG(c, int64_t, 1, i), &v.micros)) {
-            SC_TRY(sc_call_fail(c, i, overflow(c, i)));
+            SC_TRY(SC_CALL_FAIL(c, i, overflow(c, i)));
         }
         ((struct sc_interval *)c->out)[i] = v;
     }
@@ -178,12 +178,12 @@ static struct sc_error *k_scale(struct sc_call *c) {
     uint32_t number = c->e->args[0]->type->id == c->e->type->id ? 1 : 0, interval = 1 - number;
     SC_EACH(c, i) {
         if (divide && is_zero(c, number, i)) {
-            SC_TRY(sc_call_fail(c, i, SC_ERR(INTERVAL_DIVIDED_BY_ZERO, {NULL, NULL})));
+            SC_TRY(SC_CALL_FAIL(c, i, SC_ERR(INTERVAL_DIVIDED_BY_ZERO, {NULL, NULL})));
             continue;
         }
         int64_t v = months ? SC_ARG(c, int32_t, interval, i) : SC_ARG(c, int64_t, interval, i), r = 0;
         if (!scale(c, number, i, v, divide, &r) || (months && r != (int32_t)r))
-            SC_TRY(sc_call_fail(c, i, overflow(c, i)));
+            SC_TRY(SC_CALL_FAIL(c, i, overflow(c, i)));
         else if (months)
             ((int32_t *)c->out)[i] = (int32_t)r;
         else
@@ -207,9 +207,9 @@ static struct sc_error *k_scale_calendar(struct sc_call *c) {
     SC_EACH(c, i) {
         double by = SC_ARG(c, double, 1, i);
         if (divide && by == 0)
-            SC_TRY(sc_call_fail(c, i, SC_ERR(INTERVAL_DIVIDED_BY_ZERO, {NULL, NULL})));
+            SC_TRY(SC_CALL_FAIL(c, i, SC_ERR(INTERVAL_DIVIDED_BY_ZERO, {NULL, NULL})));
         else if (!scale_parts(SC_ARG(c, struct sc_interval, 0, i), by, divide, &((struct sc_interval *)c->out)[i]))
-            SC_TRY(sc_call_fail(c, i, overflow(c, i)));
+            SC_TRY(SC_CALL_FAIL(c, i, overflow(c, i)));
     }
     return NULL;
 }

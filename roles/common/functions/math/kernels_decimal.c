@@ -79,7 +79,7 @@ static struct sc_error *k_general(struct sc_call *c) {
         sc_i128 a = value_at(c, 0, i), b = value_at(c, 1, i), r = 0;
         bool ok;
         if (b == 0 && (fn == SC_F_DIV || fn == SC_F_MOD)) {
-            SC_TRY(sc_call_fail(c, i, divided_by_zero(c)));
+            SC_TRY(SC_CALL_FAIL(c, i, divided_by_zero(c)));
             continue;
         }
         switch (fn) {
@@ -90,7 +90,7 @@ static struct sc_error *k_general(struct sc_call *c) {
         default: ok = sc_decimal_mod(a, ta->scale, b, tb->scale, p, s, &r); break;
         }
         if (!ok)
-            SC_TRY(sc_call_fail(c, i, overflow(c, i)));
+            SC_TRY(SC_CALL_FAIL(c, i, overflow(c, i)));
         else if (c->e->phys == SC_P_I64)
             ((int64_t *)c->out)[i] = (int64_t)r;
         else
@@ -104,9 +104,9 @@ static struct sc_error *k_idiv(struct sc_call *c) {
     SC_EACH(c, i) {
         sc_i128 a = value_at(c, 0, i), b = value_at(c, 1, i);
         if (b == 0)
-            SC_TRY(sc_call_fail(c, i, divided_by_zero(c)));
+            SC_TRY(SC_CALL_FAIL(c, i, divided_by_zero(c)));
         else if (!sc_decimal_idiv(a, c->e->args[0]->type->scale, b, c->e->args[1]->type->scale, &o[i]))
-            SC_TRY(sc_call_fail(c, i, sc_call_overflow(c, "long overflow", NULL)));
+            SC_TRY(SC_CALL_FAIL(c, i, sc_call_overflow(c, "long overflow", NULL)));
     }
     return NULL;
 }

@@ -101,7 +101,7 @@ static struct sc_error *k_round_decimal(struct sc_call *c) {
     SC_EACH(c, i) {
         sc_i128 v = c->args[0].phys == SC_P_I64 ? SC_ARG(c, int64_t, 0, i) : SC_ARG(c, sc_i128, 0, i), r = 0;
         if (!round_decimal(v, from->scale, places_at(c, i), to->scale, to->precision, way_of(c->e), &r))
-            SC_TRY(sc_call_fail(c, i, rounded_too_far(v, from, to)));
+            SC_TRY(SC_CALL_FAIL(c, i, rounded_too_far(v, from, to)));
         else if (c->e->phys == SC_P_I64)
             ((int64_t *)c->out)[i] = (int64_t)r;
         else
@@ -133,7 +133,7 @@ static struct sc_error *k_round_float(struct sc_call *c) {
             if (places_at(c, i) < 0) (void)round_decimal(r, 0, places_at(c, i), 0, SC_DECIMAL_MAX, way_of(c->e), &r); \
             ((T *)c->out)[i] = (T)r;                                                                  \
             if ((r > (most) || r < -(sc_i128)(most) - 1) && c->e->mode != SC_LEGACY)                  \
-                SC_TRY(sc_call_fail(c, i, sc_call_overflow(c, "Overflow", NULL)));                    \
+                SC_TRY(SC_CALL_FAIL(c, i, sc_call_overflow(c, "Overflow", NULL)));                    \
         }                                                                                             \
         return NULL;                                                                                  \
     }

@@ -8,7 +8,7 @@ static struct sc_error *put(struct sc_call *c, uint32_t i, struct sc_buf *b, str
     struct sc_wkb_fault fault;
     if (sc_wkb_put(b, wkb, big_endian, globe, &fault)) return b->failed ? sc_error_no_memory() : NULL;
     if (b->failed) return sc_error_no_memory();
-    return sc_call_fail(c, i, SC_ERR(WKB_PARSE, {"parseError", fault.what}, {"pos", SC_F("%zu", fault.at)}));
+    return SC_CALL_FAIL(c, i, SC_ERR(WKB_PARSE, {"parseError", fault.what}, {"pos", SC_F("%zu", fault.at)}));
 }
 
 /* st_geogfromwkb(wkb), st_geomfromwkb(wkb, srid) */

@@ -4,7 +4,7 @@
 
 static struct sc_error *no_value(struct sc_call *c, uint32_t i, const char *class, const char *method) {
     struct sc_str s = sc_arg_str(c, 0, i);
-    return sc_call_fail(c, i, SC_ERR(NO_JAVA_VALUE, {"className", class}, {"methodName", method}, {"value", SC_F("'%.*s'", (int)SC_MIN(s.n, (size_t)100), s.p)}));
+    return SC_CALL_FAIL(c, i, SC_ERR(NO_JAVA_VALUE, {"className", class}, {"methodName", method}, {"value", SC_F("'%.*s'", (int)SC_MIN(s.n, (size_t)100), s.p)}));
 }
 
 static int digit(char c) { return c >= '0' && c <= '9' ? c - '0' : sc_lower(c) >= 'a' && sc_lower(c) <= 'z' ? sc_lower(c) - 'a' + 10 : 99; }
@@ -71,7 +71,7 @@ static struct sc_error *java_call(struct sc_call *c, uint32_t i, struct sc_buf *
         return NULL;
     }
     if (m->run(&call)) return NULL;
-    return sc_call_fail(c, i, SC_ERR(NO_JAVA_VALUE, {"className", m->class_name}, {"methodName", m->name},
+    return SC_CALL_FAIL(c, i, SC_ERR(NO_JAVA_VALUE, {"className", m->class_name}, {"methodName", m->name},
                                      {"value", shown_argument(c, i, shown, sizeof shown)}));
 }
 SC_TEXTS(k_java_call, java_call)

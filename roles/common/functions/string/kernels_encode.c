@@ -99,7 +99,7 @@ static bool read_base64(struct sc_str s, bool strict, struct sc_buf *b) {
 
 static struct sc_error *unbase64(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
-    return read_base64(s, false, b) ? NULL : sc_call_fail(c, i, bad_input(s, "\"BINARY\"", "BASE64"));
+    return read_base64(s, false, b) ? NULL : SC_CALL_FAIL(c, i, bad_input(s, "\"BINARY\"", "BASE64"));
 }
 SC_TEXTS(k_unbase64, unbase64)
 
@@ -299,7 +299,7 @@ static struct sc_error *parse_url(struct sc_call *c, uint32_t i, struct sc_buf *
     struct uri u;
     const bool has_stray_key = c->n_args > 2 && !sc_str_eqc(part, "QUERY"), raises = c->raises && c->e->fn == SC_F_PARSE_URL;
     if (has_stray_key || !read_uri(s, &u) || (!raises && has_separator_or_control(s))) {
-        if (raises && !has_stray_key) return sc_call_fail(c, i, SC_ERR(INVALID_URL, {"url", SC_F(SC_STR_FMT, SC_STR_ARG(s))}));
+        if (raises && !has_stray_key) return SC_CALL_FAIL(c, i, SC_ERR(INVALID_URL, {"url", SC_F(SC_STR_FMT, SC_STR_ARG(s))}));
         sc_call_null(c, i);
         return NULL;
     }
@@ -347,7 +347,7 @@ static struct sc_error *conv(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     for (size_t k = negative; k < s.n && digit_of(s.p[k]) < from && fits; k++)
         fits = !__builtin_mul_overflow(v, (uint64_t)from, &v) && !__builtin_add_overflow(v, (uint64_t)digit_of(s.p[k]), &v);
     if (!fits) {
-        if (c->raises) return sc_call_fail(c, i, sc_call_overflow(c, "Overflow in function conv()", NULL));
+        if (c->raises) return SC_CALL_FAIL(c, i, sc_call_overflow(c, "Overflow in function conv()", NULL));
         v = UINT64_MAX;
     }
     if (negative && to > 0) v = (int64_t)v < 0 ? UINT64_MAX : 0 - v;

@@ -304,7 +304,7 @@ static struct sc_error *k_to_number(struct sc_call *c) {
         sc_i128 v;
         struct sc_str s = sc_arg_str(c, 0, i);
         if (!sc_template_parse(t, s, &v))
-            SC_TRY(sc_call_fail(c, i, SC_ERR(FORMAT_MISMATCH, {"inputType", "\"STRING\""}, {"input", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(s))},
+            SC_TRY(SC_CALL_FAIL(c, i, SC_ERR(FORMAT_MISMATCH, {"inputType", "\"STRING\""}, {"input", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(s))},
                                              {"format", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(t->text))})));
         else if (c->e->phys == SC_P_I64)
             ((int64_t *)c->out)[i] = (int64_t)v;

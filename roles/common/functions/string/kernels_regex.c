@@ -44,8 +44,7 @@ static struct sc_error *k_rlike(struct sc_call *c) {
     SC_EACH(c, i) {
         bool found;
         SC_TRY(regex_at(c, i, &r));
-        struct sc_str s = sc_arg_str(c, 0, i);
-        SC_TRY(sc_regex_find(r, c->heap, &s, &found));
+        SC_TRY(sc_regex_test(r, c->heap, sc_arg_str(c, 0, i), &found));
         ((uint8_t *)c->out)[i] = found;
     }
     return NULL;

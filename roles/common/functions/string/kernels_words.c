@@ -225,7 +225,7 @@ static struct sc_error *k_elt(struct sc_call *c) {
     SC_EACH(c, i) {
         int64_t n = sc_vec_is_null(&c->args[0], i) ? 0 : SC_ARG(c, int32_t, 0, i);
         if (!sc_vec_is_null(&c->args[0], i) && (n < 1 || n >= c->n_args)) {
-            SC_TRY(sc_call_fail(c, i, SC_ERR(INVALID_ARRAY_INDEX, {"indexValue", SC_F("%" PRId64, n)}, {"arraySize", SC_F("%u", c->n_args - 1)})));
+            SC_TRY(SC_CALL_FAIL(c, i, SC_ERR(INVALID_ARRAY_INDEX, {"indexValue", SC_F("%" PRId64, n)}, {"arraySize", SC_F("%u", c->n_args - 1)})));
         } else if (!n || sc_vec_is_null(&c->args[n], i)) {
             sc_call_null(c, i);
         } else {

@@ -7,6 +7,7 @@
 
 #include "base/vec.h"
 #include "chars.h"
+#include "utf8.h"
 #include "sonames.h"
 
 #define TEXT_(x) #x
@@ -111,6 +112,12 @@ static uint32_t small(const struct sc_collator *c, uint32_t cp, uint32_t out[2])
 }
 
 static void put_small(const struct sc_collator *c, struct sc_str s, struct sc_buf *b) {
+    if (sc_is_ascii(s)) {
+        unsigned char *to = sc_buf_reserve(b, s.n);
+        for (size_t i = 0; to && i < s.n; i++) to[i] = (unsigned char)(s.p[i] | ((unsigned char)(s.p[i] - 'A') < 26) << 5);
+        b->n += to ? s.n : 0;
+        return;
+    }
     for (size_t i = 0; i < s.n;) {
         uint32_t cp, out[2];
         char utf8[4];

@@ -11,12 +11,14 @@
 
 #include "sonames.h"
 #include "utf8.h"
+#include "words.h"
 
 /* PCRE2 gives up early: the other matcher memoizes, and so answers much that is exponential here. */
 #define PCRE_STEPS_BASE 200000u
 #define PCRE_STEPS_PER_BYTE 64u
 #define STEPS_BASE 200000000u /* of one search: a second or two */
 #define STEPS_PER_BYTE 1000u
+#define WORDS_AFTER_SUBJECTS 16u /* a pattern that changes from row to row is not worth an automaton */
 #define PCRE_PATTERN_BYTES_MAX ((size_t)1 << 20) /* far more than its 64 KiB of compiled code can hold */
 
 /* The functions used: member, symbol of the library. */
@@ -53,6 +55,9 @@ struct sc_regex {
     struct sc_rx_matcher *matcher;
     const struct program *program; /* for this subject; NULL: the backtracking matcher */
     struct sc_rx_search search;    /* the last one */
+    const struct sc_words *words;  /* sc_rx_words */
+    bool is_only_words, lacks_words; /* the pattern; this subject */
+    uint64_t n_subjects;
     bool found;
     struct sc_str whole;
     const int32_t *groups; /* of the last match; NULL when PCRE2 found it */
@@ -190,6 +195,9 @@ struct sc_error *sc_regex_start(struct sc_regex *r, struct sc_arena *a, struct s
         SC_TRY(sc_utf8_repair_string(a, s));
         beyond_bmp = true;
     }
+    if (++r->n_subjects == WORDS_AFTER_SUBJECTS)
+        r->words = sc_rx_words(&r->tree, &r->is_only_words);
+    r->lacks_words = r->words && sc_words_first(r->words, *s) == SC_WORDS_NONE;
     r->program = beyond_bmp && r->tree.pcre_differs_beyond_bmp ? NULL : program_for(r, plain);
     r->search = (struct sc_rx_search){.subject = *s, .steps_max = STEPS_BASE + (uint64_t)STEPS_PER_BYTE * s->n};
     r->found = false;
@@ -220,6 +228,8 @@ static struct sc_error *search_by_backtracking(struct sc_regex *r) {
 struct sc_error *sc_regex_next(struct sc_regex *r, bool *ret) {
     struct sc_str s = r->search.subject;
     *ret = false;
+    if (r->lacks_words)
+        return NULL;
     if (r->found) {
         size_t end = (size_t)(r->whole.p - s.p) + r->whole.n;
         if (!r->whole.n && end == s.n)
@@ -238,6 +248,12 @@ struct sc_error *sc_regex_next(struct sc_regex *r, bool *ret) {
 struct sc_error *sc_regex_find(struct sc_regex *r, struct sc_arena *a, struct sc_str *s, bool *ret) {
     SC_TRY(sc_regex_start(r, a, s));
     return sc_regex_next(r, ret);
+}
+
+struct sc_error *sc_regex_test(struct sc_regex *r, struct sc_arena *a, struct sc_str s, bool *ret) {
+    SC_TRY(sc_regex_start(r, a, &s));
+    *ret = !r->lacks_words;
+    return r->words && r->is_only_words ? NULL : sc_regex_next(r, ret);
 }
 
 struct sc_str sc_regex_match(const struct sc_regex *r) {

@@ -18,6 +18,8 @@ struct sc_error *sc_regex_start(struct sc_regex *r, struct sc_arena *a, struct s
 struct sc_error *sc_regex_next(struct sc_regex *r, bool *ret);
 /* Both of these: is it found anywhere in s? */
 struct sc_error *sc_regex_find(struct sc_regex *r, struct sc_arena *a, struct sc_str *s, bool *ret);
+/* Likewise, for a caller that does not ask where. */
+struct sc_error *sc_regex_test(struct sc_regex *r, struct sc_arena *a, struct sc_str s, bool *ret);
 struct sc_str sc_regex_match(const struct sc_regex *r); /* the last one found, a part of the subject */
 uint32_t sc_regex_groups(const struct sc_regex *r); /* group 0, the whole, not counted */
 /* Of the last match, a part of the subject; .p is NULL when the group took no part in it. k <= groups. */

@@ -93,6 +93,12 @@ struct sc_rx_extent {
 struct sc_rx_extent sc_rx_extent(const struct sc_rx_node *sequence);
 void sc_rx_analyze(struct sc_rx_tree *t);
 
+/* ---- regex_words.c ---- */
+
+/* Words of which every match has one, living as long as the tree; NULL: there are no such, or no memory for them.
+ * *ret_is_whole: and a text that has one matches. */
+const struct sc_words *sc_rx_words(struct sc_rx_tree *t, bool *ret_is_whole);
+
 /* ---- regex_pcre.c ---- */
 
 /* Appends the pattern in PCRE2's syntax, for LF as the newline. With `plain` it is meant for subjects of ASCII without

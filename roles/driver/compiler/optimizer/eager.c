@@ -25,8 +25,7 @@ static bool is_summable(const struct sc_opt *o, const struct sc_expr *arg) {
     return arg->type->id == SC_T_LONG && sc_stats_range(o, arg, &lo, &hi) && lo > INT32_MIN && hi < INT32_MAX;
 }
 
-/* Can e be computed from parts that are grouped on that side? Rows that an outer join adds there must count for nothing. */
-static struct sc_error *has_parts(struct sc_opt *o, const struct sc_eager *x, const struct sc_expr *e, bool *ret) {
+struct sc_error *sc_eager_has_parts(struct sc_opt *o, const struct sc_eager *x, const struct sc_expr *e, bool *ret) {
     struct sc_ids refs = {0};
     bool inner = x->join->join.type == SC_JOIN_INNER;
     *ret = !e->distinct && (e->fn == SC_F_SUM || e->fn == SC_F_COUNT || e->fn == SC_F_MIN || e->fn == SC_F_MAX);
@@ -101,13 +100,13 @@ static struct sc_error *with_condition(struct sc_opt *o, const struct sc_expr *e
 static struct sc_error *partial_of(struct sc_opt *o, const struct sc_eager *x, const struct sc_expr *e,
                                    const struct sc_expr **ret) {
     bool ok;
-    SC_TRY(has_parts(o, x, e, &ok));
+    SC_TRY(sc_eager_has_parts(o, x, e, &ok));
     *ret = ok ? e : NULL;
     if (ok || x->join->join.type != SC_JOIN_INNER)
         return NULL;
     SC_TRY(without_condition(o, e, ret));
     if (*ret)
-        SC_TRY(has_parts(o, x, *ret, &ok));
+        SC_TRY(sc_eager_has_parts(o, x, *ret, &ok));
     *ret = ok ? *ret : NULL;
     return NULL;
 }

@@ -377,9 +377,19 @@ static struct sc_error *join_rows(struct sc_opt *o, const struct sc_logical *n, 
 
 /* ---- nodes ---- */
 
+/* At most: a function has no more values than its arguments have combinations. */
+static double distinct_results(const struct sc_opt *o, const struct sc_expr *e, double rows) {
+    if (e->kind == SC_X_COLUMN) return sc_stats_attr(o, e->col)->known ? sc_stats_attr(o, e->col)->distinct : rows;
+    if (e->kind == SC_X_CALL && e->fn == SC_F_YEAR) return 7;
+    if ((e->kind != SC_X_CALL && e->kind != SC_X_CAST && e->kind != SC_X_LITERAL) || !sc_node_is_deterministic(e)) return rows;
+    double combinations = 1;
+    for (uint32_t i = 0; i < e->n_args && combinations < rows; i++) combinations *= distinct_results(o, e->args[i], rows);
+    return fmin(combinations, rows);
+}
+
 static struct sc_attr_stats of_expr(const struct sc_opt *o, const struct sc_expr *e, double rows) {
     if (e->kind == SC_X_COLUMN && sc_stats_attr(o, e->col)->known) return *sc_stats_attr(o, e->col);
-    struct sc_attr_stats s = {.distinct = e->kind == SC_X_LITERAL ? 1 : e->kind == SC_X_CALL && e->fn == SC_F_YEAR ? 7 : rows, .of_rows = rows, .bytes = sc_stats_width(e->type)};
+    struct sc_attr_stats s = {.distinct = distinct_results(o, e, rows), .of_rows = rows, .bytes = sc_stats_width(e->type)};
     s.has_exact = sc_stats_range(o, e, &s.lo, &s.hi);
     s.has_range = s.has_exact || (e->kind == SC_X_LITERAL && number(e->value, e->type, &s.min));
     if (s.has_exact) s.min = scaled(s.lo, e->type), s.max = scaled(s.hi, e->type);

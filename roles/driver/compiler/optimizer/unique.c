@@ -79,13 +79,17 @@ static struct sc_error *drop_distinct(struct sc_opt *o, const struct sc_logical 
     return NULL;
 }
 
-/* Whether a row has a match does not depend on how many it has. */
+/* Whether a row has a match does not depend on how many it has. But a condition beside the keys is tested for each. */
 static struct sc_error *drop_matched_distinct(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
     const struct sc_logical *r = n->children[1];
     enum sc_join_type t = n->join.type;
     *ret = n;
     if (t != SC_JOIN_SEMI && t != SC_JOIN_ANTI && t != SC_JOIN_ANTI_NULL && t != SC_JOIN_MARK) return NULL;
     if (r->op != SC_L_AGGREGATE || r->exprs.n_groups == 0 || r->exprs.n_groups != r->n_out) return NULL;
+    struct sc_exprs on = {0};
+    if (n->join.condition) SC_TRY_ALLOC(sc_opt_split(o->a, n->join.condition, &on) ? n : NULL);
+    for (size_t i = 0; i < on.n; i++)
+        if (!sc_opt_may_be_key(on.v[i])) return NULL;
     SC_TRY_ALLOC(r = sc_opt_project(o, r->children[0], r->exprs.exprs, r->out, r->n_out));
     const struct sc_logical *children[] = {n->children[0], r};
     SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, children));

@@ -1,5 +1,6 @@
 /* Building the operator, and its first half: rows (or saved states) into each thread's table. */
 #include "aggregate.h"
+#include "cells.h"
 #include "codes.h"
 #include "loose.h"
 #include "numbers.h"
@@ -12,6 +13,7 @@ struct agg_state {
     struct sc_arena mem;
     struct sc_run *run_exprs;
     struct sc_run **filters, **args; /* of aggregates with FILTER */
+    struct sc_cell_rows *cells;      /* by selector */
     struct sc_vec *vals, *keys;
     void **key_buf;
     struct sc_arena *key_heap; /* of nested keys in this batch */
@@ -49,12 +51,15 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     for (uint32_t c = 0; c < op->n_groups; c++)
         SC_TRY_ALLOC(s->key_buf[c] = sc_arena_alloc(&s->mem, (size_t)w->exec->cap_rows * sizeof(sc_i128)));
     for (uint32_t a = 0; a < op->n_aggs; a++) {
+        if (!op->aggs[a].args) continue;
+        SC_TRY(sc_run_new(op->aggs[a].args, &s->args[a]));
+        sc_run_follow(s->args[a], &w->partition);
         if (!op->aggs[a].filter) continue;
         SC_TRY(sc_run_new(op->aggs[a].filter, &s->filters[a]));
-        SC_TRY(sc_run_new(op->aggs[a].args, &s->args[a]));
         sc_run_follow(s->filters[a], &w->partition);
-        sc_run_follow(s->args[a], &w->partition);
     }
+    SC_TRY_ALLOC(s->cells = SC_NEW_N(&s->mem, struct sc_cell_rows, op->cells.selectors.n));
+    for (size_t i = 0; i < op->cells.selectors.n; i++) SC_TRY(sc_cell_rows_init(&s->cells[i], &s->mem, op->cells.selectors.v[i], w->exec->cap_rows));
     SC_TRY(sc_run_new(op->program, &s->run_exprs));
     sc_run_follow(s->run_exprs, &w->partition);
     sc_loose_new(&s->loose, s->table);
@@ -78,9 +83,25 @@ static void close(void *state) {
 }
 
 /* An aggregate with FILTER: its arguments are computed, and can fail, only on rows that pass. */
+static struct sc_error *update_passed(struct agg_state *s, uint32_t a, struct sc_batch in, const uint32_t *sel, uint32_t n,
+                                      unsigned char *const *groups) {
+    struct sc_vec *args = s->vals + s->op->n_exprs;
+    if (!n) return NULL;
+    in.sel = sel;
+    in.n_sel = n;
+    SC_TRY(sc_run_eval(s->args[a], &in, args));
+    return sc_agg_apply(&s->mover, &s->op->aggs[a], false, args, sel, n, groups);
+}
+
+static struct sc_error *update_cell(struct agg_state *s, uint32_t a, const struct sc_batch *in) {
+    const struct sc_cell cell = s->op->aggs[a].cell;
+    const struct sc_cell_rows *c = &s->cells[cell.selector - 1];
+    const uint32_t start = c->starts[cell.number];
+    return update_passed(s, a, *in, c->rows + start, c->starts[cell.number + 1] - start, c->groups + start);
+}
+
 static struct sc_error *update_filtered(struct agg_state *s, uint32_t a, const struct sc_batch *in, const uint32_t *sel, uint32_t n,
                                         unsigned char *const *groups) {
-    struct sc_agg_call *c = &s->op->aggs[a];
     struct sc_agg_mover *m = &s->mover;
     struct sc_batch part = *in;
     uint32_t passed, k = 0;
@@ -89,11 +110,7 @@ static struct sc_error *update_filtered(struct agg_state *s, uint32_t a, const s
     SC_TRY(sc_run_filter(s->filters[a], &part, m->sel, &passed));
     for (uint32_t i = 0; k < passed; i++)
         if (sel[i] == m->sel[k]) m->to[k++] = groups[i];
-    part.sel = m->sel;
-    part.n_sel = passed;
-    struct sc_vec *args = s->vals + s->op->n_exprs;
-    SC_TRY(sc_run_eval(s->args[a], &part, args));
-    return passed ? sc_agg_apply(m, c, false, args, m->sel, passed, m->to) : NULL;
+    return update_passed(s, a, *in, m->sel, passed, m->to);
 }
 
 /* Does the function leave out the nulls of its one argument, and may that have some? */
@@ -133,10 +150,11 @@ static struct sc_error *update(struct agg_state *s, const struct sc_batch *in, c
     if (op->from_states) return sc_agg_merge(m, s->table, s->vals + op->n_groups, sel, n, groups);
     m->into = s->table;
     const uint32_t *rows = in->sel || n < in->rows ? sel : NULL;
+    for (size_t i = 0, all = op->cells.selectors.n; i < all; i++) sc_cell_rows_sort(&s->cells[i], &s->vals[op->n_exprs - all + i], sel, n, groups);
     for (uint32_t a = 0; a < op->n_aggs; a++) {
         struct sc_agg_call *c = &op->aggs[a];
-        if (c->filter) {
-            SC_TRY(update_filtered(s, a, in, sel, n, groups));
+        if (c->args) {
+            SC_TRY(c->filter ? update_filtered(s, a, in, sel, n, groups) : update_cell(s, a, in));
             continue;
         }
         if (meets_nulls(c, &s->vals[c->col])) {
@@ -202,7 +220,7 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
         }
         for (uint32_t k = 0; k < missing; k++) rows[miss[k]] = c->groups[codes[miss[k]]] = s->found[k];
     }
-    if (s->op->n_aggs > 1 && c->n <= SORT_GROUPS && n >= c->n * SORT_ROWS) return update_sorted(s, in, sel, n);
+    if (s->op->n_aggs > 1 && !s->op->cells.selectors.n && c->n <= SORT_GROUPS && n >= c->n * SORT_ROWS) return update_sorted(s, in, sel, n);
     return update(s, in, sel, n, m->rows);
 }
 
@@ -441,10 +459,20 @@ static struct sc_error *call_new(struct sc_exec *x, struct sc_aggregate *op, con
     c->col = op->n_exprs;
     op->n_saved += c->fn.n_cols;
     if (e->filter) {
-        SC_TRY(sc_program_compile(&x->arena, &e->filter, 1, &x->env, &c->filter));
+        if (!c->cell.selector) SC_TRY(sc_program_compile(&x->arena, &e->filter, 1, &x->env, &c->filter));
         return sc_program_compile(&x->arena, e->args, e->n_args, &x->env, &c->args);
     }
     for (uint32_t i = 0; i < e->n_args; i++) exprs[op->n_exprs++] = e->args[i];
+    return NULL;
+}
+
+static struct sc_error *find_cells(struct sc_exec *x, struct sc_aggregate *op, const struct sc_plan *p) {
+    if (op->from_states || x->env.tests_in_turn) return NULL;
+    const struct sc_expr **filters = SC_NEW_N(&x->arena, const struct sc_expr *, op->n_aggs);
+    SC_TRY_ALLOC(filters);
+    for (uint32_t a = 0; a < op->n_aggs; a++) filters[a] = p->agg.aggs[a]->filter;
+    SC_TRY(sc_lookup_cells(&x->arena, filters, op->n_aggs, &op->cells));
+    for (uint32_t a = 0; a < op->n_aggs; a++) op->aggs[a].cell = op->cells.of[a];
     return NULL;
 }
 
@@ -494,7 +522,8 @@ struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, co
     op->n_aggs = p->agg.n_aggs;
     SC_TRY_ALLOC(op->has_null = SC_NEW_N(&x->arena, bool, op->n_groups));
     SC_TRY_ALLOC(op->aggs = SC_NEW_N(&x->arena, struct sc_agg_call, op->n_aggs));
-    size_t most = op->n_groups;
+    SC_TRY(find_cells(x, op, p));
+    size_t most = op->n_groups + op->cells.selectors.n;
     for (uint32_t a = 0; a < op->n_aggs; a++) most += SC_MAX(p->agg.aggs[a]->n_args, SC_AGG_STATE_COLS);
     const struct sc_expr **exprs = SC_NEW_N(&x->arena, const struct sc_expr *, most);
     SC_TRY_ALLOC(exprs);
@@ -506,6 +535,7 @@ struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, co
         for (uint32_t i = 0; !op->from_states && i < p->agg.aggs[a]->n_args; i++)
             sc_use_columns(p->agg.aggs[a]->args[i], child_used[0]);
     }
+    for (size_t i = 0; i < op->cells.selectors.n; i++) exprs[op->n_exprs++] = op->cells.selectors.v[i];
     SC_TRY(layouts_new(x, op, p, tail));
     SC_TRY(try_streaming(x, op, p));
     if (!op->owned) SC_TRY(sc_pairs_new(x, op));

@@ -20,6 +20,7 @@
 #define SC_EXECUTOR_AGGREGATE_H
 
 #include "groups.h"
+#include "roles/common/expr/eval/lookup.h"
 #include "roles/common/functions/aggregate/position.h"
 #include "roles/executor/operators/frame.h"
 #include "roles/executor/operators/operator.h"
@@ -36,6 +37,7 @@ struct sc_agg_call {
     uint32_t n_args;
     struct sc_program *filter; /* FILTER clause: then its arguments have a program too, run on the rows that pass */
     struct sc_program *args;
+    struct sc_cell cell; /* with a selector there is no program for the filter */
 };
 
 /* Groups on their way to disk. */
@@ -54,6 +56,7 @@ struct sc_aggregate {
     bool first_columns;             /* the keys are the input's first columns */
     struct sc_program *program; /* keys, then arguments (or state columns) */
     uint32_t n_exprs;
+    struct sc_cells cells; /* their selectors are the program's last results */
     const struct sc_layout *layout; /* hash, keys; states behind */
     const struct sc_layout *saved;  /* hash, keys, state columns */
     const struct sc_type **saved_types; /* keys, state columns */

@@ -1,6 +1,7 @@
 /* Building a join's operator and its right side. The protocol is in join.h. */
 #include "roles/common/column/sizes.h"
 #include "disjuncts.h"
+#include "substrings.h"
 #include "merge.h"
 #include "range.h"
 #include "roles/common/plan/optimizations.h"
@@ -194,7 +195,7 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         for (uint32_t c = 0; c < op->layout->n; c++) op->has_null[c] |= s->rows.has_null[c];
     }
     SC_TRY(sc_join_filters_init(op));
-    if (sc_join_searches(op) && op->rows >= SC_SIZE(RANGE_JOIN_ROWS, 0)) op->loop = false;
+    if (sc_join_searches(op) && op->rows >= (op->substring ? 2 : SC_SIZE(RANGE_JOIN_ROWS, 0))) op->loop = false;
     if (op->loop || !op->rows) return NULL;
     if (op->filter_only) return fill_filters(op);
     uint32_t ways = choose_ways(op, bytes);
@@ -437,6 +438,8 @@ static struct sc_error *join_new(struct sc_exec *x, const struct sc_plan *p, con
     if (!p->join.condition) return NULL;
     if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_RANGE_JOINS)) SC_TRY(sc_range_bounds_find(x, op, p->join.condition));
     if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_DISJUNCTIVE_JOINS)) SC_TRY(sc_disjuncts_find(x, op, p->join.condition));
+    if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_WORD_JOINS) && !op->n_keys && !op->disjuncts && !sc_range_is_band(op->bounds))
+        SC_TRY(sc_substring_find(x, op, p->join.condition));
     return sc_program_compile(&x->arena, &p->join.condition, 1, &x->env, &op->condition);
 }
 

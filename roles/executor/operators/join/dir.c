@@ -7,6 +7,7 @@
 #include "disjuncts.h"
 #include "merge.h"
 #include "range.h"
+#include "substrings.h"
 #include "roles/executor/memory/each.h"
 
 #define PTR_BITS 48
@@ -24,6 +25,7 @@ struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to,
 }
 
 size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows) {
+    if (j->substring) return rows * SC_SUBSTRING_ROW_BYTES;
     return rows * (j->disjuncts ? sc_disjuncts_row_bytes(j->disjuncts) : j->bounds ? SC_RANGE_ROW_BYTES : 2 * sizeof(uint64_t));
 }
 
@@ -47,6 +49,7 @@ static struct sc_error *has_long_chains(const struct sc_join *j, const struct sc
 }
 
 struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d) {
+    if (j->substring) return sc_substring_words_build(j, pages, d);
     bool worth = sc_join_searches(j) && (!j->n_keys || pages->rows >= SC_SIZE(RANGE_JOIN_ROWS, 0));
     if (worth && j->n_keys) SC_TRY(has_long_chains(j, pages, &worth));
     if (worth && j->disjuncts) SC_TRY(sc_disjunct_chains_build(j, pages, d));
@@ -72,7 +75,9 @@ void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem) {
     if (d->slots) sc_mem_free(mem, d->slots, d->n * sizeof *d->slots);
     sc_range_free(d->range, mem);
     sc_disjunct_chains_free(d->chains, mem);
+    sc_substring_words_free(d->words, mem);
     sc_merge_free(d->merge);
+    d->words = NULL;
     d->merge = NULL;
     d->slots = NULL;
     d->range = NULL;

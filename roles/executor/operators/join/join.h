@@ -22,6 +22,7 @@
  * A nested loop join has no directory: every build row is compared with every probe row, page by page.
  * Where the condition compares the sides by order and keys are missing or shared by many rows, the directory is a sorted one: range.h.
  * Where it requires one of several equalities, there are chains for each: disjuncts.h.
+ * Where it looks for words in a text, an automaton finds them: substrings.h.
  * Sides that do not fit but come in the order of a key need no partitions: merge.h. */
 #ifndef SC_EXECUTOR_JOIN_H
 #define SC_EXECUTOR_JOIN_H
@@ -52,6 +53,7 @@ struct sc_join_dir {
     struct sc_range *range; /* instead of all the above; or NULL */
     struct sc_merge *merge; /* likewise */
     struct sc_disjunct_chains *chains; /* likewise */
+    struct sc_substring_words *words;  /* likewise */
 };
 
 struct sc_join_pages { /* pinned build rows */
@@ -85,6 +87,7 @@ struct sc_join {
     struct sc_program *left_keys, *right_keys, *condition;
     const struct sc_range_bounds *bounds; /* of the condition; NULL: none */
     const struct sc_disjuncts *disjuncts; /* likewise */
+    const struct sc_substring *substring; /* likewise */
     const struct sc_layout *layout; /* of build rows: keys, then other columns */
     uint32_t *stored;               /* right's column for each of the layout behind the keys */
     struct sc_join_cols out, early; /* columns that come out, without those that the condition needs before: `early` */
@@ -110,8 +113,8 @@ static inline bool sc_join_keeps_right(uint8_t t) {
     return t == SC_JOIN_RIGHT || t == SC_JOIN_FULL || t == SC_JOIN_RIGHT_SEMI || t == SC_JOIN_RIGHT_ANTI;
 }
 static inline uint32_t sc_join_way(const struct sc_join *j, uint64_t hash) { return (uint32_t)(hash >> 8) & (j->ways - 1); }
-static inline bool sc_join_searches(const struct sc_join *j) { return j->bounds || j->disjuncts; } /* by its condition */
-static inline bool sc_join_dir_is_of_condition(const struct sc_join_dir *d) { return d->range || d->chains; }
+static inline bool sc_join_searches(const struct sc_join *j) { return j->bounds || j->disjuncts || j->substring; } /* by its condition */
+static inline bool sc_join_dir_is_of_condition(const struct sc_join_dir *d) { return d->range || d->chains || d->words; }
 
 /* ---- build.c ---- */
 /* Does a part of the condition read columns of that side, and none of the other? */
@@ -125,7 +128,7 @@ void sc_join_leave_broadcast(struct sc_join_broadcast *b);
 /* ---- dir.c ---- */
 struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page);
 size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows); /* about */
-/* Makes d->range or d->chains of these pinned rows; neither where keys tell rows apart well enough. */
+/* Makes d->range, d->chains or d->words of these pinned rows; none where keys tell rows apart well enough. */
 struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d);
 /* Room for the rows, by key when `min` and `max` allow it (min > max: unknown). */
 struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem, uint64_t rows, int64_t min, int64_t max);

@@ -5,7 +5,12 @@
 #include "disjuncts.h"
 #include "merge.h"
 #include "range.h"
+#include "substrings.h"
 #include "roles/executor/memory/each.h"
+
+#define WARM_ROWS 32768u /* of the build side: fewer stay in the cache */
+#define WARM_CHAINS 32u
+#define WARM_DEPTH 64u
 
 struct sc_join_probe {
     struct sc_join *op;
@@ -24,6 +29,7 @@ struct sc_join_probe {
     struct sc_join_codes codes;
     struct sc_range_probe *range;
     struct sc_disjunct_probe *disjuncts;
+    struct sc_substring_probe *substring;
     struct sc_merge_probe *merge;
     bool refused;          /* the batch, by the merge: nothing has come of it */
     bool exact;            /* open_heads match, and nothing else in their chains does */
@@ -71,6 +77,7 @@ struct sc_error *sc_join_probe_new(struct sc_join *op, struct sc_join_probe **re
     SC_TRY(sc_join_frame_init(op, &p->mem, &p->frame));
     if (op->bounds) SC_TRY(sc_range_probe_new(op, &p->mem, &p->range));
     if (op->disjuncts) SC_TRY(sc_disjunct_probe_new(op, &p->mem, &p->disjuncts));
+    if (op->substring) SC_TRY(sc_substring_probe_new(op, &p->mem, &p->substring));
     SC_TRY_ALLOC(p->vals = SC_NEW_N(&p->mem, struct sc_vec, op->n_keys));
     SC_TRY_ALLOC(p->keys = SC_NEW_N(&p->mem, struct sc_vec, op->n_keys));
     SC_TRY_ALLOC(p->key_heap = sc_arena_child(&p->mem));
@@ -98,6 +105,7 @@ void sc_join_probe_free(struct sc_join_probe *p) {
     sc_join_codes_free(&p->codes);
     sc_range_probe_free(p->range);
     sc_disjunct_probe_free(p->disjuncts);
+    sc_substring_probe_free(p->substring);
     sc_merge_probe_free(p->merge);
     sc_run_free(p->keys_run);
     sc_run_free(p->condition_run);
@@ -162,6 +170,7 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
         p->thread = p->page = p->page_row = p->outer = 0;
         return NULL;
     }
+    if (p->dir->words) return sc_substring_look(p->substring, p->dir->words, in, p->open_rows, p->open_heads, &p->n_open);
     SC_TRY(eval_keys(p, in));
     if (!p->dir->slots && !sc_join_dir_is_of_condition(p->dir) && !p->merge) return NULL;
     n = with_keys(p, sel, n, p->idx);
@@ -187,6 +196,7 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
 /* The build row that comes after b for a probe row. */
 static inline unsigned char *follow(struct sc_join_probe *p, bool searches, uint32_t row, const unsigned char *b) {
     if (!searches) return sc_join_next(b);
+    if (p->dir->words) return sc_substring_next(p->substring, p->dir->words, row);
     return p->dir->range ? sc_range_next(p->range, p->dir->range, row) : sc_disjunct_next(p->disjuncts, p->dir->chains, row);
 }
 
@@ -213,10 +223,28 @@ static void next_few_pairs(struct sc_join_probe *p) {
     p->over = !open;
 }
 
+/* Each row of a chain is a cache miss that waits for the one before. Going through several chains side by side makes them overlap. */
+static void warm_chains(unsigned char *const *heads, uint32_t n) {
+    const unsigned char *next[WARM_CHAINS];
+    for (uint32_t i = 0; i < n; i++) next[i] = heads[i];
+    for (uint32_t depth = 0; n && depth < WARM_DEPTH; depth++) {
+        uint32_t more = 0;
+        for (uint32_t i = 0; i < n; i++) __builtin_prefetch(next[i]);
+        for (uint32_t i = 0; i < n; i++) {
+            const unsigned char *b = sc_join_next(next[i]);
+            next[more] = b;
+            more += b != NULL;
+        }
+        n = more;
+    }
+}
+
 static void next_pairs(struct sc_join_probe *p) {
     bool searches = sc_join_dir_is_of_condition(p->dir);
+    const bool warms = !searches && p->dir->chained && p->op->rows > WARM_ROWS;
     uint32_t n = 0, i = p->open_at;
     for (; i < p->n_open && n < p->cap; i++) {
+        if (warms && i % WARM_CHAINS == 0) warm_chains(p->open_heads + i, SC_MIN(p->n_open - i, WARM_CHAINS));
         unsigned char *b = p->open_heads[i];
         for (; b && n < p->cap; b = follow(p, searches, p->open_rows[i], b), n++) {
             p->rows[n] = p->open_rows[i];

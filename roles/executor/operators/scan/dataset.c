@@ -42,6 +42,7 @@ static struct sc_error *init_filters(struct scan_state *s, const struct sc_node 
         SC_TRY_ALLOC(sc_vec_push(&s->mem, &filters, node->bound));
     const struct sc_reader_env env = {
         .time_zone = node->exec->spec->time_zone,
+        .tests_in_turn = node->exec->env.tests_in_turn,
         .row_filters = filters.v,
         .n_row_filters = (uint32_t)filters.n,
     };

@@ -177,6 +177,7 @@ struct sc_error *sc_scan_env(struct sc_exec *x, struct sc_reader_env *ret) {
     }
     *ret = (struct sc_reader_env){
         .storage = x->spec->storage, .files = x->files, .cancel = &x->cancel, .time_zone = x->spec->time_zone, .batch_rows = x->batch_rows};
+    ret->tests_in_turn = x->env.tests_in_turn;
     ret->bytes_read = x->spec->counters ? &x->spec->counters->v[SC_TM_INPUT_BYTES] : NULL;
     return NULL;
 }

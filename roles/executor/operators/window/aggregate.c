@@ -4,8 +4,6 @@
 
 #define HEAP_BYTES ((size_t)1 << 20) /* strings of states: cleared up beyond this */
 
-static size_t state_bytes(const struct sc_agg_fn *f) { return (f->state_size + (size_t)7) & ~(size_t)7; }
-
 /* ---- argument vectors ---- */
 
 static struct sc_error *reader_open(struct sc_winfn_state *s, struct sc_win_reader *r) {
@@ -19,7 +17,7 @@ static struct sc_error *reader_open(struct sc_winfn_state *s, struct sc_win_read
     return NULL;
 }
 
-static struct sc_error *reader_load(struct sc_winfn_state *s, struct sc_win_reader *r, uint64_t at) {
+struct sc_error *sc_win_reader_load(struct sc_winfn_state *s, struct sc_win_reader *r, uint64_t at) {
     const struct sc_sort *sort = &s->range->op->sort;
     unsigned char *const *rows;
     uint32_t n = (uint32_t)SC_MIN(SC_MIN(s->range->n - at, s->range->step), s->cap);
@@ -46,7 +44,7 @@ struct sc_error *sc_win_add(struct sc_winfn_state *s, struct sc_win_reader *r, v
             SC_TRY(f->update(f, states, NULL, 0, NULL, n, &a->heap.base));
             continue;
         }
-        if (!loaded) SC_TRY(reader_load(s, r, from));
+        if (!loaded) SC_TRY(sc_win_reader_load(s, r, from));
         n = (uint32_t)SC_MIN(to - from, r->n - (from - r->at));
         SC_TRY(f->update(f, states, r->args.b.cols, s->fn->n_args, a->ident + (from - r->at), n, &a->heap.base));
     }
@@ -58,7 +56,7 @@ struct sc_error *sc_win_add(struct sc_winfn_state *s, struct sc_win_reader *r, v
 struct sc_error *sc_win_agg_open(struct sc_winfn_state *s) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = SC_NEW(s->mem, struct sc_win_agg);
-    size_t size = state_bytes(f);
+    size_t size = sc_win_state_bytes(f);
     SC_TRY_ALLOC(a);
     s->agg = a;
     a->heap.base.keep = a->prefix_heap.base.keep = sc_agg_arena_keep;
@@ -77,11 +75,12 @@ struct sc_error *sc_win_agg_open(struct sc_winfn_state *s) {
         a->ident[i] = i;
     }
     SC_TRY_ALLOC(a->values = SC_NEW_N(s->mem, const struct sc_value *, s->cap));
+    if (s->fn->slides != SC_WIN_BY_STATE) SC_TRY(sc_win_sliding_open(s));
     return sc_frame_init(&a->saved, s->mem, f->cols, f->n_cols, 64);
 }
 
 void sc_win_agg_begin(struct sc_winfn_state *s) {
-    s->agg->any = false;
+    s->agg->any = s->agg->has_suffixes = false;
     s->agg->add.n = s->agg->del.n = 0;
     sc_win_tree_free(s);
 }
@@ -89,6 +88,7 @@ void sc_win_agg_begin(struct sc_winfn_state *s) {
 void sc_win_agg_close(struct sc_winfn_state *s) {
     if (!s->agg) return;
     sc_win_tree_free(s);
+    sc_win_sliding_close(s->agg->sliding);
     sc_win_hold_free(&s->agg->add.hold);
     sc_win_hold_free(&s->agg->del.hold);
     sc_arena_free(&s->agg->heap.mem);
@@ -124,7 +124,7 @@ static struct sc_error *clear_up(struct sc_winfn_state *s) {
 static struct sc_error *keep_prefix(struct sc_winfn_state *s) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
-    void *copy = memcpy(a->prefixes + a->n_prefixes++ * state_bytes(f), a->state, f->state_size);
+    void *copy = memcpy(a->prefixes + a->n_prefixes++ * sc_win_state_bytes(f), a->state, f->state_size);
     if (!a->heap.mem.total) return NULL;
     for (uint32_t c = 0; c < f->n_cols; c++) SC_TRY(sc_frame_full(&a->saved, c));
     SC_TRY(sc_agg_save_states(f, a->states, 1, &a->heap.mem, a->saved.b.cols));
@@ -136,7 +136,7 @@ struct sc_error *sc_win_agg_take_prefixes(struct sc_winfn_state *s, uint64_t row
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
     const uint64_t n = s->range->n, end = s->fn->plan->frame.end == SC_BOUND_PRECEDING ? (n - 1) / rows * rows : n; /* the last row may be in no frame */
-    SC_TRY_ALLOC(a->prefixes = sc_arena_alloc(s->mem, (n / rows + 2) * state_bytes(f)));
+    SC_TRY_ALLOC(a->prefixes = sc_arena_alloc(s->mem, (n / rows + 2) * sc_win_state_bytes(f)));
     a->prefix_rows = rows;
     a->any = true;
     f->init(a->state);
@@ -161,7 +161,7 @@ static uint64_t prefix_within(const struct sc_winfn_state *s, uint64_t to) {
 static struct sc_error *first_rows(struct sc_winfn_state *s, struct sc_win_reader *r, void *const *states, uint64_t n) {
     const struct sc_win_agg *kept = s->prepared->agg;
     const uint64_t prefix = prefix_within(s, n);
-    memcpy(states[0], kept->prefixes + prefix * state_bytes(&s->fn->agg), s->fn->agg.state_size);
+    memcpy(states[0], kept->prefixes + prefix * sc_win_state_bytes(&s->fn->agg), s->fn->agg.state_size);
     return sc_win_add(s, r, states, SC_MIN(prefix * kept->prefix_rows, n), n);
 }
 
@@ -205,6 +205,7 @@ static struct sc_error *move(struct sc_winfn_state *s, uint64_t from, uint64_t t
     a->from = from;
     a->to = to;
     a->any = true;
+    a->has_suffixes = false;
     return NULL;
 }
 
@@ -265,10 +266,11 @@ static struct sc_error *finish_lists(struct sc_winfn_state *s, uint32_t n, struc
 struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
-    size_t size = state_bytes(f);
+    size_t size = sc_win_state_bytes(f);
     struct sc_arena *heap;
-    SC_TRY(sc_frame_heap(out, c, &heap));
     SC_TRY(sc_win_frames(s, p));
+    if (s->fn->slides == SC_WIN_BY_BAG) return sc_win_by_bag(s, p, out, c);
+    SC_TRY(sc_frame_heap(out, c, &heap));
     SC_TRY(clear_up(s));
     for (uint32_t i = 0; i < p->n; i++) {
         uint64_t from = s->from[i], to = s->to[i];
@@ -276,6 +278,11 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
         if (new_part) {
             a->any = false;
             sc_win_tree_free(s);
+        }
+        if (s->fn->slides == SC_WIN_BY_SUFFIXES && to - from > SC_SIZE(WINDOW_TREE_ROWS, 0) && to - from <= SC_SIZE(WINDOW_SUFFIX_ROWS, 0)) {
+            a->snap[i] = a->snaps + size * i;
+            SC_TRY(sc_win_by_suffixes(s, from, to, a->snap[i]));
+            continue;
         }
         bool moved = !a->any || from != a->from || to != a->to;
         if (i && !moved) {
@@ -288,5 +295,6 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
         a->snap[i] = a->snaps + size * i;
         memcpy(a->snap[i], a->state, f->state_size);
     }
+    if (s->fn->slides == SC_WIN_BY_SUFFIXES) SC_TRY(sc_win_suffixes_merge(s));
     return (f->agg->type->id == SC_T_ARRAY ? finish_lists : finish)(s, p->n, heap, out, c);
 }

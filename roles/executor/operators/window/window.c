@@ -1,4 +1,5 @@
 /* The operator: its parts, and rows out. See window.h. */
+#include "roles/common/plan/optimizations.h"
 #include "slices.h"
 
 struct window_state {
@@ -154,7 +155,10 @@ static struct sc_error *fn_new(struct sc_exec *x, struct sc_window_op *op, const
     for (uint32_t i = 0; i < call->n_args; i++) fn->args[i] = call->args[i]->kind == SC_X_COLUMN ? op->sort.row_of[call->args[i]->col] : SC_SORT_NOWHERE;
     for (int i = 0; i < 2; i++)
         if (f->bounds[i]) fn->bounds[i] = op->sort.row_of[f->bounds[i]->col];
-    return fn->kind == SC_WIN_AGG ? sc_agg_fn_get(call, &fn->agg) : NULL;
+    if (fn->kind != SC_WIN_AGG) return NULL;
+    SC_TRY(sc_agg_fn_get(call, &fn->agg));
+    fn->slides = sc_win_sliding_method(fn, sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_SLIDING_STATES));
+    return NULL;
 }
 
 struct sc_error *sc_window_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used, struct sc_node **ret) {

@@ -11,7 +11,8 @@
  *   place.c      where each row stands: functions that need no more (rank), and frames, first row to last
  *   value.c      functions that give a value of another row: lag, lead, first, last, nth_value
  *   aggregate.c  aggregates over frames: a frame that grows adds rows, one that slides takes rows out again where the function can do
- *                that; else a tree of partial states (tree.c) gives any frame in logarithmic time */
+ *                that; else a tree of partial states (tree.c) gives any frame in logarithmic time
+ *   sliding.c    faster ways than the tree, for states of fixed size, distinct counts and percentiles (bag.c) */
 #ifndef SC_EXECUTOR_WINDOW_H
 #define SC_EXECUTOR_WINDOW_H
 
@@ -25,6 +26,7 @@ struct sc_winfn {
     uint32_t *args;      /* columns of the row layout; SC_SORT_NOWHERE: a literal */
     uint32_t bounds[2];  /* RANGE by value: the columns with the value that the frame begins and ends with */
     struct sc_agg_fn agg;
+    enum sc_win_slides { SC_WIN_BY_STATE, SC_WIN_BY_SUFFIXES, SC_WIN_BY_BAG } slides;
 };
 
 struct sc_window_op {
@@ -145,6 +147,8 @@ struct sc_win_agg {
     struct sc_agg_arena heap;      /* of the state */
     struct sc_frame saved;         /* one state as columns */
     struct sc_win_tree *tree;
+    struct sc_win_sliding *sliding; /* NULL with SC_WIN_BY_STATE */
+    bool has_suffixes;              /* then `state` has the rows behind them, up to `to` */
     size_t kept_bytes;              /* of the heap, when it was last cleared up */
     unsigned char *prefixes;        /* state i has the first i * prefix_rows rows, or all that there are */
     uint64_t prefix_rows, n_prefixes;
@@ -154,8 +158,19 @@ struct sc_win_agg {
     struct sc_arena value_mem;
     const struct sc_value **values; /* by row of the batch */
 };
+static inline size_t sc_win_state_bytes(const struct sc_agg_fn *f) { return (f->state_size + (size_t)7) & ~(size_t)7; }
+struct sc_error *sc_win_reader_load(struct sc_winfn_state *s, struct sc_win_reader *r, uint64_t at);
 /* Adds rows [from, to) to the state that `states` repeats. */
 struct sc_error *sc_win_add(struct sc_winfn_state *s, struct sc_win_reader *r, void *const *states, uint64_t from, uint64_t to);
+
+/* ---- sliding.c ---- */
+enum sc_win_slides sc_win_sliding_method(const struct sc_winfn *fn, bool optimizes);
+struct sc_error *sc_win_sliding_open(struct sc_winfn_state *s);
+void sc_win_sliding_close(struct sc_win_sliding *w); /* NULL is fine */
+struct sc_error *sc_win_by_bag(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c);
+/* Writes the state of a frame with rows to `ret`, where it is complete after the next sc_win_suffixes_merge. */
+struct sc_error *sc_win_by_suffixes(struct sc_winfn_state *s, uint64_t from, uint64_t to, void *ret);
+struct sc_error *sc_win_suffixes_merge(struct sc_winfn_state *s);
 
 /* ---- tree.c: states of every so many rows, of every so many of these, and so on ---- */
 struct sc_error *sc_win_tree_build(struct sc_winfn_state *s, uint64_t from, uint64_t to); /* a partition */

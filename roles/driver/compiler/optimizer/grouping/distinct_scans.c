@@ -1,10 +1,12 @@
-/* SplitDistinctAggregates: several DISTINCT aggregates directly over a Parquet table.
+/* SplitDistinctAggregates: several DISTINCT aggregates directly over a Parquet table, or over joins of such.
  *
  * RewriteDistinctAggregates would repeat each row for each of them and group by all their arguments, mostly nulls. A
  * columnar scan reads only what it is asked for, so it is cheaper to give each its own scan and a narrow aggregate. A
  * union of these has every group once from each branch, and a last aggregate puts those rows side by side. */
+#include <math.h>
+
 #include "roles/common/functions/aggregate/aggregate.h"
-#include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/optimizer/reuse/reuse.h"
 
 #define ROWS_MIN 100000.0
 #define SELECTIVITY_MIN 0.25 /* every branch evaluates the filters again */
@@ -37,25 +39,28 @@ static void assign_branches(struct split *s) {
     }
 }
 
-static struct sc_error *note_python(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
-    (void)o;
-    *(bool *)ctx |= sc_opt_calls_python(e);
-    *ret = e;
+/* Adds the rows of its tables to *scanned, or makes that infinite if it does more than filter, project and join. */
+static struct sc_error *add_scanned(struct sc_opt *o, const struct sc_logical *n, double *scanned) {
+    double rows = INFINITY;
+    if (n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_JOIN) {
+        for (uint32_t i = 0; i < n->n_children; i++)
+            SC_TRY(add_scanned(o, n->children[i], scanned));
+        return NULL;
+    }
+    if (n->op == SC_L_RELATION && sc_format_has(n->relation.rel->format, SC_FORMAT_COLUMNAR))
+        SC_TRY(sc_stats_rows(o, n, &rows));
+    *scanned += rows;
     return NULL;
 }
 
 static struct sc_error *is_cheap_to_repeat(struct sc_opt *o, const struct sc_logical *aggregate, bool *ret) {
-    const struct sc_logical *n = aggregate, *same;
-    bool python = false;
-    double rows, scanned;
+    double rows, scanned = 0;
     *ret = false;
-    for (; n == aggregate || n->op == SC_L_PROJECT || n->op == SC_L_FILTER; n = n->children[0])
-        SC_TRY(sc_opt_map_exprs(o, n, note_python, &python, &same));
-    if (python || n->op != SC_L_RELATION || !sc_format_has(n->relation.rel->format, SC_FORMAT_COLUMNAR))
+    SC_TRY(add_scanned(o, aggregate->children[0], &scanned));
+    if (isinf(scanned) || !sc_cost_can_read_twice(aggregate))
         return NULL;
-    SC_TRY(sc_stats_rows(o, n, &scanned));
     SC_TRY(sc_stats_rows(o, aggregate->children[0], &rows));
-    *ret = rows >= ROWS_MIN && rows >= SELECTIVITY_MIN * scanned && sc_opt_is_repeatable(aggregate);
+    *ret = rows >= ROWS_MIN && rows >= SELECTIVITY_MIN * scanned;
     return NULL;
 }
 

@@ -7,6 +7,7 @@
 
 #include "reuse.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/common/serde/forms.h"
 
 #define COLUMNAR_VALUE 5.0 /* decompressing and decoding */
 #define TEXT_ROW 300.0
@@ -124,6 +125,21 @@ static struct sc_error *join_cost(struct sc_opt *o, const struct sc_logical *n, 
 bool sc_cost_is_cheap_scan(const struct sc_relation *r) {
     return sc_format_has(r->format, SC_FORMAT_COLUMNAR) || sc_str_eqc(r->format, SC_DATASET_FORMAT) ||
            sc_str_eqc(r->format, SC_SUBPLAN_FORMAT);
+}
+
+static bool has_cheap_leaves(const struct sc_logical *n) {
+    const struct sc_relation *r = n->op == SC_L_RELATION ? n->relation.rel : NULL;
+    if (r)
+        return sc_cost_is_cheap_scan(r) && !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles") &&
+               !sc_option_is_on(r->options, r->n_options, "ignoreMissingFiles");
+    bool is_cheap = n->op != SC_L_PYTHON_MAP && n->op != SC_L_NATIVE && !sc_logical_any_expr(n, sc_opt_calls_python);
+    for (uint32_t i = 0; is_cheap && i < n->n_children; i++)
+        is_cheap = has_cheap_leaves(n->children[i]);
+    return is_cheap;
+}
+
+bool sc_cost_can_read_twice(const struct sc_logical *plan) {
+    return has_cheap_leaves(plan) && sc_logical_can_run_again(plan) && sc_opt_is_repeatable(plan);
 }
 
 /* Runtime filters save less than they drop, since a page is decompressed if any of its rows passes. */

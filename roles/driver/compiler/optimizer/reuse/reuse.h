@@ -48,5 +48,7 @@ struct sc_error *sc_cost_of_storing(struct sc_opt *o, const struct sc_logical *p
 #define SC_COST_JOB 1e6
 /* Can a scan of it skip the columns that nobody reads, and does it need no parsing? */
 bool sc_cost_is_cheap_scan(const struct sc_relation *r);
+/* Are all its scans such, and does it give the same rows again, without calling a user's function? */
+bool sc_cost_can_read_twice(const struct sc_logical *plan);
 
 #endif

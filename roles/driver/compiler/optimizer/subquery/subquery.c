@@ -2,7 +2,7 @@
  *
  *   WHERE EXISTS, IN                    SEMI            WHERE NOT EXISTS    ANTI
  *   WHERE x NOT IN                      ANTI where no null can be; ANTI_NULL for one uncorrelated column; else ANTI on
- *                                       "equal or unknown"
+ *                                       "equal or unknown", once for each pattern of nulls (null_patterns.c)
  *   EXISTS, IN elsewhere                MARK: a boolean column
  *   a value                             LEFT where the subquery has at most one row for each outer row, else SINGLE
  *
@@ -11,6 +11,7 @@
  * Inner subqueries go first; what they take from queries farther out is then part of their surroundings' plan. */
 #include "unnest.h"
 #include "roles/common/conf/flag.h"
+#include "roles/driver/compiler/excluded.h"
 
 /* Subqueries of one node are replaced by columns of `plan`, which starts as its child and grows by joins. */
 struct rewrite {
@@ -126,6 +127,64 @@ static struct sc_error *in_condition(struct rewrite *w, const struct in *x, enum
     return conjunction(w, &all, ret);
 }
 
+/* How many patterns of nulls there are, each of which reads the subquery again; 0 where one join has to do. */
+static uint32_t null_patterns(const struct rewrite *w, const struct sc_subquery *s, const struct in *x) {
+    bool repeats = !sc_excludes(w->o->env->conf, SC_OPTIMIZE_NULL_PATTERNS) && sc_opt_is_repeatable(s->plan) && sc_logical_can_run_again(s->plan);
+    for (uint32_t i = 0; i < s->n_left; i++) repeats &= sc_expr_is_deterministic(s->left[i]) && !sc_opt_calls_python(s->left[i]);
+    return repeats ? 1u << SC_MIN(x->unsure.n, SC_NULL_PATTERN_COLUMNS) : 0;
+}
+
+/* The same IN over columns, so that its joins do not each compute the values. */
+static struct sc_error *compute_left(struct rewrite *w, const struct sc_subquery **s) {
+    struct sc_subquery *x = SC_NEW(w->o->a, struct sc_subquery);
+    SC_TRY_ALLOC(x);
+    *x = **s;
+    SC_TRY_ALLOC(x->left = SC_NEW_N(w->o->a, const struct sc_expr *, x->n_left));
+    for (uint32_t i = 0; i < x->n_left; i++) {
+        const struct sc_expr *e = x->left[i] = (*s)->left[i];
+        if (!e->n_args || !sc_expr_is_safe(e)) continue;
+        const struct sc_attr value = {w->o->next_id++, SC_STR("value"), e->type, e->nullable};
+        SC_TRY(sc_opt_extend(w->o, w->plan, &e, &value, 1, &w->plan));
+        SC_TRY_ALLOC(x->left[i] = sc_opt_attr(w->o->a, &value));
+    }
+    *s = x;
+    return NULL;
+}
+
+/* The right side and condition of the join for one of them. */
+static struct sc_error *null_pattern(struct rewrite *w, const struct sc_subquery *s, uint32_t nulls, const struct sc_logical **ret, const struct sc_expr **ret_on) {
+    struct in x;
+    SC_TRY(sc_opt_fresh(w->o, s->plan, ret));
+    SC_TRY(in(w, s, *ret, &x));
+    const struct sc_exprs unsure = x.unsure;
+    x.unsure.n = 0;
+    SC_TRY(in_condition(w, &x, EQUAL, ret_on));
+    *ret = x.r.plan;
+    return sc_null_pattern(w->o, &unsure, nulls, ret, ret_on);
+}
+
+/* True where the comparison with some row is unknown, and false where that with every row is false. */
+static struct sc_error *in_unknown(struct rewrite *w, const struct sc_subquery *s, struct in *x, const struct sc_expr **ret) {
+    const uint32_t n = null_patterns(w, s, x);
+    const struct sc_logical *again;
+    const struct sc_expr *on, *marks[1u << SC_NULL_PATTERN_COLUMNS];
+    uint32_t n_marks = 0;
+    if (n) SC_TRY(compute_left(w, &s));
+    for (uint32_t nulls = x->unsure.n <= SC_NULL_PATTERN_COLUMNS; nulls < n; nulls++) {
+        SC_TRY(null_pattern(w, s, nulls, &again, &on));
+        SC_TRY_ALLOC(w->plan = sc_opt_mark_join(w->o, w->plan, again, on, false, &marks[n_marks++]));
+    }
+    if (n) {
+        SC_TRY_ALLOC(*ret = sc_opt_join_bool(w->o->a, SC_F_OR, marks, n_marks));
+        return NULL;
+    }
+    SC_TRY(sc_opt_fresh(w->o, s->plan, &again));
+    SC_TRY(in(w, s, again, x));
+    SC_TRY(in_condition(w, x, UNKNOWN, &on));
+    SC_TRY_ALLOC(w->plan = sc_opt_mark_join(w->o, w->plan, x->r.plan, on, false, ret));
+    return NULL;
+}
+
 /* IN as a value. Without a null-aware join of the right form, two marks: one for a match, one for "unknown". */
 static struct sc_error *in_value(struct rewrite *w, const struct sc_subquery *s, bool condition, const struct sc_expr **ret) {
     struct sc_arena *a = w->o->a;
@@ -137,11 +196,7 @@ static struct sc_error *in_value(struct rewrite *w, const struct sc_subquery *s,
     SC_TRY_ALLOC(w->plan = sc_opt_mark_join(w->o, w->plan, x.r.plan, on, aware && one_key, &match));
     *ret = match;
     if (!aware || one_key) return NULL;
-    const struct sc_logical *again;
-    SC_TRY(sc_opt_fresh(w->o, s->plan, &again));
-    SC_TRY(in(w, s, again, &x));
-    SC_TRY(in_condition(w, &x, UNKNOWN, &on));
-    SC_TRY_ALLOC(w->plan = sc_opt_mark_join(w->o, w->plan, x.r.plan, on, false, &maybe));
+    SC_TRY(in_unknown(w, s, &x, &maybe));
     const struct sc_expr *yes = sc_expr_bool(a, true), *no = sc_expr_bool(a, false), *null = sc_opt_null(a, sc_type_of(SC_T_BOOLEAN));
     SC_TRY_ALLOC(yes && no && null ? w : NULL);
     const struct sc_expr *otherwise = sc_opt_case(a, maybe, null, no);
@@ -268,6 +323,13 @@ static struct sc_error *rewrite_conjunct(struct rewrite *w, const struct sc_expr
     struct in x;
     SC_TRY(in(w, s, s->plan, &x));
     bool aware = negated && x.unsure.n > 0, one_key = x.plain && s->n_left == 1;
+    const uint32_t n_patterns = aware && !one_key ? null_patterns(w, s, &x) : 0;
+    if (n_patterns) SC_TRY(compute_left(w, &s));
+    for (uint32_t nulls = 0; nulls < n_patterns; nulls++) {
+        SC_TRY(null_pattern(w, s, nulls, &x.r.plan, &on));
+        SC_TRY_ALLOC(w->plan = sc_opt_join(o, SC_JOIN_ANTI, w->plan, x.r.plan, on));
+    }
+    if (n_patterns) return NULL;
     SC_TRY(in_condition(w, &x, aware && !one_key ? EQUAL_OR_UNKNOWN : EQUAL, &on));
     enum sc_join_type type = !negated ? SC_JOIN_SEMI : aware && one_key ? SC_JOIN_ANTI_NULL : SC_JOIN_ANTI;
     SC_TRY_ALLOC(w->plan = sc_opt_join(o, type, w->plan, x.r.plan, on));

@@ -39,4 +39,10 @@ struct sc_error *sc_unnest_limit(struct sc_opt *o, const struct sc_logical *plan
                                  const struct sc_logical *limit, const struct sc_expr *const *ties, const struct sc_attr *tie_out, uint32_t n_ties,
                                  const struct sc_logical **ret);
 
+/* null_patterns.c: the join of an IN for one choice of `nulls`, a bit for each of the first equalities (left = column of *plan) that is to
+ * have a null instead of holding. Those beyond are "equal or unknown". Adds all that to *on, which may be NULL. */
+#define SC_NULL_PATTERN_COLUMNS 4u
+struct sc_error *sc_null_pattern(struct sc_opt *o, const struct sc_exprs *equalities, uint32_t nulls, const struct sc_logical **plan,
+                                 const struct sc_expr **on);
+
 #endif

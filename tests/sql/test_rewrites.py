@@ -1,0 +1,264 @@
+#!/usr/bin/env python3
+"""The optimizations of generated and analysts' SQL change no result: each query returns the rows that it does without
+them, on two threads and on two executors. Its plan shows that the optimization applies. SC_SEED picks other queries."""
+
+import os
+import random
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import WAIT_S, environment
+
+SEED = int(os.environ.get("SC_SEED", "1"))
+NAMES = """LookUpConstants,FilterPivotCells,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
+RunningAggregates,JoinWithoutDuplicates,WindowsAsAggregates,SplitDistinctAggregates""".replace("\n", "")
+rng = random.Random(SEED)
+
+WORDS = ["", "a", "ab", "AB", "bab", "é", "Éa", "a%b", "a_", "a rather long string", "long string, too", "ba", "bb"]
+VALUES = {
+    "y": ["-128Y", "-1Y", "0Y", "1Y", "2Y", "5Y", "127Y"],
+    "i": ["-2147483648", "-7", "0", "1", "2", "3", "9", "10", "70000", "2147483647"],
+    "l": ["-9223372036854775808L", "-1L", "0L", "4L", "5L", "9223372036854775806L", "9223372036854775807L"],
+    "m": ["-1.50", "0.00", "0.01", "1", "1.005", "2.5", "99.99"],
+    "w": ["-1e25BD", "-1BD", "0BD", "0.5BD", "7BD", "92233720368547758.07BD", "1e27BD"],
+    "d": ["double('-inf')", "-1.5D", "-0.0D", "0.0D", "1e-300D", "2D", "double('inf')", "double('nan')"],
+    "t": [f"DATE '{day}'" for day in ("1969-12-31", "1970-01-01", "2024-02-28", "2024-02-29", "2024-03-01")],
+    "s": [f"'{word}'" for word in WORDS],
+    "b": ["true", "false"],
+}
+TYPES = {"m": "decimal(9, 2)", "w": "decimal(30, 2)"}
+
+
+def drawn(name, values):
+    picked = f"array(NULL, {', '.join(values)})[pmod(hash(id, '{name}'), {len(values) + 1})]"
+    return f"cast({picked} AS {TYPES[name]}) AS {name}" if name in TYPES else f"{picked} AS {name}"
+
+
+def number(salt, n, nulls=11):
+    return f"if(pmod(hash(id, {salt}, 0), {nulls}) = 0, NULL, pmod(hash(id, {salt}), {n}))"
+
+
+TEXT = f"array({', '.join(VALUES['s'])})"
+TABLES = {
+    "mixed": f"""SELECT id, {", ".join(drawn(*item) for item in VALUES.items())}, concat(
+        {", ".join(f"{TEXT}[pmod(hash(id, {k}), {len(WORDS)})]" for k in range(3))}) AS text FROM range(2500)""",
+    "big": f"""SELECT id, {number(1, 7)} AS g, {number(2, 40)} AS k, {number(3, 3000, 900)} AS u, {number(4, 500)} AS v,
+        int(id % 5) AS solid, 'a rather long name, ' || {number(5, 30)} AS name FROM range(70000)""",
+    "mid": f"SELECT id, {number(6, 3)} AS g, {number(7, 300)} AS v, {number(8, 60)} AS k FROM range(1500)",
+}
+
+
+def digest(query):
+    return f"SELECT count(*), sum(crc32(to_json(struct(*)))) FROM ({query})"
+
+
+# ---- look-ups ----
+
+
+def comparison(column, kind):
+    a, b, c = (rng.choice(VALUES[column]) for _ in range(3))
+    if kind == "equal":
+        return rng.choice([f"{column} = {a}"] * 5 + [f"{column} <=> {a}", f"{column} IN ({a}, {b}, {c})"])
+    return rng.choice([f"{column} {op} {a}" for op in ("<", "<=", ">=", "=")] + [f"{column} BETWEEN {a} AND {b}"] * 3)
+
+
+def conditions():
+    """Runs of one form, now and then interrupted by another."""
+    found = []
+    for _ in range(rng.randint(1, 2)):
+        kind, columns = rng.choice(["equal", "range", "tuple", "struct", "LIKE", "ILIKE"]), rng.sample(list(VALUES), 3)
+        for _ in range(rng.randint(6, 12)):
+            if rng.random() < 0.04:
+                found.append(rng.choice(["i IS NULL", "i IN (1, NULL)", "y = i", "text LIKE '%a_b%'", "i <> 2"]))
+            elif kind == "tuple":
+                pairs = [f"{c} = {rng.choice(VALUES[c])}" for c in rng.sample(columns[:2], 2)]
+                found.append(f"({' AND '.join(pairs)})")
+            elif kind == "struct":
+                found.append(f"struct(i, s) = struct({rng.choice(VALUES['i'])}, {rng.choice(VALUES['s'])})")
+            elif "LIKE" in kind:
+                word = rng.choice(WORDS[1:7] + WORDS[9:]) + rng.choice(WORDS[:5])
+                found.append(f"text {kind} '{rng.choice(['%{}%', '%{}%', '{}%', '%{}', '{}']).format(word)}'")
+            else:
+                found.append(comparison(columns[0], kind))
+    return found
+
+
+def case():
+    values = rng.choice(
+        [VALUES["s"] + ["NULL"], VALUES["m"], ["id + 1", "id * 2", "i", "7"], ["array(id)", "array(1, 2)", "NULL"]]
+    )
+    branches = " ".join(f"WHEN {condition} THEN {rng.choice(values)}" for condition in conditions())
+    return f"CASE {branches} {rng.choice(['', 'ELSE ' + rng.choice(values)])} END"
+
+
+def pivot():
+    forms = ["sum(CASE WHEN {} THEN y END)", "sum(if({}, y, 0))", "sum(if({}, id, 0))", "max(if({}, i, 3))"]
+    forms += ["min(if({}, s, 'b'))", "count_if({})", "count(CASE WHEN {} THEN s END)", "max(text) FILTER (WHERE {})"]
+    cells = ", ".join(f"{rng.choice(forms).format(c)} AS c{i}" for i, c in enumerate(conditions()))
+    return rng.choice(
+        [f"SELECT {cells} FROM mixed WHERE id < {rng.choice([0, 2, 9999])}"]
+        + [f"SELECT {key} AS k, {cells} FROM mixed GROUP BY 1" for key in ("b", "id % 900")]
+    )
+
+
+def lookups():
+    for _ in range(25):
+        any_of = " OR ".join(conditions())
+        yield "OR", None, digest(f"SELECT id FROM mixed WHERE {any_of}")
+        yield "OR as a value", None, digest(f"SELECT id, ({any_of}) AS x FROM mixed")
+        yield "CASE", None, digest(f"SELECT id, {case()} AS x FROM mixed")
+        yield "pivot", None, digest(pivot())
+    cells = ", ".join(f"sum(CASE WHEN k = {i} THEN 10 div (k - {i + 1}) END)" for i in range(8))
+    yield "a cell fails only in its own rows", "FILTER", f"SELECT {cells} FROM big"
+    branches = " ".join(f"WHEN {i} THEN 10 div (k - {i + 1})" for i in range(8))
+    yield "a branch fails only in its own rows", None, f"SELECT sum(CASE k {branches} END) FROM big"
+
+
+def patterns():
+    """Beside a form that no automaton is made of."""
+    words = "|".join(["ab", "bab", "Éa", "long s", "a%", "bb"])
+    for form in ("{}", "(?i){}", "(?iu)({})", "^(?:{})$", r"\\b({})\\b", "a({})?b", "b(?:{}|a.)", "(?i:bA)|{}"):
+        fast, slow = (form.format(alternatives) for alternatives in (words, words + "|[^\\\\s\\\\S]"))
+        differ = " OR ".join(f"{fn}(text, '{fast}') <> {fn}(text, '{slow}')" for fn in ("rlike", "regexp_count"))
+        yield form, None, f"SELECT assert_true(count_if({differ}) = 0) FROM mixed"
+
+
+# ---- joins and subqueries ----
+
+
+def substring_joins():
+    words = "(SELECT id AS n, s || if(id % 2 = 0, '', 'b') AS word FROM mixed WHERE id < 60)"
+    tests = ["text LIKE '%' || word || '%'", "text ILIKE word || '%'", "text LIKE word", "contains(text, word)"]
+    tests += ["endswith(text, word) AND n < id", "instr(text, word) > 0", "locate(word, text) = 1"]
+    tests += ["text LIKE '_' || replace(word, '%', '\\\\%') || '%a'"]
+    for test in tests:
+        for kind in rng.sample(["", "LEFT", "FULL", "SEMI", "ANTI"], 3):
+            pairs = "id" if kind in ("SEMI", "ANTI") else "id, n"
+            yield test, None, digest(f"SELECT {pairs} FROM mixed {kind} JOIN {words} ON {test}")
+
+
+def not_in():
+    for width in (1, 2, 2, 3, 3, 5):
+        columns = ", ".join(rng.sample(["y", "i", "l", "m", "d", "t", "s"], width))
+        where = f"id % 97 = {rng.randrange(97)}" + rng.choice([" AND b = o.b", " AND id > o.id", ""][: width + 1])
+        where += "".join(f" AND {c} IS NOT NULL" for c in columns.split(", ") if rng.random() < 0.5)
+        test = f"({columns}) NOT IN (SELECT {columns} FROM mixed WHERE {where})"
+        yield "NOT IN", None, digest(f"SELECT id FROM mixed o WHERE {test}")
+        yield "NOT IN as a value", None, digest(f"SELECT id, {test} AS x FROM mixed o")
+    yield (
+        "NOT IN hashes",
+        "HashJoin",
+        "SELECT count(*) FROM mid WHERE (v, k) NOT IN (SELECT v, k FROM mid WHERE id < 9)",
+    )
+
+
+def running_aggregates():
+    for op in ("<", "<=", ">", ">="):
+        key = rng.choice(["", "a.g = b.g AND"])
+        for call in rng.sample(["count(*)", "max(b.v)", "sum(b.k)", "count(b.k)"], 2):
+            value = f"(SELECT {call} FROM mid b WHERE {key} b.id {op} a.v)"
+            yield "a correlated aggregate", None, digest(f"SELECT id, {value} AS x FROM mid a")
+        join = f"mid a {rng.choice(['', 'LEFT'])} JOIN mid b ON {key} a.v {op} b.v"
+        yield (
+            "a self-join",
+            "Window",
+            digest(f"SELECT a.k, sum(b.k) s, min(b.v) m, count(b.g) n FROM {join} GROUP BY 1"),
+        )
+
+
+def duplicates():
+    for kind in ("", "LEFT"):
+        counts = "count(DISTINCT a.u), count(DISTINCT b.id), max(a.v), count(*)"
+        join = f"big a {kind} JOIN mid b ON a.k = b.k AND a.solid = b.g"
+        yield "distinct counts over a join", "Union", f"SELECT a.g, {counts} FROM {join} GROUP BY 1 ORDER BY 1"
+    yield "DISTINCT", "Semi", digest("SELECT DISTINCT a.v FROM mid a JOIN mid b ON a.k = b.k AND a.id <> b.id")
+
+
+def shared_scans():
+    filters = ["WHERE k = 1", "WHERE k = 2 AND v > 9", "WHERE k > 38", "WHERE k = 99", "WHERE name LIKE '%7'"]
+    for last in ("", "WHERE u < 9"):
+        wheres = list(enumerate([*filters, last]))
+        totals = "count(*), sum(v) + count(*) FILTER (WHERE g = 1), max(name)"
+        yield "totals", "Expand", " UNION ALL ".join(f"SELECT {i}, {totals} FROM big {w}" for i, w in wheres)
+        groups = " UNION ALL ".join(
+            f"SELECT {i} b, g, 9 div count(*) n, min(v) m FROM big {w} GROUP BY g" for i, w in wheres
+        )
+        yield "groups", "Expand", digest(groups)
+        yield "groups stay in their branches", "Expand", f"SELECT b FROM ({groups})"
+        scalars = ", ".join(
+            f"(SELECT {rng.choice(['count(*)', 'max(v)', 'sum(u) + 1'])} FROM big {w})" for _, w in wheres
+        )
+        yield "scalar subqueries", "FILTER", f"SELECT {scalars}"
+        calls = ["count(*)", "sum(v)", "count(v) + 1", "max(name)"]
+        each = [f"(SELECT {rng.choice(calls)} FROM big {w or 'WHERE true'} AND u = mid.v) x{i}" for i, w in wheres]
+        yield "correlated subqueries", "FILTER", digest(f"SELECT id, {', '.join(each)} FROM mid")
+    rows = " UNION ALL ".join(f"SELECT {i}, id, 7 div (u - {i + 1}) FROM big WHERE u = {i}" for i in range(5))
+    apart = "SELECT max(v) x FROM mid UNION ALL SELECT min(u) FROM big UNION ALL SELECT count(*) FROM mixed"
+    for last in ("ORDER BY x LIMIT 2", "LIMIT 2", "LIMIT 1 OFFSET 1"):
+        yield "a limit counts the rows of all branches", None, f"{apart} {last}"
+    yield "rows", "Expand", digest(rows)
+    yield "rows keep their order", "Expand", rows
+
+
+# ---- windows ----
+
+
+def windows():
+    for keys in ("", "PARTITION BY g", "PARTITION BY k, name", "PARTITION BY solid % 2"):
+        calls = (
+            f"sum(v) OVER ({keys}) a, count(*) OVER ({keys}) b, max(name) OVER ({keys}) c, median(u) OVER ({keys}) d"
+        )
+        yield "whole partitions", "Join", digest(f"SELECT id, {calls} FROM big")
+    bounds = ["UNBOUNDED PRECEDING", "300 PRECEDING", "70 PRECEDING", "2 PRECEDING", "CURRENT ROW", "1 FOLLOWING"]
+    bounds += ["90 FOLLOWING", "UNBOUNDED FOLLOWING"]
+    for _ in range(10):
+        start, end = (bounds[i] for i in sorted(rng.sample(range(len(bounds)), 2)))
+        order = rng.choice(["id ROWS", "v RANGE"])
+        window = f"WINDOW w AS ({rng.choice(['', 'PARTITION BY g'])} ORDER BY {order} BETWEEN {start} AND {end})"
+        calls = "min(k) OVER w a, max(v * 1.5) OVER w b, round(var_pop(k) OVER w + pi(), 4) c, bit_xor(v) OVER w d"
+        calls += f", percentile(k, {rng.choice([0, 0.3, 0.5, 1])}) OVER w e, size(collect_set(k) OVER w) f"
+        calls += ", size(collect_set('a rather long name, ' || v) OVER w) h"
+        yield "frames", "count(DISTINCT", digest(f"SELECT id, {calls} FROM mid {window}")
+
+
+def run(script, *options):
+    command = [SPARKC, "sql", "-S", *options]
+    done = subprocess.run(
+        command, input=script, capture_output=True, text=True, timeout=WAIT_S, env=environment(Path.cwd())
+    )
+    assert done.returncode == 0, f"seed {SEED}: {done.stderr[-2000:]}"
+    return done.stdout
+
+
+def main(directory):
+    run("".join(f"INSERT OVERWRITE DIRECTORY '{directory}/{t}' USING parquet {q};" for t, q in TABLES.items()))
+    views = "".join(f"CREATE TEMPORARY VIEW {t} USING parquet OPTIONS (path '{directory}/{t}');\n" for t in TABLES)
+
+    def results(queries, master, excluded=""):
+        script = views + "".join(f"{query};\nSELECT '#';\n" for query in queries)
+        options = ("--master", master, "--conf", f"spark.sql.optimizer.excludedRules={excluded}")
+        return run(script, *options).split("#\n")[:-1]
+
+    failed = False
+    for kind in (lookups, patterns, substring_joins, not_in, running_aggregates, duplicates, shared_scans, windows):
+        cases = list(kind())
+        queries = [query for _, _, query in cases]
+        expected = results(queries, "local[2]", NAMES)
+        problems = []
+        for master in ("local[2]", "local-cluster[2,1,512]"):
+            for (name, _, query), got, want in zip(cases, results(queries, master), expected, strict=True):
+                problems += [f"{name} on {master}: {got[:200]!r}, not {want[:200]!r}: {query}"] * (got != want)
+        planned = [(name, shown, f"EXPLAIN {query}") for name, shown, query in cases if shown]
+        for (name, shown, _), plan in zip(planned, results([p[2] for p in planned], "local[2]"), strict=True):
+            problems += [f"{name} lacks {shown}: {plan}"] * (shown not in plan)
+        print(f"not ok {kind.__name__}: seed {SEED}" if problems else f"ok {kind.__name__}", *problems[:3], sep="\n  ")
+        failed |= bool(problems)
+    return failed
+
+
+with tempfile.TemporaryDirectory() as scratch:
+    sys.exit(main(scratch))
