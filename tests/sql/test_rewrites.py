@@ -15,6 +15,7 @@ from harness import WAIT_S, environment
 
 SEED = int(os.environ.get("SC_SEED", "1"))
 NAMES = """LookUpConstants,FilterPivotCells,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
+PreaggregateConditions,ShareDistinctValues,
 RunningAggregates,JoinWithoutDuplicates,WindowsAsAggregates,SplitDistinctAggregates""".replace("\n", "")
 rng = random.Random(SEED)
 
@@ -47,7 +48,7 @@ TABLES = {
     "mixed": f"""SELECT id, {", ".join(drawn(*item) for item in VALUES.items())}, concat(
         {", ".join(f"{TEXT}[pmod(hash(id, {k}), {len(WORDS)})]" for k in range(3))}) AS text FROM range(2500)""",
     "big": f"""SELECT id, {number(1, 7)} AS g, {number(2, 40)} AS k, {number(3, 3000, 900)} AS u, {number(4, 500)} AS v,
-        int(id % 5) AS solid, 'a rather long name, ' || {number(5, 30)} AS name FROM range(70000)""",
+        int(id % 5) AS solid, 'a rather long name, ' || {number(5, 30)} AS name FROM range(100000)""",
     "mid": f"SELECT id, {number(6, 3)} AS g, {number(7, 300)} AS v, {number(8, 60)} AS k FROM range(1500)",
 }
 
@@ -118,6 +119,30 @@ def lookups():
     yield "a branch fails only in its own rows", None, f"SELECT sum(CASE k {branches} END) FROM big"
 
 
+def overlapping_conditions():
+    forms = [
+        "sum(CASE WHEN {} THEN v END)",
+        "sum(if({}, v, 0))",
+        "max(if({}, u, 3))",
+        "count_if({})",
+        "min(name) FILTER (WHERE {})",
+    ]
+    for keys in ("", "g,", "g, solid,"):
+        cells = ", ".join(f"{rng.choice(forms).format(f'k > {rng.randrange(45)}')} AS c{i}" for i in range(9))
+        yield "periods", "k], functions", digest(f"SELECT {keys} {cells}, count(*) FROM big GROUP BY ALL")
+
+
+def sums():
+    """One state takes four values at a time, and two that alternate take them singly."""
+    for exponents in (1, 30, 200):
+        values = f"(SELECT hash(id) * pow(2, pmod(hash(id, 1), {exponents}) - 60) / 3 AS x FROM big)"
+        singly = f"SELECT sum(x) AS s FROM {values} LATERAL VIEW explode(array(0, 1)) AS k GROUP BY k"
+        yield "sum", None, f"SELECT assert_true(s = (SELECT sum(x) FROM {values})) FROM ({singly})"
+    lists = "(SELECT d, if(b, slice(array(i / 7, d, 0.1D), 1, id % 4), NULL) AS l FROM mixed)"
+    same = "aggregate(l, d, (s, x) -> x + s) <=> aggregate(l, d, (s, x) -> s + x * 1)"
+    yield "aggregate", None, f"SELECT assert_true(every({same})) FROM {lists}"
+
+
 def patterns():
     """Beside a form that no automaton is made of."""
     words = "|".join(["ab", "bab", "Éa", "long s", "a%", "bb"])
@@ -175,6 +200,14 @@ def duplicates():
         counts = "count(DISTINCT a.u), count(DISTINCT b.id), max(a.v), count(*)"
         join = f"big a {kind} JOIN mid b ON a.k = b.k AND a.solid = b.g"
         yield "distinct counts over a join", "Union", f"SELECT a.g, {counts} FROM {join} GROUP BY 1 ORDER BY 1"
+    counts = [f"count(DISTINCT CASE WHEN k > {9 * i} THEN u END)" for i in range(6)]
+    counts += ["count(DISTINCT u) FILTER (WHERE v < 3)", "count(DISTINCT if(g = 1, u, NULL))", "avg(v)"]
+    for other in ("count(*)", "count(DISTINCT u)", "count(DISTINCT name)"):
+        yield (
+            "conditional distinct counts",
+            "count(1) FILTER",
+            f"SELECT solid, {', '.join(counts)}, {other} FROM big GROUP BY 1 ORDER BY 1",
+        )
     yield "DISTINCT", "Semi", digest("SELECT DISTINCT a.v FROM mid a JOIN mid b ON a.k = b.k AND a.id <> b.id")
 
 
@@ -244,7 +277,18 @@ def main(directory):
         return run(script, *options).split("#\n")[:-1]
 
     failed = False
-    for kind in (lookups, patterns, substring_joins, not_in, running_aggregates, duplicates, shared_scans, windows):
+    for kind in (
+        lookups,
+        overlapping_conditions,
+        sums,
+        patterns,
+        substring_joins,
+        not_in,
+        running_aggregates,
+        duplicates,
+        shared_scans,
+        windows,
+    ):
         cases = list(kind())
         queries = [query for _, _, query in cases]
         expected = results(queries, "local[2]", NAMES)

@@ -11,6 +11,8 @@ static void put_be(struct sc_buf *b, unsigned __int128 x, uint32_t bytes) {
     uint64_t word = __builtin_bswap64((uint64_t)x);
     if (bytes == 8)
         memcpy(to, &word, 8);
+    else if (bytes == 16)
+        memcpy(to, (uint64_t[]){__builtin_bswap64((uint64_t)(x >> 64)), word}, 16);
     else
         for (uint32_t i = bytes; i-- > 0; x >>= 8) to[i] = (unsigned char)x;
     b->n += bytes;

@@ -5,10 +5,14 @@
  * drops exactly the bits that it would never have taken had the large value come first. These are worth less than
  * 2^-63 of that value. The binning is that of Demmel and Nguyen, "Parallel reproducible summation" (2015). */
 #include <float.h>
+#ifdef __x86_64__
+#include <immintrin.h>
+#endif
 
 #include "agg.h"
 #include "roles/common/expr/properties.h"
 
+#define VECTOR_VALUES_MIN 16u
 #define BIN_BITS 63
 #define BIN_SIZE 0x1p63
 #define LOWEST_UNIT (DBL_MIN_EXP - 1) /* the exponent of bin 0. One bin then has all from 2^-14 to 2^49 */
@@ -77,8 +81,44 @@ static inline void add(struct sum *s, double x) {
     s->tally += ONE_VALUE;
 }
 
+#ifdef __x86_64__
+/* As add_units, four values at a time. Each is cut into four integers of at most 32 bits, which doubles add exactly.
+ * Returns how many it has taken: none if one needs a higher bin. */
+__attribute__((target("avx2"))) static uint32_t add_all_avx2(struct sum *s, const double *x, uint32_t n) {
+    enum { TRUNCATE = _MM_FROUND_TO_ZERO | _MM_FROUND_NO_EXC };
+    const __m256d scale = _mm256_set1_pd(scale_of(s)), zero = _mm256_setzero_pd();
+    __m256d sums[4] = {zero, zero, zero, zero}, is_too_large = zero;
+    uint32_t i = 0;
+    for (; i + 4 <= n; i += 4) {
+        const __m256d units = _mm256_loadu_pd(x + i) * scale, top = _mm256_round_pd(units * 0x1p-32, TRUNCATE);
+        const __m256d whole = _mm256_round_pd(units, TRUNCATE), fraction = (units - whole) * 0x1p31;
+        const __m256d upper = _mm256_round_pd(fraction, TRUNCATE);
+        const __m256d size = _mm256_andnot_pd(_mm256_set1_pd(-0.0), units);
+        is_too_large = _mm256_or_pd(is_too_large, _mm256_cmp_pd(size, _mm256_set1_pd(BIN_SIZE), _CMP_NLT_UQ));
+        sums[0] += top;
+        sums[1] += whole - top * 0x1p32;
+        sums[2] += upper;
+        sums[3] += _mm256_round_pd((fraction - upper) * 0x1p32, TRUNCATE);
+    }
+    if (_mm256_movemask_pd(is_too_large))
+        return 0;
+    sc_i128 totals[4];
+    for (int k = 0; k < 4; k++)
+        totals[k] = (int64_t)(sums[k][0] + sums[k][1] + sums[k][2] + sums[k][3]);
+    s->high += totals[0] * ((sc_i128)1 << 32) + totals[1];
+    s->low += totals[2] * ((sc_i128)1 << 32) + totals[3];
+    s->tally += (uint64_t)i * ONE_VALUE;
+    return i;
+}
+#endif
+
 static void add_all(struct sum *s, const double *x, uint32_t n) {
-    for (uint32_t i = 0; i < n;) {
+    uint32_t i = 0;
+#ifdef __x86_64__
+    if (n >= VECTOR_VALUES_MIN && __builtin_cpu_supports("avx2"))
+        i = add_all_avx2(s, x, n);
+#endif
+    while (i < n) {
         add(s, x[i++]);
         const double scale = scale_of(s);
         struct sum run = *s; /* in registers, until a value needs a higher bin */

@@ -452,7 +452,32 @@ static struct sc_error *finish_values(struct reduce *r, struct sc_vec *v) {
     return sc_build_end(&b, v);
 }
 
+static bool is_parameter(const struct sc_expr *lambda, const struct sc_expr *e, uint32_t i) { return e->kind == SC_X_VAR && e->col == lambda->args[i + 1]->col; }
+
+/* aggregate(doubles, start, (sum, x) -> sum + x), as in a dot product: one loop for each array. */
+static bool sum_doubles(struct sc_call *c) {
+    const struct sc_expr *merge = c->e->args[2], *body = merge->args[0], *finish = c->e->n_args > 3 ? c->e->args[3] : NULL;
+    if (body->kind != SC_X_CALL || body->fn != SC_F_ADD || body->phys != SC_P_F64 || (finish && !is_parameter(finish, finish->args[0], 0))) return false;
+    const bool is_turned = is_parameter(merge, body->args[0], 1);
+    const struct sc_vec *items = c->args[0].child, *start = &c->args[1];
+    if (!is_parameter(merge, body->args[is_turned], 0) || !is_parameter(merge, body->args[!is_turned], 1)) return false;
+    if (!items || items->phys != SC_P_F64 || items->form != SC_FLAT || start->phys != SC_P_F64) return false;
+    SC_EACH(c, i) {
+        if (null_row(c, 2, i)) continue;
+        const struct sc_items l = sc_call_items(c, 0, i);
+        const double *x = (const double *)items->data + l.off;
+        double sum = ((const double *)sc_vec_values(start))[sc_vec_index(start, i)];
+        bool has_null = false;
+        for (uint32_t k = 0; items->valid && k < l.n; k++) has_null |= !sc_bit(items->valid, l.off + k);
+        for (uint32_t k = 0; k < l.n; k++) sum += x[k];
+        ((double *)c->out)[i] = sum;
+        if (has_null) sc_call_null(c, i);
+    }
+    return true;
+}
+
 static struct sc_error *k_aggregate(struct sc_call *c) {
+    if (sum_doubles(c)) return NULL;
     struct reduce *r = SC_NEW(c->heap, struct reduce);
     uint32_t *place = SC_NEW_N(c->heap, uint32_t, c->total);
     struct sc_vec v;

@@ -1,6 +1,7 @@
 /* RewriteDistinctAggregates: operators aggregate rows, never distinct values, so duplicates are removed by grouping first.
  *
  *   one set of distinct arguments   GROUP BY g, x below, with the other aggregates half done; GROUP BY g above
+ *   one value under conditions      likewise, and the aggregate below counts for each condition the rows that satisfy it
  *   several sets, or aggregates     each row once for each set and once for the others; then the same, in one pass
  *   that cannot be done in halves */
 #include <float.h>
@@ -8,6 +9,7 @@
 #include "optimizer.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/functions/aggregate/aggregate.h"
+#include "roles/driver/compiler/excluded.h"
 
 struct list {
     struct sc_exprs exprs;
@@ -159,7 +161,18 @@ static struct sc_error *split_plain(struct sc_opt *o, struct halves *h, const st
     return NULL;
 }
 
-/* aggs: normalised; those that are distinct have the same arguments. */
+/* Makes the filter of a distinct call one over the groups below: has any row of the value satisfied it? */
+static struct sc_error *filter_values(struct sc_opt *o, struct list *below, struct sc_expr *call) {
+    struct sc_expr *count = sc_expr_call(o->a, SC_F_COUNT, sc_type_of(SC_T_LONG), NULL, 0);
+    const struct sc_expr *rows, *zero = sc_expr_literal(o->a, sc_type_of(SC_T_LONG), (struct sc_value){0});
+    if (!count || !zero) return sc_error_no_memory();
+    count->filter = call->filter;
+    SC_TRY(add_new(o, below, count, &rows));
+    SC_TRY_ALLOC(call->filter = sc_expr_call2(o->a, SC_F_GT, sc_type_of(SC_T_BOOLEAN), rows, zero));
+    return NULL;
+}
+
+/* aggs: normalised, or from share_values; those that are distinct have the same arguments. */
 static struct sc_error *one_set(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr *const *aggs, const struct sc_expr *set,
                                 const struct sc_logical **ret) {
     struct halves h = {0};
@@ -178,6 +191,7 @@ static struct sc_error *one_set(struct sc_opt *o, const struct sc_logical *n, co
         if (e->distinct) {
             struct sc_expr *x;
             SC_TRY(over(o, e, values, e->args + sc_expr_own_args(e), &h.below, &x));
+            if (x->filter) SC_TRY(filter_values(o, &h.below, x));
             SC_TRY(add_new(o, &h.above, x, &e));
         } else {
             SC_TRY(split_plain(o, &h, e, &e));
@@ -188,6 +202,49 @@ static struct sc_error *one_set(struct sc_opt *o, const struct sc_logical *n, co
     SC_TRY_ALLOC(x);
     SC_TRY_ALLOC(x = sc_opt_aggregate(o, x, h.above.exprs.v, h.above.out.v, (uint32_t)h.above.out.n, groups));
     SC_TRY_ALLOC(*ret = sc_opt_project(o, x, h.last.exprs.v, h.last.out.v, (uint32_t)h.last.out.n));
+    return NULL;
+}
+
+/* ---- one value under conditions ---- */
+
+static bool is_conditional(const struct sc_expr *e) {
+    return e->kind == SC_X_CASE && (e->n_args == 2 || (e->n_args == 3 && e->args[2]->kind == SC_X_LITERAL && e->args[2]->value->null));
+}
+
+const struct sc_expr *sc_opt_distinct_value(const struct sc_opt *o, const struct sc_expr *call) {
+    if (!call->distinct || call->fn != SC_F_COUNT || call->n_args != 1 || !sc_expr_is_deterministic(call) || sc_opt_calls_python(call) ||
+        sc_excludes(o->env->conf, SC_OPTIMIZE_DISTINCT_VALUES))
+        return NULL;
+    return !call->filter && is_conditional(call->args[0]) ? call->args[0]->args[1] : call->args[0];
+}
+
+/* If all distinct calls of n count one value, they get it as their argument and their conditions as filters. In rows that satisfy none
+ * of these it is null instead. *ret: one of the calls; NULL: nothing has changed. */
+static struct sc_error *share_values(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr **aggs, const struct sc_expr **ret) {
+    const struct sc_expr *value = NULL, **arg = SC_NEW(o->a, const struct sc_expr *);
+    struct sc_exprs conditions = {0};
+    uint32_t n_calls = 0;
+    SC_TRY_ALLOC(arg);
+    *ret = NULL;
+    for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++) {
+        const struct sc_expr *e = n->exprs.exprs[i], *own = sc_opt_distinct_value(o, e);
+        if (!aggs[i]->distinct) continue;
+        if (!own || (value && !sc_expr_eq(own, value))) return NULL;
+        value = own;
+        n_calls++;
+        if (e->filter || own != e->args[0]) SC_TRY_ALLOC(sc_vec_push(o->a, &conditions, e->filter ? e->filter : e->args[0]->args[0]));
+    }
+    const struct sc_expr *any = sc_opt_join_bool(o->a, SC_F_OR, conditions.v, conditions.n), *null = sc_opt_null(o->a, value->type);
+    SC_TRY_ALLOC(*arg = conditions.n < n_calls ? value : any && null ? sc_opt_case(o->a, any, value, null) : NULL);
+    for (uint32_t i = n->exprs.n_groups, k = 0; i < n->n_out; i++) {
+        const struct sc_expr *e = n->exprs.exprs[i];
+        if (!aggs[i]->distinct) continue;
+        struct sc_expr *call = SC_NEW(o->a, struct sc_expr);
+        SC_TRY_ALLOC(*ret = aggs[i] = call);
+        *call = *e;
+        call->args = arg;
+        if (e->filter || sc_opt_distinct_value(o, e) != e->args[0]) call->filter = conditions.v[k++];
+    }
     return NULL;
 }
 
@@ -330,7 +387,9 @@ static struct sc_error *rewrite(struct sc_opt *o, const struct sc_logical *n, vo
         if (!known) SC_TRY_ALLOC(sc_vec_push(o->a, &sets, aggs[i]));
     }
     if (!any) return NULL;
-    if (sets.n == 1 && halves) return one_set(o, n, aggs, sets.v[0], ret);
+    const struct sc_expr *one = sets.n == 1 && halves ? sets.v[0] : NULL;
+    if (sets.n > 1 && halves) SC_TRY(share_values(o, n, aggs, &one));
+    if (one) return one_set(o, n, aggs, one, ret);
     if (sets.n) return several_sets(o, n, aggs, &sets, ret);
     memcpy(aggs, n->exprs.exprs, n->exprs.n_groups * sizeof *aggs);
     SC_TRY_ALLOC(*ret = sc_opt_aggregate(o, n->children[0], aggs, n->out, n->n_out, n->exprs.n_groups));

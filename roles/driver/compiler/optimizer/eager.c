@@ -27,7 +27,7 @@ static bool is_summable(const struct sc_opt *o, const struct sc_expr *arg) {
 
 struct sc_error *sc_eager_has_parts(struct sc_opt *o, const struct sc_eager *x, const struct sc_expr *e, bool *ret) {
     struct sc_ids refs = {0};
-    bool inner = x->join->join.type == SC_JOIN_INNER;
+    bool inner = !x->join || x->join->join.type == SC_JOIN_INNER;
     *ret = !e->distinct && (e->fn == SC_F_SUM || e->fn == SC_F_COUNT || e->fn == SC_F_MIN || e->fn == SC_F_MAX);
     *ret = *ret && (inner || (e->n_args == 1 && e->args[0]->kind == SC_X_COLUMN && !e->filter));
     for (uint32_t i = 0; *ret && i < e->n_args; i++) {

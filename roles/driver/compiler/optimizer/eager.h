@@ -13,7 +13,8 @@ struct sc_eager {
     bool is_simple;               /* these are the keys alone, and every function is made of its own parts */
 };
 
-/* Can e be computed from parts that are grouped on that side? Rows that an outer join adds there must count for nothing. */
+/* Can e be computed from parts that are grouped on that side? Rows that an outer join adds there must count for nothing.
+ * x->join may be NULL. */
 struct sc_error *sc_eager_has_parts(struct sc_opt *o, const struct sc_eager *x, const struct sc_expr *e, bool *ret);
 
 /* The aggregate above, made of parts; and a projection to the old output, since a count becomes a sum that may be null. */

@@ -157,6 +157,8 @@ struct sc_error *sc_opt_push(struct sc_opt *o, const struct sc_logical *n, const
 bool sc_opt_rejects_null(const struct sc_expr *e, uint32_t id);
 /* unique.c: no two rows of n agree in all of `ids` (nulls counted as equal). */
 struct sc_error *sc_opt_is_unique(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *ids, bool *ret);
+/* distinct.c: the x of count(DISTINCT x) or of count(DISTINCT CASE WHEN c THEN x END), if such calls may share its values; else NULL. */
+const struct sc_expr *sc_opt_distinct_value(const struct sc_opt *o, const struct sc_expr *call);
 bool sc_opt_calls_python(const struct sc_expr *e); /* python.c */
 bool sc_opt_is_plain_key(const struct sc_type *t);  /* keys.c */
 bool sc_opt_is_one_row(const struct sc_logical *n); /* exactly one, always */

@@ -1,7 +1,7 @@
 /* FilterPivotCells: sum(CASE WHEN k = 1 THEN x END), sum(CASE WHEN k = 2 THEN x END), … get FILTER clauses instead.
  * Since these exclude each other, the operator then finds each row's cell by one look-up. */
-#include "roles/common/expr/eval/lookup.h"
-#include "roles/driver/compiler/optimizer/grouping/calls.h"
+#include "cells.h"
+
 #include "roles/driver/compiler/optimizer/stats.h"
 
 /* Of f(CASE WHEN c THEN x ELSE otherwise END); NULL if there is none, or it is null. */
@@ -17,7 +17,7 @@ static bool is_zero(const struct sc_expr *e) {
     return sc_stats_exact(e->value, e->type, &value) && value == 0;
 }
 
-static const struct sc_expr *condition_of(const struct sc_expr *call) {
+const struct sc_expr *sc_cell_condition(const struct sc_expr *call) {
     if (call->filter || call->distinct || call->n_args != 1)
         return call->filter;
     const struct sc_expr *arg = call->args[0];
@@ -68,6 +68,25 @@ static struct sc_error *add_cell(struct sc_calls *to, const struct sc_expr *call
     return otherwise_of(call) ? add_otherwise(to, call, ret) : NULL;
 }
 
+struct sc_error *sc_cells_as_filters(struct sc_opt *o, const struct sc_logical *aggregate, const struct sc_cells *only,
+                                     const struct sc_logical **ret) {
+    const struct sc_expr **results = SC_NEW_N(o->a, const struct sc_expr *, aggregate->n_out);
+    struct sc_calls calls = {.o = o};
+    SC_TRY_ALLOC(results);
+    for (uint32_t i = 0; i < aggregate->n_out; i++) {
+        const struct sc_expr *e = aggregate->exprs.exprs[i];
+        if (i < aggregate->exprs.n_groups)
+            SC_TRY(sc_calls_group(&calls, e, &results[i]));
+        else if (!e->filter && (only ? only->of[i].selector != 0 : sc_cell_condition(e) != NULL))
+            SC_TRY(add_cell(&calls, e, &results[i]));
+        else
+            SC_TRY(sc_calls_add(&calls, e, &results[i]));
+    }
+    SC_TRY(sc_calls_finish(&calls, aggregate->children[0], ret));
+    SC_TRY_ALLOC(*ret = sc_opt_project(o, *ret, results, aggregate->out, aggregate->n_out));
+    return NULL;
+}
+
 static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
     (void)ctx;
     *ret = n;
@@ -78,23 +97,11 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void
     bool changes = false;
     SC_TRY_ALLOC(exprs);
     for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++)
-        exprs[i] = condition_of(n->exprs.exprs[i]);
+        exprs[i] = sc_cell_condition(n->exprs.exprs[i]);
     SC_TRY(sc_lookup_cells(o->a, exprs, n->n_out, &cells));
     for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++)
         changes |= cells.of[i].selector && !n->exprs.exprs[i]->filter;
-    if (!changes)
-        return NULL;
-    struct sc_calls calls = {.o = o};
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        const struct sc_expr *e = n->exprs.exprs[i];
-        if (i < n->exprs.n_groups)
-            SC_TRY(sc_calls_group(&calls, e, &exprs[i]));
-        else
-            SC_TRY((cells.of[i].selector && !e->filter ? add_cell : sc_calls_add)(&calls, e, &exprs[i]));
-    }
-    SC_TRY(sc_calls_finish(&calls, n->children[0], ret));
-    SC_TRY_ALLOC(*ret = sc_opt_project(o, *ret, exprs, n->out, n->n_out));
-    return NULL;
+    return changes ? sc_cells_as_filters(o, n, &cells, ret) : NULL;
 }
 
 struct sc_error *sc_opt_filter_pivot_cells(struct sc_opt *o, const struct sc_logical *in,

@@ -10,7 +10,7 @@
 
 #define ROWS_MIN 100000.0
 #define SELECTIVITY_MIN 0.25 /* every branch evaluates the filters again */
-#define BRANCHES_MAX 32u
+#define BRANCHES_MAX 256u    /* each has the columns of all */
 
 struct split {
     const struct sc_logical *aggregate;
@@ -18,9 +18,12 @@ struct split {
     uint32_t n_branches, n_distinct;
 };
 
-static bool share_branch(const struct sc_expr *a, const struct sc_expr *b) {
+static bool share_branch(const struct sc_opt *o, const struct sc_expr *a, const struct sc_expr *b) {
     if (!a->distinct || !b->distinct)
         return a->distinct == b->distinct;
+    const struct sc_expr *x = sc_opt_distinct_value(o, a), *y = sc_opt_distinct_value(o, b);
+    if (x && y)
+        return sc_expr_eq(x, y);
     bool same = a->n_args == b->n_args;
     same &= a->filter && b->filter ? sc_expr_eq(a->filter, b->filter) : a->filter == b->filter;
     for (uint32_t i = 0; same && i < a->n_args; i++)
@@ -28,11 +31,11 @@ static bool share_branch(const struct sc_expr *a, const struct sc_expr *b) {
     return same;
 }
 
-static void assign_branches(struct split *s) {
+static void assign_branches(const struct sc_opt *o, struct split *s) {
     const struct sc_logical *n = s->aggregate;
     for (uint32_t i = n->exprs.n_groups; i < n->n_out && s->n_branches <= BRANCHES_MAX; i++) {
         uint32_t k = n->exprs.n_groups;
-        while (k < i && !share_branch(n->exprs.exprs[k], n->exprs.exprs[i]))
+        while (k < i && !share_branch(o, n->exprs.exprs[k], n->exprs.exprs[i]))
             k++;
         s->branch_of[i] = k < i ? s->branch_of[k] : s->n_branches++;
         s->n_distinct += k == i && n->exprs.exprs[i]->distinct;
@@ -131,7 +134,7 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void
     if (n->op != SC_L_AGGREGATE || n->n_out < n->exprs.n_groups + 2)
         return NULL;
     SC_TRY_ALLOC(s.branch_of = SC_NEW_N(o->a, uint32_t, n->n_out));
-    assign_branches(&s);
+    assign_branches(o, &s);
     if (s.n_distinct > 1 && s.n_branches <= BRANCHES_MAX)
         SC_TRY(is_cheap_to_repeat(o, n, &cheap));
     if (!cheap)
