@@ -15,7 +15,7 @@ from harness import WAIT_S, environment
 
 SEED = int(os.environ.get("SC_SEED", "1"))
 NAMES = """LookUpConstants,FilterPivotCells,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
-PreaggregateConditions,ShareDistinctValues,
+PreaggregateConditions,ShareDistinctValues,CountModeValues,
 RunningAggregates,JoinWithoutDuplicates,WindowsAsAggregates,SplitDistinctAggregates""".replace("\n", "")
 rng = random.Random(SEED)
 
@@ -71,13 +71,18 @@ def conditions():
     """Runs of one form, now and then interrupted by another."""
     found = []
     for _ in range(rng.randint(1, 2)):
-        kind, columns = rng.choice(["equal", "range", "tuple", "struct", "LIKE", "ILIKE"]), rng.sample(list(VALUES), 3)
+        kind, columns = (
+            rng.choice(["equal", "range", "tuple", "keyed", "struct", "LIKE", "ILIKE"]),
+            rng.sample(list(VALUES), 3),
+        )
         for _ in range(rng.randint(6, 12)):
             if rng.random() < 0.04:
                 found.append(rng.choice(["i IS NULL", "i IN (1, NULL)", "y = i", "text LIKE '%a_b%'", "i <> 2"]))
             elif kind == "tuple":
                 pairs = [f"{c} = {rng.choice(VALUES[c])}" for c in rng.sample(columns[:2], 2)]
                 found.append(f"({' AND '.join(pairs)})")
+            elif kind == "keyed":
+                found.append(f"(y = {rng.choice(VALUES['y'])} AND {comparison(rng.choice(columns), 'range')})")
             elif kind == "struct":
                 found.append(f"struct(i, s) = struct({rng.choice(VALUES['i'])}, {rng.choice(VALUES['s'])})")
             elif "LIKE" in kind:
@@ -111,8 +116,14 @@ def lookups():
         any_of = " OR ".join(conditions())
         yield "OR", None, digest(f"SELECT id FROM mixed WHERE {any_of}")
         yield "OR as a value", None, digest(f"SELECT id, ({any_of}) AS x FROM mixed")
+        yield "NOT", None, digest(f"SELECT id FROM mixed WHERE NOT ({any_of})")
+        nested = "".join(f"if({condition}, {i}, " for i, condition in enumerate(conditions()))
+        yield "nested IF", None, digest(f"SELECT id, {nested}i{')' * nested.count('if(')} AS x FROM mixed")
         yield "CASE", None, digest(f"SELECT id, {case()} AS x FROM mixed")
         yield "pivot", None, digest(pivot())
+    for column in "ilswd":
+        entries = ", ".join(f"{key}, {rng.choice([*VALUES['s'], 'NULL'])}" for key in VALUES[column] if key != "-0.0D")
+        yield "map", None, digest(f"SELECT id, map({entries})[{column}] AS x FROM mixed")
     cells = ", ".join(f"sum(CASE WHEN k = {i} THEN 10 div (k - {i + 1}) END)" for i in range(8))
     yield "a cell fails only in its own rows", "FILTER", f"SELECT {cells} FROM big"
     branches = " ".join(f"WHEN {i} THEN 10 div (k - {i + 1})" for i in range(8))
@@ -160,6 +171,7 @@ def substring_joins():
     tests = ["text LIKE '%' || word || '%'", "text ILIKE word || '%'", "text LIKE word", "contains(text, word)"]
     tests += ["endswith(text, word) AND n < id", "instr(text, word) > 0", "locate(word, text) = 1"]
     tests += ["text LIKE '_' || replace(word, '%', '\\\\%') || '%a'"]
+    tests += ["text RLIKE 'a.*' || n % 3 || '?' || word"]
     for test in tests:
         for kind in rng.sample(["", "LEFT", "FULL", "SEMI", "ANTI"], 3):
             pairs = "id" if kind in ("SEMI", "ANTI") else "id, n"
@@ -208,6 +220,8 @@ def duplicates():
             "count(1) FILTER",
             f"SELECT solid, {', '.join(counts)}, {other} FROM big GROUP BY 1 ORDER BY 1",
         )
+    for value, key in (("u", "g"), ("name", "v"), ("k", "u"), ("v", "1 + 1")):
+        yield "mode", "count(1)", digest(f"SELECT {key} AS n, mode({value}) AS m, avg(id) AS a FROM big GROUP BY 1")
     yield "DISTINCT", "Semi", digest("SELECT DISTINCT a.v FROM mid a JOIN mid b ON a.k = b.k AND a.id <> b.id")
 
 
@@ -255,6 +269,8 @@ def windows():
         calls = "min(k) OVER w a, max(v * 1.5) OVER w b, round(var_pop(k) OVER w + pi(), 4) c, bit_xor(v) OVER w d"
         calls += f", percentile(k, {rng.choice([0, 0.3, 0.5, 1])}) OVER w e, size(collect_set(k) OVER w) f"
         calls += ", size(collect_set('a rather long name, ' || v) OVER w) h"
+        calls += ", percentile_approx(k, 0.4) OVER w i, percentile_approx(v / 3, 0.9) OVER w j"
+        calls += ", size(array_distinct(collect_list(k) OVER w)) l"
         yield "frames", "count(DISTINCT", digest(f"SELECT id, {calls} FROM mid {window}")
 
 

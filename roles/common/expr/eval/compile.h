@@ -65,6 +65,12 @@ struct sc_error *sc_c_group_disjuncts(struct compile *c, const struct sc_expr *e
 struct sc_error *sc_c_disjuncts(struct compile *c, const struct sc_expr *const *disjuncts, uint32_t n,
                                 bool null_is_false, uint32_t sel, uint32_t *ret_n, uint32_t *ret);
 
+/* ---- compile_forms.c ---- */
+/* Replaces *e by an equal expression that has a look-up in it, where there is one. */
+struct sc_error *sc_c_lookup_form(struct compile *c, bool null_is_false, const struct sc_expr **e);
+/* Of the conjuncts of a filter, those that each exclude a constant become one NOT of a look-up. */
+struct sc_error *sc_c_merge_exclusions(struct compile *c, const struct sc_expr **conjuncts, size_t *n);
+
 /* ---- compile_nested.c ---- */
 /* CASE and COALESCE of arrays, maps and structs. */
 struct sc_error *sc_c_choice(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret);

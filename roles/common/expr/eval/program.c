@@ -351,6 +351,7 @@ static struct sc_error *compile_field(struct compile *c, const struct sc_expr *e
 
 static struct sc_error *compile_node(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
     SC_TRY(sc_c_share(c, &e));
+    SC_TRY(sc_c_lookup_form(c, false, &e));
     switch (e->kind) {
     case SC_X_COLUMN:
     case SC_X_LITERAL: return compile_leaf(c, e, ret);
@@ -379,6 +380,7 @@ struct sc_error *sc_c_expr(struct compile *c, const struct sc_expr *e, uint32_t 
 }
 
 struct sc_error *sc_c_condition(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
+    if (e->kind == SC_X_CALL) SC_TRY(sc_c_lookup_form(c, true, &e));
     const bool is_long = e->kind == SC_X_CALL && e->fn == SC_F_OR && e->n_args >= SC_SIZE(LOOKUP_CONDITIONS, 0);
     if (!is_long || c->tests_in_turn || c->depth == DEPTH_MAX) return sc_c_expr(c, e, sel, ret);
     c->depth++;
@@ -460,6 +462,7 @@ static struct sc_error *compile_filter(struct compile *c, const struct sc_expr *
         SC_TRY_ALLOC(list.v[first] = sc_expr_call(c->a, SC_F_AND, sc_type_of(SC_T_BOOLEAN), list.v + first, (uint32_t)(list.n - first)));
         list.n = first + 1;
     }
+    SC_TRY(sc_c_merge_exclusions(c, list.v, &list.n));
     p->conjuncts = SC_NEW_N(c->a, struct conjunct, list.n);
     SC_TRY_ALLOC(p->conjuncts);
     for (int safe = 1; safe >= 0; safe--)

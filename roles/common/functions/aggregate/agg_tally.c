@@ -2,6 +2,7 @@
  *
  * Values are kept as bytes (column/pack.h). Outside an operator a state is, for each, its count and its bytes. Under a collation
  * mode has a key as its last argument: that is what is counted, and the first value which had it lies behind it.
+ * A BIGINT there instead, which the optimizer adds, says how many rows this one stands for.
  * By position, each entry has its first occurrence before it, and the entries are sorted by that in the end. */
 #include <xxhash.h>
 
@@ -114,6 +115,7 @@ struct recent {
 struct pending {
     struct recent own, *recent;
     uint32_t row, hash;
+    uint64_t times;
     size_t start, shown, end; /* in the buffer */
 };
 
@@ -145,7 +147,7 @@ static struct sc_error *add_pending(const struct sc_vec *positions, struct pendi
         struct sc_position at;
         if (positions && !sc_position_at(positions, p->row, &at)) continue;
         SC_TRY(add((struct tally *)(uintptr_t)p->own.state, (struct sc_str){bytes + p->start, p->shown - p->start}, p->hash,
-                   (struct sc_str){bytes + p->shown, p->end - p->shown}, 1, positions ? &at : NULL, heap, &p->own.entry));
+                   (struct sc_str){bytes + p->shown, p->end - p->shown}, p->times, positions ? &at : NULL, heap, &p->own.entry));
         if (p->recent) *p->recent = p->own;
     }
     return NULL;
@@ -154,8 +156,10 @@ static struct sc_error *add_pending(const struct sc_vec *positions, struct pendi
 static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
     n_args -= is_by_position(f) ? SC_POSITION_ARGS : 0;
-    const struct sc_vec *key = f->agg->fn == SC_F_MODE ? &args[n_args - 1] : args, *positions = is_by_position(f) ? args + n_args : NULL;
-    const bool remembers = n > AHEAD && !key->type->n_fields && key->phys != SC_P_STRUCT;
+    const struct sc_vec *positions = is_by_position(f) ? args + n_args : NULL;
+    const struct sc_vec *times = n_args == 2 && !f->agg->window && f->agg->args[1]->type->id == SC_T_LONG ? &args[--n_args] : NULL;
+    const struct sc_vec *key = f->agg->fn == SC_F_MODE ? &args[n_args - 1] : args;
+    const bool remembers = n > AHEAD && !times && !key->type->n_fields && key->phys != SC_P_STRUCT;
     struct recent recent[1u << RECENT_BITS];
     struct pending pending[AHEAD];
     struct sc_buf b = {0};
@@ -175,6 +179,7 @@ static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, c
                 r->entry->times++;
                 continue;
             }
+            p->times = times ? (uint64_t)sc_int_at(sc_vec_values(times), times->phys, sc_vec_index(times, p->row)) : 1;
             p->start = b.n;
             sc_pack(&b, key, p->row, true);
             p->shown = b.n;
@@ -317,17 +322,31 @@ static struct sc_error *put_mode(const struct sc_agg_fn *f, const struct tally *
     return NULL;
 }
 
+/* NULL if several are as frequent. */
+static const struct entry *most_frequent(const struct tally *t) {
+    const struct entry *most = t->first;
+    bool is_tied = false;
+    for (const struct entry *e = most->next; e; e = e->next) {
+        is_tied = e->times == most->times || (is_tied && e->times < most->times);
+        most = e->times > most->times ? e : most;
+    }
+    return is_tied ? NULL : most;
+}
+
 static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {
     struct sc_build b;
     struct sc_vec r;
     SC_TRY(sc_build_init(&b, f->heap, f->agg->type));
     for (uint32_t i = 0; i < n; i++) {
         const struct tally *t = states[i];
+        const struct entry *most;
         warm(states, i, n);
         SC_TRY(sc_agg_fits(f, (uint64_t)t->n * (2 * sizeof(struct sc_strv) + sizeof(struct ranked))));
         if (f->agg->fn == SC_F_COLLECT_SET) {
             put_all(f, t, &b.child[0]);
             sc_build_close(&b);
+        } else if (t->n && (most = most_frequent(t))) {
+            sc_unpack(&b, most->n_shown ? shown_of(f, most) : bytes_of(most));
         } else if (t->n) {
             if (is_by_position(f)) SC_TRY(sort_by_position(f, states[i]));
             SC_TRY(put_mode(f, t, &b));

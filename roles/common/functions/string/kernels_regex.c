@@ -1,20 +1,48 @@
 /* Functions of regular expressions. */
 #include "base/buf.h"
+#include "base/map.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/string/regex.h"
 
-/* The pattern of the last row, compiled: mostly that of all. */
+#define KEPT_PATTERNS 256u /* as many as a table of rules may have, which a join goes through for each row */
+#define KEPT_BYTES ((size_t)16 << 10)
+
+/* The pattern of the last row, compiled: mostly that of all. The first ones that differ are kept too. */
 struct regex_local {
     struct sc_local base;
-    struct sc_arena mem;
+    struct sc_arena mem, kept_mem;
     struct sc_str pattern;
-    struct sc_regex *regex;
+    struct sc_regex *regex, *own; /* the latter: it is not among those kept */
+    struct sc_map by_pattern;
+    struct sc_regex *kept[KEPT_PATTERNS];
+    size_t n_kept, kept_bytes;
 };
-static void free_regex(struct sc_local *l) {
-    sc_regex_close(((struct regex_local *)l)->regex);
-    sc_arena_free(&((struct regex_local *)l)->mem);
+static void free_regex(struct sc_local *base) {
+    struct regex_local *l = (struct regex_local *)base;
+    for (size_t i = 0; i < l->n_kept; i++) sc_regex_close(l->kept[i]);
+    sc_regex_close(l->own);
+    sc_arena_free(&l->mem);
+    sc_arena_free(&l->kept_mem);
     free(l);
+}
+
+static struct sc_error *switch_pattern(struct sc_call *c, struct regex_local *l, struct sc_str pattern) {
+    sc_regex_close(l->own);
+    l->regex = l->own = NULL;
+    sc_arena_reset(&l->mem);
+    l->pattern = sc_arena_str(&l->mem, pattern);
+    SC_TRY_ALLOC(l->pattern.p);
+    if ((l->regex = sc_map_get(&l->by_pattern, pattern))) return NULL;
+    SC_TRY(sc_error_at(sc_regex_open(pattern, SC_F("`%s`", sc_fn_info((enum sc_fn)c->e->fn)->name), &l->own), c->e->at));
+    l->regex = l->own;
+    if (l->n_kept == KEPT_PATTERNS || l->kept_bytes + pattern.n > KEPT_BYTES) return NULL;
+    const struct sc_str key = sc_arena_str(&l->kept_mem, pattern);
+    if (!key.p || !sc_map_put(&l->kept_mem, &l->by_pattern, key, l->regex)) return sc_error_no_memory();
+    l->kept[l->n_kept++] = l->regex;
+    l->kept_bytes += pattern.n;
+    l->own = NULL;
+    return NULL;
 }
 
 static struct sc_error *regex_at(struct sc_call *c, uint32_t i, struct sc_regex **ret) {
@@ -25,16 +53,9 @@ static struct sc_error *regex_at(struct sc_call *c, uint32_t i, struct sc_regex 
         l->base.free = free_regex;
         *c->local = &l->base;
     }
-    struct sc_str pattern = sc_arg_str(c, 1, i);
-    if (!l->regex || !sc_str_eq(pattern, l->pattern)) {
-        sc_regex_close(l->regex);
-        l->regex = NULL;
-        sc_arena_reset(&l->mem);
-        l->pattern = sc_arena_str(&l->mem, pattern);
-        SC_TRY_ALLOC(l->pattern.p);
-        const char *name = SC_F("`%s`", sc_fn_info((enum sc_fn)c->e->fn)->name);
-        SC_TRY(sc_error_at(sc_regex_open(pattern, name, &l->regex), c->e->at));
-    }
+    const struct sc_str pattern = sc_arg_str(c, 1, i);
+    const bool is_same = l->regex && (c->e->args[1]->kind == SC_X_LITERAL || sc_str_eq(pattern, l->pattern));
+    if (!is_same) SC_TRY(switch_pattern(c, l, pattern));
     *ret = l->regex;
     return NULL;
 }

@@ -176,10 +176,12 @@ struct sc_error *sc_collator_key(struct sc_collator *c, struct sc_str s, struct 
     }
     sc_arena_reset(&c->mem);
     SC_TRY(utf16(c, s, &u, &n));
-    int32_t need = c->icu.key(c->col, u, n, NULL, 0);
-    uint8_t *key = sc_arena_alloc(&c->mem, (size_t)need + 1);
-    SC_TRY_ALLOC(key);
-    c->icu.key(c->col, u, n, key, need);
+    uint8_t usual[512], *key = usual;
+    const int32_t need = c->icu.key(c->col, u, n, key, sizeof usual);
+    if (need > (int32_t)sizeof usual) {
+        SC_TRY_ALLOC(key = sc_arena_alloc(&c->mem, (size_t)need + 1));
+        c->icu.key(c->col, u, n, key, need);
+    }
     sc_put_bytes(b, key, (size_t)need - 1); /* it ends with a zero */
     return b->failed ? sc_error_no_memory() : NULL;
 }

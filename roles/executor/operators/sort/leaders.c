@@ -3,9 +3,10 @@
 #include "roles/executor/operators/aggregate/codes.h"
 #include "roles/executor/operators/aggregate/groups.h"
 
-#define MOST_MAX 128u                  /* words of a partition are kept in order by moving them */
-#define CACHED_BYTES ((size_t)4 << 20) /* a larger table has to refuse half of the rows */
-#define TRIAL_ROWS 65536u              /* over which that is measured */
+#define MOST_MAX 128u                     /* words of a partition are kept in order by moving them */
+#define CACHED_BYTES ((size_t)4 << 20)    /* a larger table has to refuse half of the rows */
+#define LEARNING_BYTES ((size_t)32 << 20) /* unless, up to this size, many rows find their partition in it */
+#define TRIAL_ROWS 65536u                 /* over which that is measured */
 #define RUNS_RETRY_BATCHES 32u
 
 struct best { /* the tail of a partition's row */
@@ -28,6 +29,7 @@ struct sc_leaders {
     struct best *run_best;
     uint32_t no_runs;      /* batches for which it is not worth looking for runs */
     uint64_t seen, passed; /* rows of this trial */
+    uint64_t known;        /* partitions before it */
 };
 
 static struct sc_error *allocate_scratch(struct sc_leaders *l, struct sc_arena *mem) {
@@ -119,7 +121,9 @@ static bool still_pays(struct sc_leaders *l) {
         return false;
     if (l->seen < TRIAL_ROWS)
         return true;
-    bool pays = has_nested_columns(l->op->layout) || bytes <= CACHED_BYTES || l->passed <= l->seen / 2;
+    const bool learns = bytes <= LEARNING_BYTES && l->table.n - l->known <= l->seen / 8 * 7;
+    bool pays = has_nested_columns(l->op->layout) || bytes <= CACHED_BYTES || l->passed <= l->seen / 2 || learns;
+    l->known = l->table.n;
     l->seen = l->passed = 0;
     return pays;
 }

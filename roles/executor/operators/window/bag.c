@@ -4,6 +4,7 @@
 #include "base/vec.h"
 #include "roles/common/column/sizes.h"
 #include "roles/common/functions/aggregate/percentile.h"
+#include "roles/common/functions/aggregate/spark_rank.h"
 
 #define SLOTS_MIN 32u
 
@@ -27,12 +28,17 @@ struct sc_win_bag {
     uint64_t n_slots, n_taken;
     SC_VEC(struct block *) blocks; /* in order, and none is empty */
     struct block *free_blocks;
-    size_t cursor;   /* the block in which the last rank was found */
-    uint64_t before; /* the values in the blocks before it */
+    size_t cursor;         /* the block in which the last rank was found */
+    uint64_t before;       /* the values in the blocks before it */
+    uint64_t ranked, rank; /* approx_percentile: of so many values it takes this one */
 };
 
 bool sc_win_bag_ranks(const struct sc_expr *call) {
-    return call->type->id == SC_T_DOUBLE && sc_percentile_share(call) != NULL;
+    if (call->fn != SC_F_APPROX_PERCENTILE)
+        return call->type->id == SC_T_DOUBLE && sc_percentile_share(call) != NULL;
+    const bool has_keys = (call->phys >= SC_P_I8 && call->phys <= SC_P_I64) || call->phys == SC_P_F64;
+    return has_keys && call->n_args == 3 && call->args[1]->kind == SC_X_LITERAL && !call->args[1]->value->null &&
+           call->args[2]->kind == SC_X_LITERAL && !call->args[2]->value->null;
 }
 
 struct sc_win_bag *sc_win_bag_new(const struct sc_expr *call) {
@@ -193,12 +199,34 @@ static void erase(struct sc_win_bag *b, int64_t key) {
 }
 
 /* The rank moves little from row to row, and so does the cursor. */
-static double value_at(struct sc_win_bag *b, uint64_t rank) {
+static int64_t key_at(struct sc_win_bag *b, uint64_t rank) {
     while (rank < b->before)
         b->before -= b->blocks.v[--b->cursor]->n;
     while (rank >= b->before + b->blocks.v[b->cursor]->n)
         b->before += b->blocks.v[b->cursor++]->n;
-    return sc_percentile_value(b->blocks.v[b->cursor]->keys[rank - b->before]);
+    return b->blocks.v[b->cursor]->keys[rank - b->before];
+}
+
+static double value_at(struct sc_win_bag *b, uint64_t rank) {
+    return sc_percentile_value(key_at(b, rank));
+}
+
+static int64_t key_of(const struct sc_vec *v, uint32_t row) {
+    if (v->phys == SC_P_F64)
+        return sc_percentile_key(((const double *)sc_vec_values(v))[sc_vec_index(v, row)]);
+    return (int64_t)sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, row));
+}
+
+static void put_approximate(struct sc_win_bag *b, struct sc_vec *out, uint32_t row) {
+    if (b->ranked != b->n)
+        b->rank = sc_spark_percentile_rank(b->n, b->call->args[1]->value->f, b->call->args[2]->value->i) - 1;
+    b->ranked = b->n;
+    const int64_t key = key_at(b, b->rank);
+    const size_t size = sc_phys_size((enum sc_phys)out->phys);
+    if (out->phys == SC_P_F64)
+        ((double *)out->data)[row] = sc_percentile_value(key);
+    else
+        memcpy((char *)out->data + row * size, &key, size); /* little-endian */
 }
 
 /* ---- both ---- */
@@ -213,7 +241,7 @@ struct sc_error *sc_win_bag_change(struct sc_win_bag *b, const struct sc_vec *ar
             SC_TRY(count(b, v, row, enters));
             continue;
         }
-        const int64_t key = sc_percentile_key(((const double *)sc_vec_values(v))[sc_vec_index(v, row)]);
+        const int64_t key = key_of(v, row);
         if (enters)
             SC_TRY(insert(b, key));
         else
@@ -229,6 +257,10 @@ void sc_win_bag_result(struct sc_win_bag *b, struct sc_vec *out, uint32_t row) {
     }
     if (!b->n) {
         sc_bit_clear(out->valid, row);
+        return;
+    }
+    if (b->call->fn == SC_F_APPROX_PERCENTILE) {
+        put_approximate(b, out, row);
         return;
     }
     const struct sc_percentile p = sc_percentile_locate(b->call, b->n, sc_percentile_share(b->call)->f);

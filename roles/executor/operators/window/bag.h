@@ -1,5 +1,5 @@
 /* The values of a frame, for functions whose results would take time by its size: count(DISTINCT x) has a hash table of
- * counts, and exact percentiles a sorted list in blocks. Rows enter and leave one by one. Private to window/. */
+ * counts, and percentiles a sorted list in blocks. Rows enter and leave one by one. Private to window/. */
 #ifndef SC_EXECUTOR_WINDOW_BAG_H
 #define SC_EXECUTOR_WINDOW_BAG_H
 

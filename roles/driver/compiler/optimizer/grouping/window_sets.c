@@ -32,13 +32,14 @@ static struct sc_error *count_in_window(struct sc_opt *o, const struct sc_expr *
     return NULL;
 }
 
-static bool is_countable(const struct sc_expr *e) {
-    return e->fn == SC_F_COLLECT_SET && e->window->n_args == 1 && !e->filter && sc_opt_is_plain_key(e->args[0]->type) &&
-           sc_expr_is_deterministic(e);
+static bool is_countable(const struct sc_expr *e, bool may_repeat) {
+    return (e->fn == SC_F_COLLECT_SET || (may_repeat && e->fn == SC_F_COLLECT_LIST)) && e->window->n_args == 1 &&
+           !e->filter && sc_opt_is_plain_key(e->args[0]->type) && sc_expr_is_deterministic(e);
 }
 
-/* Adds `count` to the output of *plan if its column `id` is such a set; else leaves it as it is. */
-static struct sc_error *add_count(struct sc_opt *o, uint32_t id, const struct sc_attr *count,
+/* Adds `count` to the output of *plan if its column `id` is such a set, or with `may_repeat` a list; else leaves it as
+ * it is. */
+static struct sc_error *add_count(struct sc_opt *o, uint32_t id, bool may_repeat, const struct sc_attr *count,
                                   const struct sc_logical **plan) {
     const struct sc_logical *n = *plan;
     uint32_t at = 0;
@@ -49,11 +50,11 @@ static struct sc_error *add_count(struct sc_opt *o, uint32_t id, const struct sc
     const struct sc_logical *child = n->children[0];
     if (n->op == SC_L_WINDOW && at >= child->n_out) {
         const struct sc_expr *fn = n->window.fns[at - child->n_out];
-        return is_countable(fn) ? count_in_window(o, fn, count, plan) : NULL;
+        return is_countable(fn, may_repeat) ? count_in_window(o, fn, count, plan) : NULL;
     }
     if (n->op == SC_L_PROJECT && n->exprs.exprs[at]->kind != SC_X_COLUMN)
         return NULL;
-    SC_TRY(add_count(o, n->op == SC_L_PROJECT ? n->exprs.exprs[at]->col : id, count, &child));
+    SC_TRY(add_count(o, n->op == SC_L_PROJECT ? n->exprs.exprs[at]->col : id, may_repeat, count, &child));
     SC_TRY_ALLOC(*plan = sc_opt_with_children(o, n, &child));
     if (*plan == n || n->op != SC_L_PROJECT)
         return NULL;
@@ -71,11 +72,15 @@ static struct sc_error *add_count(struct sc_opt *o, uint32_t id, const struct sc
 
 static const struct sc_expr *replace_size(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
     struct rewrite *r = ctx;
-    if (r->err || e->kind != SC_X_CALL || e->fn != SC_F_SIZE || e->args[0]->kind != SC_X_COLUMN)
+    if (r->err || e->kind != SC_X_CALL || e->fn != SC_F_SIZE)
+        return e;
+    const bool may_repeat = e->args[0]->kind == SC_X_CALL && e->args[0]->fn == SC_F_ARRAY_DISTINCT;
+    const struct sc_expr *array = may_repeat ? e->args[0]->args[0] : e->args[0];
+    if (array->kind != SC_X_COLUMN)
         return e;
     const struct sc_logical *before = r->input;
     const struct sc_attr count = {r->o->next_id++, SC_STR("size"), sc_type_of(SC_T_LONG), false};
-    r->err = add_count(r->o, e->args[0]->col, &count, &r->input);
+    r->err = add_count(r->o, array->col, may_repeat, &count, &r->input);
     if (r->err || r->input == before)
         return e;
     const struct sc_expr *column = sc_opt_attr(a, &count);

@@ -317,7 +317,6 @@ static struct sc_error *pull_aggregate(struct sc_unnest *u, const struct sc_logi
 static struct sc_error *pull_limit(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool top, struct sc_unnested *r) {
     struct sc_opt *o = u->o;
     if (n->limit.offset == 0 && n->limit.limit > 0 && sc_opt_is_one_row(n->children[0])) return pull(u, n->children[0], need, false, top, r);
-    bool first = n->limit.offset == 0 && n->limit.limit == 1;
     const struct sc_logical *from, *sort = n->children[0]->op == SC_L_SORT ? n->children[0] : NULL;
     SC_TRY(sc_opt_fresh(o, n->children[0], &from)); /* the aggregate below makes the subquery's own attributes */
     struct sc_ids below = {0};
@@ -328,7 +327,7 @@ static struct sc_error *pull_limit(struct sc_unnest *u, const struct sc_logical 
         for (uint32_t i = 0; i < sort->sort.n_keys; i++) SC_TRY(taken_by(u, sort->sort.keys[i].expr, &below));
     }
     SC_TRY(pull(u, from, &below, true, false, r));
-    if (!first) {
+    if (sort || n->limit.offset || n->limit.limit != 1) {
         const struct sc_subst values = inner_values(r);
         uint32_t n_keys = sort ? sort->sort.n_keys : 0;
         struct sc_sort_key *keys = SC_NEW_N(o->a, struct sc_sort_key, SC_MAX(n_keys, 1u));
@@ -340,18 +339,6 @@ static struct sc_error *pull_limit(struct sc_unnest *u, const struct sc_logical 
         }
         SC_TRY(carry(u, r, &ties));
         return sc_unnest_limit(o, r->plan, keys, n_keys, from, n, ties.exprs.v, ties.out.v, (uint32_t)ties.out.n, &r->plan);
-    }
-    if (sort) {
-        const struct sc_subst values = inner_values(r);
-        struct sc_logical *s = SC_NEW(o->a, struct sc_logical);
-        SC_TRY_ALLOC(s);
-        *s = *sort;
-        SC_TRY_ALLOC(s->sort.keys = SC_NEW_N(o->a, struct sc_sort_key, s->sort.n_keys));
-        for (uint32_t i = 0; i < s->sort.n_keys; i++) {
-            s->sort.keys[i] = sort->sort.keys[i];
-            SC_TRY(sc_opt_subst(o, sort->sort.keys[i].expr, &values, &s->sort.keys[i].expr));
-        }
-        SC_TRY_ALLOC(r->plan = sc_opt_with_children(o, s, &r->plan));
     }
     struct list l = {0};
     SC_TRY(carry(u, r, &l));
