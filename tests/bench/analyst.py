@@ -136,6 +136,19 @@ GENERATED = (
         "SELECT count(*) FROM lineitem WHERE " + each(" OR ", "l_partkey BETWEEN {low} AND {low} + 9", 100),
     ),
     query(
+        "or_rules",
+        "SELECT count(*) FROM lineitem WHERE " + each(" OR ", "(l_suppkey = {key} AND l_quantity > {line})", 200),
+    ),
+    query(
+        "exclusions",
+        "SELECT count(*) FROM lineitem WHERE "
+        + each(" AND ", "NOT (l_suppkey = {key} AND l_linenumber = {line})", 100),
+    ),
+    query(
+        "nested_ifs",
+        f"SELECT sum({each('', 'if(l_suppkey = {key}, {i}, ', 50)}0{')' * len(many(50))}) FROM lineitem",
+    ),
+    query(
         "and_not",
         "SELECT count(*) FROM orders WHERE " + each(" AND ", "o_clerk <> 'Clerk#{i:09}'", 200),
     ),
@@ -445,6 +458,12 @@ JOINS = (
         """SELECT day, count(DISTINCT o_custkey) FROM (SELECT DISTINCT o_orderdate AS day FROM orders)
         JOIN orders ON o_orderdate > day - 7 AND o_orderdate <= day GROUP BY 1""",
     ),
+    query(
+        "null_safe_or",
+        """SELECT count(*) FROM (SELECT nullif(o_custkey, 1) AS k FROM orders) a
+        JOIN (SELECT nullif(c_custkey, 1) AS k FROM customer) b ON a.k = b.k OR (a.k IS NULL AND b.k IS NULL)""",
+    ),
+    query("near_join", "SELECT count(*) FROM supplier JOIN customer ON abs(s_acctbal - c_acctbal) < 0.05"),
     query(
         "funnel",
         """SELECT count(DISTINCT a.o_custkey), count(DISTINCT b.o_custkey) FROM orders a LEFT JOIN orders b

@@ -15,7 +15,8 @@ from harness import WAIT_S, environment
 
 SEED = int(os.environ.get("SC_SEED", "1"))
 NAMES = """LookUpConstants,FilterPivotCells,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
-PreaggregateConditions,ShareDistinctValues,CountModeValues,
+PreaggregateConditions,ShareDistinctValues,RangeJoins,ExtractCommonConjuncts,
+CountModeValues,
 RunningAggregates,JoinWithoutDuplicates,WindowsAsAggregates,SplitDistinctAggregates""".replace("\n", "")
 rng = random.Random(SEED)
 
@@ -178,6 +179,20 @@ def substring_joins():
             yield test, None, digest(f"SELECT {pairs} FROM mixed {kind} JOIN {words} ON {test}")
 
 
+def other_joins():
+    tests = [
+        "abs(a.m - b.m) <= 0.99",
+        "abs(a.w - b.m) < 7.001",
+        "abs(a.d - b.d) <= 2",
+        "abs(a.id / 10D - b.id / 10D) < 0.1",
+    ]
+    tests += ["datediff(a.t, b.t) BETWEEN 0 AND 1", "abs(datediff(b.t, a.t)) < 2", "b.id - a.y > 100", "a.d - b.d > 1"]
+    tests += ["a.s = b.s OR (a.s IS NULL AND b.s IS NULL)", "b.i IS NULL AND a.y IS NULL OR a.y = b.i"]
+    for test in tests:
+        pairs = f"mixed a {rng.choice(['', 'LEFT', 'FULL'])} JOIN (SELECT * FROM mixed WHERE id < 150) b ON {test}"
+        yield test, "HashJoin" * ("NULL" in test), f"SELECT count(*), sum(hash(a.id, b.id)) FROM {pairs}"
+
+
 def not_in():
     for width in (1, 2, 2, 3, 3, 5):
         columns = ", ".join(rng.sample(["y", "i", "l", "m", "d", "t", "s"], width))
@@ -259,6 +274,7 @@ def windows():
         calls = (
             f"sum(v) OVER ({keys}) a, count(*) OVER ({keys}) b, max(name) OVER ({keys}) c, median(u) OVER ({keys}) d"
         )
+        calls += rng.choice(["", f", size(collect_set(u) OVER ({keys})) e"])
         yield "whole partitions", "Join", digest(f"SELECT id, {calls} FROM big")
     bounds = ["UNBOUNDED PRECEDING", "300 PRECEDING", "70 PRECEDING", "2 PRECEDING", "CURRENT ROW", "1 FOLLOWING"]
     bounds += ["90 FOLLOWING", "UNBOUNDED FOLLOWING"]
@@ -299,6 +315,7 @@ def main(directory):
         sums,
         patterns,
         substring_joins,
+        other_joins,
         not_in,
         running_aggregates,
         duplicates,

@@ -26,7 +26,7 @@ struct sc_lookup_search {
     int64_t *starts, base;
     uint32_t *conditions, n;
     /* Words, and `conditions` of each. */
-    const struct sc_words *words;
+    const struct sc_word_set *words;
 };
 
 /* ---- equalities ---- */

@@ -306,6 +306,10 @@ static struct sc_error *blend_else(struct blend *b, uint32_t sel) {
     return blend(&b->base, reg, sel);
 }
 
+static struct sc_error *end_blend(struct compile *c, const struct sc_expr *e, uint32_t out) {
+    return e->nullable ? NULL : sc_c_step(c, (struct step){.kind = STEP_SOLID, .out = out, .e = e}, NULL, 0);
+}
+
 /* An ELSE that is a literal, or missing, comes first and for all rows, so that those left over need not be listed. */
 static struct sc_error *compile_case(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
     const bool is_preset = !(e->n_args & 1) || e->args[e->n_args - 1]->kind == SC_X_LITERAL;
@@ -313,7 +317,8 @@ static struct sc_error *compile_case(struct compile *c, const struct sc_expr *e,
     struct blend b = {{blend, !is_preset}, c, e, *ret};
     if (is_preset) SC_TRY(blend_else(&b, sel));
     SC_TRY(sc_c_branches(c, e, &b.base, &sel));
-    return is_preset ? NULL : blend_else(&b, sel);
+    if (!is_preset) SC_TRY(blend_else(&b, sel));
+    return end_blend(c, e, *ret);
 }
 
 static struct sc_error *compile_coalesce(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
@@ -324,7 +329,7 @@ static struct sc_error *compile_coalesce(struct compile *c, const struct sc_expr
         SC_TRY(sc_c_step(c, (struct step){.kind = i ? STEP_BLEND : STEP_FIRST, .sel = sel, .out = *ret, .e = e}, &arg, 1));
         if (i + 1 < e->n_args) SC_TRY(sc_c_split(c, e, NOT_NULL, sel, arg, &yes, &sel));
     }
-    return NULL;
+    return end_blend(c, e, *ret);
 }
 
 /* ILIKE is LIKE of both sides in small letters. */

@@ -630,6 +630,7 @@ static struct sc_error *run_any(struct sc_run *r, const struct step *s) {
         r->regs[s->out] = r->regs[s->args[0]];
         r->regs[s->out].type = s->e->type;
         return NULL;
+    case STEP_SOLID: r->regs[s->out].valid = NULL; return NULL;
     case STEP_SPLIT: return run_split(r, s);
     case STEP_DISPATCH: return run_dispatch(r, s);
     case STEP_MERGE: return sc_run_merge(r, s);

@@ -1,6 +1,7 @@
 /* approx_count_distinct: HyperLogLog (Flajolet and others, 2007) over the hashes that Spark uses, with linear counting for small numbers
  * of them. The state is a byte for each register. */
 #include <math.h>
+#define XXH_INLINE_ALL /* the hash of an integer is a few instructions */
 #include <xxhash.h>
 
 #include "agg.h"
@@ -30,16 +31,20 @@ static struct sc_error *registers(struct state *s, uint32_t m, struct sc_agg_hea
     return NULL;
 }
 
-static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
+__attribute__((flatten)) static struct sc_error *update(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel, uint32_t n,
                                struct sc_agg_heap *heap) {
     (void)n_args;
     unsigned p = precision(f->agg);
+    const bool is_int = args->phys == SC_P_I32 && args->type->id != SC_T_DECIMAL, is_long = args->phys == SC_P_I64 && args->type->precision <= 18;
     for (uint32_t i = 0; i < n; i++) {
         uint32_t row = sel ? sel[i] : i;
         struct state *s = states[i];
         if (sc_vec_is_null(&args[0], row)) continue;
         SC_TRY(registers(s, 1u << p, heap));
-        uint64_t h = sc_hash_xx(&args[0], row, 42), w = h << p | UINT64_C(1) << (p - 1);
+        const uint64_t h = is_int    ? XXH64((const int32_t *)sc_vec_values(args) + sc_vec_index(args, row), 4, 42)
+                           : is_long ? XXH64((const int64_t *)sc_vec_values(args) + sc_vec_index(args, row), 8, 42)
+                                     : sc_hash_xx(args, row, 42);
+        const uint64_t w = h << p | UINT64_C(1) << (p - 1);
         char zeros = (char)(__builtin_clzll(w) + 1), *r = &s->registers[h >> (64 - p)];
         if (zeros > *r) *r = zeros;
     }

@@ -55,7 +55,7 @@ struct sc_regex {
     struct sc_rx_matcher *matcher;
     const struct program *program; /* for this subject; NULL: the backtracking matcher */
     struct sc_rx_search search;    /* the last one */
-    const struct sc_words *words;  /* sc_rx_words */
+    const struct sc_word_set *words;  /* sc_rx_words */
     bool is_only_words, lacks_words; /* the pattern; this subject */
     uint64_t n_subjects;
     bool found;

@@ -97,7 +97,7 @@ void sc_rx_analyze(struct sc_rx_tree *t);
 
 /* Words of which every match has one, living as long as the tree; NULL: there are no such, or no memory for them.
  * *ret_is_whole: and a text that has one matches. */
-const struct sc_words *sc_rx_words(struct sc_rx_tree *t, bool *ret_is_whole);
+const struct sc_word_set *sc_rx_words(struct sc_rx_tree *t, bool *ret_is_whole);
 
 /* ---- regex_pcre.c ---- */
 

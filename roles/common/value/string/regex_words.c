@@ -41,7 +41,7 @@ static bool read_word(struct reading *r, const struct sc_rx_node *n, struct sc_w
     return length > 1 && ret->text.p;
 }
 
-static const struct sc_words *words_of(struct reading *r, const struct sc_rx_node *alternation) {
+static const struct sc_word_set *words_of(struct reading *r, const struct sc_rx_node *alternation) {
     struct sc_arena *a = &r->t->cx.pattern_arena;
     const uint32_t n = alternation->n_alternatives;
     struct sc_word *words = n >= ALTERNATIVES_MIN ? SC_NEW_N(a, struct sc_word, n) : NULL;
@@ -54,21 +54,21 @@ static const struct sc_words *words_of(struct reading *r, const struct sc_rx_nod
     return memory ? sc_words_build(memory, words, n, r->has_twins) : NULL;
 }
 
-static const struct sc_words *search(struct reading *r, const struct sc_rx_node *sequence) {
+static const struct sc_word_set *search(struct reading *r, const struct sc_rx_node *sequence) {
     r->is_whole &= sequence->kind != SC_RX_END && sequence->next->kind == SC_RX_END;
     for (const struct sc_rx_node *n = sequence; n->kind != SC_RX_END; n = n->next) {
-        const struct sc_words *words = n->kind == SC_RX_GROUP         ? search(r, n->body)
-                                       : n->kind == SC_RX_ALTERNATION ? words_of(r, n)
-                                                                      : NULL;
+        const struct sc_word_set *words = n->kind == SC_RX_GROUP         ? search(r, n->body)
+                                          : n->kind == SC_RX_ALTERNATION ? words_of(r, n)
+                                                                         : NULL;
         if (words)
             return words;
     }
     return NULL;
 }
 
-const struct sc_words *sc_rx_words(struct sc_rx_tree *t, bool *ret_is_whole) {
+const struct sc_word_set *sc_rx_words(struct sc_rx_tree *t, bool *ret_is_whole) {
     struct reading r = {t, true};
-    const struct sc_words *words = search(&r, t->root);
+    const struct sc_word_set *words = search(&r, t->root);
     *ret_is_whole = r.is_whole;
     return words;
 }

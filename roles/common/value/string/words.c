@@ -15,7 +15,7 @@ enum column {
     FIXED_COLUMNS
 };
 
-struct sc_words {
+struct sc_word_set {
     uint16_t column_of[256];
     uint32_t width;
     size_t reach; /* bytes of a text that can matter */
@@ -24,7 +24,7 @@ struct sc_words {
 };
 
 /* Sets the columns of w, and returns the most states that it needs. */
-static uint64_t classify(struct sc_words *w, const struct sc_word *words, uint32_t n, bool folds) {
+static uint64_t classify(struct sc_word_set *w, const struct sc_word *words, uint32_t n, bool folds) {
     uint64_t states = 1;
     w->width = FIXED_COLUMNS;
     for (unsigned b = 0; b < 256; b++)
@@ -47,13 +47,13 @@ static uint64_t classify(struct sc_words *w, const struct sc_word *words, uint32
 }
 
 size_t sc_words_bytes(const struct sc_word *words, uint32_t n, bool folds) {
-    struct sc_words w = {0};
+    struct sc_word_set w = {0};
     const uint64_t states = classify(&w, words, n, folds);
     return states < UINT32_MAX / w.width ? sizeof w + (states * w.width + n) * sizeof(uint32_t) : 0;
 }
 
 /* The trie's child, which is made at *end if need be. */
-static uint32_t child(struct sc_words *w, uint32_t state, uint32_t column, uint32_t *end) {
+static uint32_t child(struct sc_word_set *w, uint32_t state, uint32_t column, uint32_t *end) {
     if (!w->table[state + column]) {
         w->table[state + column] = *end;
         w->table[*end + WORD] = SC_WORDS_NONE;
@@ -62,7 +62,7 @@ static uint32_t child(struct sc_words *w, uint32_t state, uint32_t column, uint3
     return w->table[state + column];
 }
 
-static void link_suffixes(struct sc_words *w) {
+static void link_suffixes(struct sc_word_set *w) {
     uint32_t *t = w->table, state = 0, last = 0;
     do {
         const uint32_t suffix = t[state + SUFFIX];
@@ -83,8 +83,8 @@ static void link_suffixes(struct sc_words *w) {
     } while (state);
 }
 
-struct sc_words *sc_words_build(void *memory, const struct sc_word *words, uint32_t n, bool folds) {
-    struct sc_words *w = memory;
+struct sc_word_set *sc_words_build(void *memory, const struct sc_word *words, uint32_t n, bool folds) {
+    struct sc_word_set *w = memory;
     const uint64_t states = classify(w, words, n, folds);
     uint32_t end = w->width;
     w->next_equal = w->table + states * w->width;
@@ -105,7 +105,7 @@ struct sc_words *sc_words_build(void *memory, const struct sc_word *words, uint3
     return w;
 }
 
-uint32_t sc_words_first(const struct sc_words *w, struct sc_str text) {
+uint32_t sc_words_first(const struct sc_word_set *w, struct sc_str text) {
     const uint32_t *t = w->table;
     uint32_t state = t[BY_START], least = t[state + LEAST];
     for (size_t i = 0, n = SC_MIN(text.n, w->reach); i < n; i++) {
@@ -124,7 +124,8 @@ static bool report(const uint32_t *t, uint32_t state, bool (*found)(uint32_t wor
     return true;
 }
 
-bool sc_words_each(const struct sc_words *w, struct sc_str text, bool (*found)(uint32_t word, void *ctx), void *ctx) {
+bool sc_words_each(const struct sc_word_set *w, struct sc_str text, bool (*found)(uint32_t word, void *ctx),
+                   void *ctx) {
     const uint32_t *t = w->table;
     uint32_t state = t[BY_START];
     if ((t[WORD] != SC_WORDS_NONE && !found(t[WORD], ctx)) || !report(t, state, found, ctx))
@@ -138,6 +139,6 @@ bool sc_words_each(const struct sc_words *w, struct sc_str text, bool (*found)(u
     return report(t, t[state + BY_END], found, ctx);
 }
 
-uint32_t sc_words_next_equal(const struct sc_words *w, uint32_t word) {
+uint32_t sc_words_next_equal(const struct sc_word_set *w, uint32_t word) {
     return w->next_equal[word];
 }

@@ -12,18 +12,18 @@ struct sc_word {
     bool at_start, at_end;
 };
 
-struct sc_words;
+struct sc_word_set;
 
 /* The bytes that an automaton takes, at most; 0: it would be too large. `folds`: ASCII letters match in either case. */
 size_t sc_words_bytes(const struct sc_word *words, uint32_t n, bool folds);
 /* In `memory`, which has so many bytes, is zeroed and is aligned to 8. Words are numbered by their positions. */
-struct sc_words *sc_words_build(void *memory, const struct sc_word *words, uint32_t n, bool folds);
+struct sc_word_set *sc_words_build(void *memory, const struct sc_word *words, uint32_t n, bool folds);
 
 /* The least number of a word that the text has, or SC_WORDS_NONE. */
-uint32_t sc_words_first(const struct sc_words *w, struct sc_str text);
+uint32_t sc_words_first(const struct sc_word_set *w, struct sc_str text);
 /* Calls `found` for each occurrence, until that returns false; then so does this. Equal words count as the first. */
-bool sc_words_each(const struct sc_words *w, struct sc_str text, bool (*found)(uint32_t word, void *ctx), void *ctx);
+bool sc_words_each(const struct sc_word_set *w, struct sc_str text, bool (*found)(uint32_t word, void *ctx), void *ctx);
 /* The next word that equals this one, or SC_WORDS_NONE. */
-uint32_t sc_words_next_equal(const struct sc_words *w, uint32_t word);
+uint32_t sc_words_next_equal(const struct sc_word_set *w, uint32_t word);
 
 #endif

@@ -71,10 +71,14 @@ static bool read_bound(const struct sc_join *j, const struct sc_expr *e, struct 
 }
 
 /* Two that close in from both ends are the best. */
-static void collect(const struct sc_join *j, const struct sc_expr *e, struct sc_range_bounds *to) {
+static void collect(struct sc_arena *a, const struct sc_join *j, const struct sc_expr *e, struct sc_range_bounds *to) {
     struct bound b;
-    for (uint32_t i = 0; is_call(e, SC_F_AND) && i < e->n_args; i++) collect(j, e->args[i], to);
-    if (!read_bound(j, e, &b)) return;
+    for (uint32_t i = 0; is_call(e, SC_F_AND) && i < e->n_args; i++) collect(a, j, e->args[i], to);
+    if (!read_bound(j, e, &b)) {
+        const struct sc_expr *solved[2];
+        for (uint32_t i = 0, n = sc_range_solve_difference(a, e, solved); i < n; i++) collect(a, j, solved[i], to);
+        return;
+    }
     if (to->n < 2) to->v[to->n++] = b;
     else if (to->v[0].turned == to->v[1].turned) to->v[1] = b;
 }
@@ -83,7 +87,7 @@ struct sc_error *sc_range_bounds_find(struct sc_exec *x, struct sc_join *j, cons
     struct sc_range_bounds *b = SC_NEW(&x->arena, struct sc_range_bounds);
     const struct sc_expr **values = SC_NEW_N(&x->arena, const struct sc_expr *, 4);
     if (!b || !values) return sc_error_no_memory();
-    collect(j, condition, b);
+    collect(&x->arena, j, condition, b);
     for (int side = 0; side < 2 && b->n; side++, values += 2) {
         for (uint32_t i = 0; i < b->n; i++) values[i] = b->v[i].value[side];
         SC_TRY(sc_program_compile(&x->arena, values, b->n, &x->env, &b->values[side]));

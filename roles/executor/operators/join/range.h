@@ -16,6 +16,8 @@
 
 /* Sets j->bounds, or leaves it NULL when the condition has no such comparison. */
 struct sc_error *sc_range_bounds_find(struct sc_exec *x, struct sc_join *j, const struct sc_expr *condition);
+/* differences.c: returns how many comparisons it has found that follow from e, a bound on a difference; fewer if out of memory. */
+uint32_t sc_range_solve_difference(struct sc_arena *a, const struct sc_expr *e, const struct sc_expr *ret[2]);
 bool sc_range_is_band(const struct sc_range_bounds *b); /* they close in from both ends; NULL: no */
 
 /* Makes d->range of these build rows, which are pinned and in no chain. */

@@ -13,7 +13,7 @@ struct sc_substring {
 
 struct sc_substring_words {
     size_t bytes;
-    const struct sc_words *words;
+    const struct sc_word_set *words;
     uint32_t n;
     unsigned char *rows[]; /* by word */
 };
@@ -70,15 +70,19 @@ struct sc_error *sc_substring_find(struct sc_exec *x, struct sc_join *j, const s
 
 /* ---- Building ---- */
 
+static bool is_special(char c) {
+    return c == '%' || c == '_' || c == '\\';
+}
+
 static struct sc_word longest_piece(struct sc_str pattern) {
     struct sc_word best = {SC_STR("")};
     for (size_t at = 0, from = 0; at <= pattern.n; at++) {
         const char c = at < pattern.n ? pattern.p[at] : '%';
-        if (c != '%' && c != '_' && c != '\\')
+        if (!is_special(c))
             continue;
         if (at - from > best.text.n)
             best = (struct sc_word){sc_str_sub(pattern, from, at), from == 0, at == pattern.n};
-        if (c == '\\' && (++at == pattern.n || !memchr("%_\\", pattern.p[at], 3)))
+        if (c == '\\' && (++at == pattern.n || !is_special(pattern.p[at])))
             return (struct sc_word){SC_STR("")}; /* the condition is to raise the error */
         from = at + 1;
     }

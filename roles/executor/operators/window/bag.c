@@ -82,13 +82,13 @@ static struct sc_error *take_slot(struct sc_win_bag *b, struct slot *s, struct s
 /* Into a new arena, without the values that have left. */
 static struct sc_error *rebuild_slots(struct sc_win_bag *b, bool is_string) {
     struct sc_win_bag fresh = {b->call, .n = b->n, .n_slots = SLOTS_MIN};
-    if (!b->slots)
+    if (!b->slots) /* the emptied arena serves again */
         fresh.mem = b->mem;
     while (fresh.n_slots < 3 * b->n)
         fresh.n_slots *= 2;
     fresh.slots = SC_NEW_N(&fresh.mem, struct slot, fresh.n_slots);
     struct sc_error *e = fresh.slots ? NULL : sc_error_no_memory();
-    for (uint64_t i = 0; i < b->n_slots && !e; i++) {
+    for (uint64_t i = 0; b->slots && i < b->n_slots && !e; i++) {
         const struct slot *s = &b->slots[i];
         if (s->times)
             e = take_slot(&fresh, find_slot(&fresh, &s->value, s->hash, is_string), *s, is_string);

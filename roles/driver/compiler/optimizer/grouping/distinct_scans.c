@@ -56,13 +56,15 @@ static struct sc_error *add_scanned(struct sc_opt *o, const struct sc_logical *n
     return NULL;
 }
 
-static struct sc_error *is_cheap_to_repeat(struct sc_opt *o, const struct sc_logical *aggregate, bool *ret) {
+static struct sc_error *is_cheap_to_repeat(struct sc_opt *o, const struct sc_logical *aggregate, uint32_t n_distinct,
+                                           bool *ret) {
     double rows, scanned = 0;
     *ret = false;
     SC_TRY(add_scanned(o, aggregate->children[0], &scanned));
     if (isinf(scanned) || !sc_cost_can_read_twice(aggregate))
         return NULL;
     SC_TRY(sc_stats_rows(o, aggregate->children[0], &rows));
+    rows *= n_distinct / 2.0; /* the other way costs by the square of their number */
     *ret = rows >= ROWS_MIN && rows >= SELECTIVITY_MIN * scanned;
     return NULL;
 }
@@ -136,7 +138,7 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void
     SC_TRY_ALLOC(s.branch_of = SC_NEW_N(o->a, uint32_t, n->n_out));
     assign_branches(o, &s);
     if (s.n_distinct > 1 && s.n_branches <= BRANCHES_MAX)
-        SC_TRY(is_cheap_to_repeat(o, n, &cheap));
+        SC_TRY(is_cheap_to_repeat(o, n, s.n_distinct, &cheap));
     if (!cheap)
         return NULL;
     struct sc_logical *branches = SC_NEW(o->a, struct sc_logical);

@@ -9,7 +9,7 @@
 
 static bool takes_whole_partition(const struct sc_expr *e) {
     const struct sc_frame_spec *f = &e->window->frame;
-    return f->start == SC_BOUND_UNBOUNDED_PRECEDING && f->end == SC_BOUND_UNBOUNDED_FOLLOWING && !e->distinct &&
+    return f->start == SC_BOUND_UNBOUNDED_PRECEDING && f->end == SC_BOUND_UNBOUNDED_FOLLOWING &&
            sc_fn_info((enum sc_fn)e->fn)->cls == SC_FC_AGG && sc_node_ignores_order(e, f) &&
            sc_expr_is_deterministic(e) && !sc_opt_calls_python(e);
 }
@@ -81,6 +81,7 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void
     SC_TRY(group(o, n, columns, &groups));
     SC_TRY(sc_stats_rows(o, groups, &n_groups));
     SC_TRY(sc_cost_of_plan(o, groups->children[0], &cost));
+    SC_TRY(sc_opt_rewrite_distinct_aggregates(o, groups, &groups));
     return n_groups * ROWS_PER_GROUP_MIN <= rows && cost <= INPUT_COST_MAX * rows ? join(o, n, groups, columns, ret)
                                                                                   : NULL;
 }

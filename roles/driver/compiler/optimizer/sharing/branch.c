@@ -58,12 +58,12 @@ static struct sc_error *columns_of(struct sc_opt *o, const struct sc_logical *n,
 }
 
 struct sc_error *sc_branch_read(struct sc_opt *o, const struct sc_logical *plan, const struct sc_logical *like,
-                                struct sc_branch *ret) {
+                                struct sc_scan_branch *ret) {
     const struct sc_logical *top = plan;
     struct sc_exprs conditions = {0};
     while (top->op == SC_L_PROJECT && is_inlinable(top))
         top = top->children[0];
-    *ret = (struct sc_branch){plan, .aggregate = top->op == SC_L_AGGREGATE && is_inlinable(top) ? top : NULL};
+    *ret = (struct sc_scan_branch){plan, .aggregate = top->op == SC_L_AGGREGATE && is_inlinable(top) ? top : NULL};
     const struct sc_logical *scan = scan_below(ret->aggregate ? top->children[0] : top);
     if (!scan || (like && !is_same_table(scan, like)))
         return NULL;
@@ -78,7 +78,7 @@ struct sc_error *sc_branch_read(struct sc_opt *o, const struct sc_logical *plan,
     return NULL;
 }
 
-bool sc_branch_groups_alike(const struct sc_branch *a, const struct sc_branch *b) {
+bool sc_branch_groups_alike(const struct sc_scan_branch *a, const struct sc_scan_branch *b) {
     if (!a->aggregate || !b->aggregate)
         return !a->aggregate && !b->aggregate;
     bool is_same = a->aggregate->exprs.n_groups == b->aggregate->exprs.n_groups;
@@ -90,7 +90,7 @@ bool sc_branch_groups_alike(const struct sc_branch *a, const struct sc_branch *b
 /* ---- merging ---- */
 
 /* The rows that any branch reads. *ret_is_common: all have the same condition. */
-static struct sc_error *scan_for_all(struct sc_opt *o, const struct sc_branch *branches, uint32_t n,
+static struct sc_error *scan_for_all(struct sc_opt *o, const struct sc_scan_branch *branches, uint32_t n,
                                      const struct sc_logical **ret, bool *ret_is_common) {
     const struct sc_expr **conditions = SC_NEW_N(o->a, const struct sc_expr *, n), *any;
     uint32_t n_conditions = 0;
@@ -126,7 +126,7 @@ static struct sc_error *add_call(struct sc_calls *calls, const struct sc_expr *e
     return sc_calls_add(calls, call, ret);
 }
 
-static struct sc_error *add_aggregates(struct sc_calls *calls, const struct sc_branch *b, bool is_common,
+static struct sc_error *add_aggregates(struct sc_calls *calls, const struct sc_scan_branch *b, bool is_common,
                                        const struct sc_expr *const *keys, struct sc_branch_rows *ret) {
     struct sc_opt *o = calls->o;
     const struct sc_expr *condition = is_common ? NULL : b->condition, *zero;
@@ -147,7 +147,7 @@ static struct sc_error *add_aggregates(struct sc_calls *calls, const struct sc_b
     return NULL;
 }
 
-struct sc_error *sc_branches_merge(struct sc_opt *o, const struct sc_branch *branches, uint32_t n,
+struct sc_error *sc_branches_merge(struct sc_opt *o, const struct sc_scan_branch *branches, uint32_t n,
                                    struct sc_merged *ret) {
     const uint32_t n_groups = branches->aggregate ? branches->aggregate->exprs.n_groups : 0;
     struct sc_calls calls = {.o = o};

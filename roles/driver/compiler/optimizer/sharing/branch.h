@@ -6,7 +6,7 @@
 #include "roles/driver/compiler/optimizer/optimizer.h"
 
 /* Expressions are over the columns of `scan`. */
-struct sc_branch {
+struct sc_scan_branch {
     const struct sc_logical *plan;
     const struct sc_logical *scan;      /* NULL: the plan has another form */
     const struct sc_logical *aggregate; /* may be NULL */
@@ -16,9 +16,9 @@ struct sc_branch {
 
 /* `like` is NULL, or a scan that is to stand in for the plan's own. Then the two must be of the same table. */
 struct sc_error *sc_branch_read(struct sc_opt *o, const struct sc_logical *plan, const struct sc_logical *like,
-                                struct sc_branch *ret);
+                                struct sc_scan_branch *ret);
 /* Of two that have one scan: do neither aggregate, or both by the same keys? */
-bool sc_branch_groups_alike(const struct sc_branch *a, const struct sc_branch *b);
+bool sc_branch_groups_alike(const struct sc_scan_branch *a, const struct sc_scan_branch *b);
 
 /* A branch's rows as a part of those of a merged plan. */
 struct sc_branch_rows {
@@ -33,7 +33,7 @@ struct sc_merged {
 };
 
 /* Of branches that group alike. ret->plan is NULL if an expression would grow too large. */
-struct sc_error *sc_branches_merge(struct sc_opt *o, const struct sc_branch *branches, uint32_t n,
+struct sc_error *sc_branches_merge(struct sc_opt *o, const struct sc_scan_branch *branches, uint32_t n,
                                    struct sc_merged *ret);
 
 /* unions.c, subqueries.c: each leaves *plan, a union or a join, as it is if there is nothing to merge. */

@@ -12,7 +12,7 @@ struct link {
 };
 
 /* The key of the branch's aggregate that a column of its plan is; n_groups or more: none. */
-static uint32_t key_of(const struct sc_branch *b, const struct sc_expr *e) {
+static uint32_t key_of(const struct sc_scan_branch *b, const struct sc_expr *e) {
     for (const struct sc_logical *n = b->plan; e->kind == SC_X_COLUMN; n = n->children[0]) {
         uint32_t at = 0;
         while (at < n->n_out && n->out[at].id != e->col)
@@ -25,7 +25,7 @@ static uint32_t key_of(const struct sc_branch *b, const struct sc_expr *e) {
 }
 
 /* *ret: for each key the equality that compares it, or NULL if the join has another form. */
-static struct sc_error *read_keys(struct sc_opt *o, const struct sc_logical *join, const struct sc_branch *b,
+static struct sc_error *read_keys(struct sc_opt *o, const struct sc_logical *join, const struct sc_scan_branch *b,
                                   struct sc_equi **ret) {
     const uint32_t n_groups = b->aggregate->exprs.n_groups;
     struct sc_equi *keys = SC_NEW_N(o->a, struct sc_equi, n_groups);
@@ -50,14 +50,14 @@ static struct sc_error *read_keys(struct sc_opt *o, const struct sc_logical *joi
 }
 
 struct group {
-    struct sc_branch *branches;
+    struct sc_scan_branch *branches;
     struct link **links;
     uint32_t n;
     struct sc_equi *keys;
 };
 
 static struct sc_error *try_to_add(struct sc_opt *o, struct link *link, struct group *g) {
-    struct sc_branch *b = &g->branches[g->n];
+    struct sc_scan_branch *b = &g->branches[g->n];
     struct sc_equi *keys;
     if (!link->join || (g->n && link->join->join.type != g->links[0]->join->join.type) ||
         sc_logical_below_projections(link->right)->op != SC_L_AGGREGATE)
@@ -138,7 +138,7 @@ struct sc_error *sc_share_in_joins(struct sc_opt *o, const struct sc_logical **p
     for (; sc_continues_joins(x); x = x->children[0])
         n++;
     struct link *links = SC_NEW_N(o->a, struct link, n);
-    struct group g = {SC_NEW_N(o->a, struct sc_branch, n), SC_NEW_N(o->a, struct link *, n)};
+    struct group g = {SC_NEW_N(o->a, struct sc_scan_branch, n), SC_NEW_N(o->a, struct link *, n)};
     if (!links || !g.branches || !g.links)
         return sc_error_no_memory();
     x = *plan;

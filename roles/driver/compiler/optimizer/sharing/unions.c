@@ -64,7 +64,8 @@ static struct sc_error *keep_own_rows(struct sc_opt *o, const struct sc_logical 
 }
 
 /* Branches without a condition or an aggregate share little, since each has columns of its own to read. */
-static struct sc_error *pays(struct sc_opt *o, const struct sc_branch *branches, uint32_t n, bool sorts, bool *ret) {
+static struct sc_error *pays(struct sc_opt *o, const struct sc_scan_branch *branches, uint32_t n, bool sorts,
+                             bool *ret) {
     double scanned, rows, results = 0;
     *ret = n >= BRANCHES_MIN;
     if (!*ret)
@@ -86,10 +87,10 @@ static bool has_types_of(const struct sc_logical *a, const struct sc_logical *b)
 }
 
 /* Reads the branches from `first` on that can be merged with it; *ret_n is at least 1. */
-static struct sc_error *read_run(struct sc_opt *o, const struct sc_logical *n, uint32_t first, struct sc_branch *run,
-                                 uint32_t *ret_n) {
+static struct sc_error *read_run(struct sc_opt *o, const struct sc_logical *n, uint32_t first,
+                                 struct sc_scan_branch *run, uint32_t *ret_n) {
     *ret_n = 0;
-    for (struct sc_branch *b = run; first + *ret_n < n->n_children; b++, ++*ret_n) {
+    for (struct sc_scan_branch *b = run; first + *ret_n < n->n_children; b++, ++*ret_n) {
         SC_TRY(sc_branch_read(o, n->children[first + *ret_n], b == run ? NULL : run->scan, b));
         if (!b->scan || !sc_branch_groups_alike(b, run) || !has_types_of(b->plan, n))
             break;
@@ -102,7 +103,7 @@ struct sc_error *sc_share_in_union(struct sc_opt *o, bool is_order_seen, const s
     const struct sc_logical *n = *plan;
     if (n->n_children < BRANCHES_MIN)
         return NULL;
-    struct sc_branch *run = SC_NEW_N(o->a, struct sc_branch, n->n_children);
+    struct sc_scan_branch *run = SC_NEW_N(o->a, struct sc_scan_branch, n->n_children);
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
     struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
     if (!run || !children || !x)

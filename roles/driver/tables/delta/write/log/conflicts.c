@@ -79,8 +79,8 @@ static bool has_same_partitioning(const struct sc_json_tree *metadata, const str
 }
 
 /* Programs label a table while a stream writes to it. Spark fails the batch that this overlaps, but the table's comment
- * and the users' own properties have no bearing on appended files. VACUUM reads and removes nothing either, but must not
- * follow a RESTORE, which makes old files live again. */
+ * and the users' own properties have no bearing on appended files. VACUUM reads and removes nothing either, but must
+ * not follow a RESTORE, which makes old files live again. */
 static bool can_follow_metadata(const struct sc_delta_transaction *t, const struct sc_json_tree *now) {
     const struct sc_json_tree *before = t->snapshot->metadata.action.tree;
     const bool writes_rows = !strcmp(t->operation, "WRITE") || !strcmp(t->operation, "STREAMING UPDATE");
