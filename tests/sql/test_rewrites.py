@@ -237,6 +237,7 @@ def duplicates():
         )
     for value, key in (("u", "g"), ("name", "v"), ("k", "u"), ("v", "1 + 1")):
         yield "mode", "count(1)", digest(f"SELECT {key} AS n, mode({value}) AS m, avg(id) AS a FROM big GROUP BY 1")
+    yield "the mean of intervals", None, "SELECT count(DISTINCT u), avg(make_dt_interval(v)), try_sum(v) FROM big"
     yield "DISTINCT", "Semi", digest("SELECT DISTINCT a.v FROM mid a JOIN mid b ON a.k = b.k AND a.id <> b.id")
 
 

@@ -307,7 +307,7 @@ static struct sc_error *blend_else(struct blend *b, uint32_t sel) {
 }
 
 static struct sc_error *end_blend(struct compile *c, const struct sc_expr *e, uint32_t out) {
-    return e->nullable ? NULL : sc_c_step(c, (struct step){.kind = STEP_SOLID, .out = out, .e = e}, NULL, 0);
+    return sc_c_step(c, (struct step){.kind = STEP_SOLID, .out = out, .e = e}, NULL, 0);
 }
 
 /* An ELSE that is a literal, or missing, comes first and for all rows, so that those left over need not be listed. */

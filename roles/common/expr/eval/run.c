@@ -579,6 +579,14 @@ static struct sc_error *run_blend(struct sc_run *r, const struct step *s) {
     return NULL;
 }
 
+static struct sc_error *run_solid(struct sc_run *r, const struct step *s) {
+    struct sc_vec *out = &r->regs[s->out];
+    uint64_t all = UINT64_MAX; /* bits past the rows are set: FIRST did it */
+    for (size_t w = 0; w < SC_BITS_WORDS(r->rows); w++) all &= out->valid[w];
+    if (all == UINT64_MAX) out->valid = NULL;
+    return NULL;
+}
+
 /* Three-valued: false and anything is false; true or anything is true; else null when one is. */
 static struct sc_error *run_logic(struct sc_run *r, const struct step *s) {
     const struct selection *sel = &r->sels[s->sel];
@@ -630,7 +638,7 @@ static struct sc_error *run_any(struct sc_run *r, const struct step *s) {
         r->regs[s->out] = r->regs[s->args[0]];
         r->regs[s->out].type = s->e->type;
         return NULL;
-    case STEP_SOLID: r->regs[s->out].valid = NULL; return NULL;
+    case STEP_SOLID: return run_solid(r, s);
     case STEP_SPLIT: return run_split(r, s);
     case STEP_DISPATCH: return run_dispatch(r, s);
     case STEP_MERGE: return sc_run_merge(r, s);

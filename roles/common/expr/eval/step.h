@@ -16,7 +16,7 @@ enum step_kind {
     STEP_DISPATCH, /* rows of `sel` by the number args[0] into the selections from yes to no */
     STEP_FIRST,  /* out = args[0], or null, in a buffer of its own: begins a value that further steps add to */
     STEP_BLEND,  /* out = args[0], for the rows of `sel` only */
-    STEP_SOLID,  /* ends such a value, which cannot be null: it drops its bits, so that others take their fast paths */
+    STEP_SOLID,  /* ends such a value: without a null it drops its bits, so that others take their fast paths */
     STEP_MERGE,  /* arrays, maps and structs: out = args[k] for the rows of sels[k], the last that has the row; else null */
     STEP_FIELD,  /* out = field e->col of args[0] */
     STEP_AND,    /* out = out and args[0] */

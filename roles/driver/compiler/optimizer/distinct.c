@@ -68,6 +68,7 @@ static bool same_set(const struct sc_expr *a, const struct sc_expr *b) {
 }
 
 static bool has_halves(const struct sc_expr *e) {
+    if (e->mode == SC_TRY || (e->fn == SC_F_AVG && e->type->id != SC_T_DOUBLE && e->type->id != SC_T_DECIMAL)) return false;
     return e->fn == SC_F_COUNT || e->fn == SC_F_SUM || e->fn == SC_F_MIN || e->fn == SC_F_MAX || (e->fn == SC_F_ANY_VALUE && e->n_args == 1) || e->fn == SC_F_AVG;
 }
 
@@ -394,7 +395,7 @@ static struct sc_error *countable_mode(struct sc_opt *o, const struct sc_logical
     *ret = NULL;
     for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++) {
         const struct sc_expr *e = n->exprs.exprs[i];
-        if (has_halves(e) && e->fn != SC_F_ANY_VALUE && e->mode != SC_TRY) continue;
+        if (has_halves(e) && e->fn != SC_F_ANY_VALUE) continue;
         if (e->fn != SC_F_MODE || e->filter || e->window || sc_expr_own_args(e) != 1 || (mode && !same_set(e, mode))) return NULL;
         if (!sc_opt_is_plain_key(e->type) || !sc_expr_is_deterministic(e) || e->args[0]->kind == SC_X_LITERAL) return NULL;
         mode = e;

@@ -281,7 +281,7 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
         }
         if (s->fn->slides == SC_WIN_BY_SUFFIXES && to - from > SC_SIZE(WINDOW_TREE_ROWS, 0) && to - from <= SC_SIZE(WINDOW_SUFFIX_ROWS, 0)) {
             a->snap[i] = a->snaps + size * i;
-            SC_TRY(sc_win_by_suffixes(s, from, to, a->snap[i]));
+            SC_TRY(sc_win_by_suffixes(s, from, to, p->part[i], a->snap[i]));
             continue;
         }
         bool moved = !a->any || from != a->from || to != a->to;

@@ -1,7 +1,7 @@
 /* Frames that slide, of functions that cannot take a row out of their state. See window.h.
  *
  * With a bag (bag.h) they can after all. A state of fixed size is put together from two, as in van Herk's algorithm:
- * those of all suffixes of some earlier frame are kept, and one more has the rows behind that frame. */
+ * those of all suffixes up to a pivot are kept, and one more has the rows from the pivot on. */
 #include "bag.h"
 #include "roles/common/column/sizes.h"
 #include "window.h"
@@ -98,8 +98,8 @@ static struct sc_error *take_suffixes(struct sc_winfn_state *s, uint64_t from, u
     if (to - from >= w->capacity) {
         sc_arena_free(&w->mem);
         w->capacity = 0;
-        SC_TRY_ALLOC(w->suffixes = sc_arena_alloc(&w->mem, 2 * (to - from) * size));
-        w->capacity = 2 * (to - from);
+        SC_TRY_ALLOC(w->suffixes = sc_arena_alloc(&w->mem, 2 * (to - from + 1) * size));
+        w->capacity = 2 * (to - from + 1);
     }
     f->init(w->suffixes + (to - from) * size);
     for (uint64_t row = to; row-- > from;) {
@@ -129,13 +129,24 @@ struct sc_error *sc_win_suffixes_merge(struct sc_winfn_state *s) {
     return f->merge(f, w->targets, a->saved.b.cols, NULL, n, &a->heap.base);
 }
 
-struct sc_error *sc_win_by_suffixes(struct sc_winfn_state *s, uint64_t from, uint64_t to, void *ret) {
+/* The position from `from` to `to` whose number in the partition ends with most zero bits. It changes seldom, and
+ * follows from the frame alone, so rounding does not depend on the thread that has begun with some earlier row. */
+static uint64_t pivot_of(uint64_t from, uint64_t to, uint64_t partition) {
+    if (from == partition)
+        return partition;
+    const int differing = 63 - __builtin_clzll((from - partition - 1) ^ (to - partition));
+    return partition + ((to - partition) >> differing << differing);
+}
+
+struct sc_error *sc_win_by_suffixes(struct sc_winfn_state *s, uint64_t from, uint64_t to, uint64_t partition,
+                                    void *ret) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
     struct sc_win_sliding *w = a->sliding;
     const size_t size = sc_win_state_bytes(f);
-    if (!a->has_suffixes || from < w->first || from >= w->pivot || to < a->to)
-        SC_TRY(take_suffixes(s, from, to));
+    const uint64_t pivot = pivot_of(from, to, partition);
+    if (!a->has_suffixes || pivot != w->pivot || from < w->first || to < a->to)
+        SC_TRY(take_suffixes(s, from, pivot));
     SC_TRY(sc_win_add(s, &a->add, a->states, a->to, to));
     a->to = to;
     a->has_suffixes = true;

@@ -169,7 +169,7 @@ struct sc_error *sc_win_sliding_open(struct sc_winfn_state *s);
 void sc_win_sliding_close(struct sc_win_sliding *w); /* NULL is fine */
 struct sc_error *sc_win_by_bag(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c);
 /* Writes the state of a frame with rows to `ret`, where it is complete after the next sc_win_suffixes_merge. */
-struct sc_error *sc_win_by_suffixes(struct sc_winfn_state *s, uint64_t from, uint64_t to, void *ret);
+struct sc_error *sc_win_by_suffixes(struct sc_winfn_state *s, uint64_t from, uint64_t to, uint64_t partition, void *ret);
 struct sc_error *sc_win_suffixes_merge(struct sc_winfn_state *s);
 
 /* ---- tree.c: states of every so many rows, of every so many of these, and so on ---- */

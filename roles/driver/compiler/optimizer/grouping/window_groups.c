@@ -7,9 +7,10 @@
 #define ROWS_PER_GROUP_MIN 3.0
 #define INPUT_COST_MAX 80.0 /* for each row: most of what sorting it costs */
 
+/* A join would copy an array for each row, where the window shares one. */
 static bool takes_whole_partition(const struct sc_expr *e) {
     const struct sc_frame_spec *f = &e->window->frame;
-    return f->start == SC_BOUND_UNBOUNDED_PRECEDING && f->end == SC_BOUND_UNBOUNDED_FOLLOWING &&
+    return !e->type->n_fields && f->start == SC_BOUND_UNBOUNDED_PRECEDING && f->end == SC_BOUND_UNBOUNDED_FOLLOWING &&
            sc_fn_info((enum sc_fn)e->fn)->cls == SC_FC_AGG && sc_node_ignores_order(e, f) &&
            sc_expr_is_deterministic(e) && !sc_opt_calls_python(e);
 }
