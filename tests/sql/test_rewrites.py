@@ -15,9 +15,10 @@ from harness import WAIT_S, environment
 
 SEED = int(os.environ.get("SC_SEED", "1"))
 NAMES = """LookUpConstants,FilterPivotCells,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
-PreaggregateConditions,ShareDistinctValues,RangeJoins,ExtractCommonConjuncts,
-CountModeValues,
-RunningAggregates,JoinWithoutDuplicates,WindowsAsAggregates,SplitDistinctAggregates""".replace("\n", "")
+PreaggregateConditions,ShareDistinctValues,RangeJoins,ExtractCommonConjuncts,DisjunctiveJoins,JoinOnElements,
+GroupByFewerKeys,RunningAggregates,JoinWithoutDuplicates,WindowsAsAggregates,SplitDistinctAggregates""".replace(
+    "\n", ""
+)
 rng = random.Random(SEED)
 
 WORDS = ["", "a", "ab", "AB", "bab", "é", "Éa", "a%b", "a_", "a rather long string", "long string, too", "ba", "bb"]
@@ -32,6 +33,7 @@ VALUES = {
     "s": [f"'{word}'" for word in WORDS],
     "b": ["true", "false"],
 }
+ENDS = (("greatest", "max"), ("least", "min"))
 TYPES = {"m": "decimal(9, 2)", "w": "decimal(30, 2)"}
 
 
@@ -155,6 +157,43 @@ def sums():
     yield "aggregate", None, f"SELECT assert_true(every({same})) FROM {lists}"
 
 
+def kernels():
+    """Beside forms of the same values that no fast path takes."""
+    same = [
+        f"{x} % {n} <=> {x} % ({n} + int(id * 0))" for x in ("i", "l", "id * 1e6BD div 1") for n in (1, 7, 2**31 - 1)
+    ]
+    same += [f"{fn}({x}, 1, id) <=> array_{end}(array({x}, 1, id))" for x in ("i", "nvl(l, 0)") for fn, end in ENDS]
+    same += [f"{fn}(nvl(i, 0), 2) <=> array_{end}(array(nvl(i, 0), 2))" for fn, end in ENDS]
+    for lists in ("'aba ', 'xy'", "'éb', 'eé'", "'Aé', 'a'"):
+        same += [f"translate(text, {lists}) <=> translate(text, {lists} || left(text, 0))"]
+    for test in same:
+        yield test, None, f"SELECT assert_true(every({test})) FROM mixed"
+    quotient = "cast(x AS decimal(9, 0)) / cast(y AS decimal(9, 0))"
+    rounded = "sign(x * y)::long * ((abs(x) * 20000000000L + abs(y)) div (2 * abs(y)))"
+    pairs = "(SELECT hash(id) % 99999L AS x, nullif(hash(id, 1) % 2049L, 0) AS y FROM big)"
+    yield "division", None, f"SELECT assert_true(every(({quotient}) * 1e10BD <=> {rounded})) FROM {pairs}"
+
+
+def tallies():
+    """Beside grouping by the values, which tells the modes apart but for their ties."""
+    wide = "cast(v - 250 AS decimal(38, 0)) * if(k % 2 = 0, 1, 1e28BD)"
+    for key, value in (
+        ("g", "u"),
+        ("k", "name"),
+        ("u", "string(k)"),
+        ("1", "id % 70000"),
+        ("g", wide),
+        ("v", "array(k)"),
+    ):
+        rows = f"(SELECT {key} AS n, {value} AS x FROM big)"
+        counts = f"SELECT n, x, count(*) c, max(count(*)) OVER (PARTITION BY n) most FROM {rows} WHERE x IS NOT NULL"
+        lists = "sort_array(collect_list(x)) every, collect_list(x) FILTER (WHERE c = most) modes"
+        calls = "mode(x) any, mode() WITHIN GROUP (ORDER BY x) least, sort_array(collect_set(x)) found"
+        both = f"(SELECT n, {lists} FROM ({counts} GROUP BY n, x) GROUP BY n) JOIN (SELECT n, {calls} FROM {rows} GROUP BY n)"
+        same = "array_contains(modes, `any`) AND least = array_min(modes) AND found = every"
+        yield value, None, f"SELECT assert_true(every({same})) FROM {both} USING (n)"
+
+
 def patterns():
     """Beside a form that no automaton is made of."""
     words = "|".join(["ab", "bab", "Éa", "long s", "a%", "bb"])
@@ -188,9 +227,34 @@ def other_joins():
     ]
     tests += ["datediff(a.t, b.t) BETWEEN 0 AND 1", "abs(datediff(b.t, a.t)) < 2", "b.id - a.y > 100", "a.d - b.d > 1"]
     tests += ["a.s = b.s OR (a.s IS NULL AND b.s IS NULL)", "b.i IS NULL AND a.y IS NULL OR a.y = b.i"]
+    tests += ["a.m >= b.y AND a.m < b.y + 2L", "a.w BETWEEN b.m / 7 AND b.l", "a.w < b.m / 3e9BD AND a.w > -b.id"]
+    tests += [
+        "if(a.b, a.i = b.i, a.s = b.s)",
+        "CASE WHEN a.y > b.y THEN a.t = b.t WHEN b.b THEN false WHEN a.b THEN true END",
+    ]
+    tests += ["a.s = CASE WHEN a.b THEN b.s WHEN a.i > 0 THEN 'a' ELSE b.text END", "coalesce(b.i, b.y, a.i) = a.i"]
+    tests += ["nvl(b.s, a.s) = a.s AND nvl(b.t, a.t) = a.t", "if(b.id = 0, false, a.id div b.id = b.y)"]
     for test in tests:
         pairs = f"mixed a {rng.choice(['', 'LEFT', 'FULL'])} JOIN (SELECT * FROM mixed WHERE id < 150) b ON {test}"
         yield test, "HashJoin" * ("NULL" in test), f"SELECT count(*), sum(hash(a.id, b.id)) FROM {pairs}"
+
+
+def element_joins():
+    lists = "(SELECT id, if(b, array(s, NULL, text, s), if(i > 0, array(), NULL)) AS words FROM mixed WHERE id < 200)"
+    for kind in ("", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI"):
+        for left, right, rewrites in ((f"{lists} l", "mixed m", ("", "RIGHT")), ("mixed m", f"{lists} l", None)):
+            is_rewritten = kind in rewrites if rewrites else kind not in ("RIGHT", "FULL")
+            ids = f"{left[-1]}.id" if kind in ("SEMI", "ANTI") else "l.id, m.id"
+            on = "array_contains(words, s) AND l.id < m.id"
+            query = f"SELECT count(*), sum(hash({ids})) FROM {left} {kind} JOIN {right} ON {on}"
+            yield f"{kind} JOIN", "Generate" * is_rewritten, query
+    for pattern, shown, where in (("[ ,]", "Generate", "id < 99"), ("(", "NestedLoop", "id * id = 7")):
+        words = f"(SELECT s AS word FROM mixed WHERE {where})"
+        yield (
+            "split",
+            shown,
+            f"SELECT count(*) FROM mixed JOIN {words} ON array_contains(split(text, '{pattern}'), word)",
+        )
 
 
 def not_in():
@@ -235,8 +299,8 @@ def duplicates():
             "count(1) FILTER",
             f"SELECT solid, {', '.join(counts)}, {other} FROM big GROUP BY 1 ORDER BY 1",
         )
-    for value, key in (("u", "g"), ("name", "v"), ("k", "u"), ("v", "1 + 1")):
-        yield "mode", "count(1)", digest(f"SELECT {key} AS n, mode({value}) AS m, avg(id) AS a FROM big GROUP BY 1")
+    keys = ", ".join(f"string({c})" for c in "ymwt")
+    yield "printed keys", "keys=[y, m, w, t]", digest(f"SELECT {keys}, count(*), max(id) FROM mixed GROUP BY ALL")
     yield "the mean of intervals", None, "SELECT count(DISTINCT u), avg(make_dt_interval(v)), try_sum(v) FROM big"
     yield "DISTINCT", "Semi", digest("SELECT DISTINCT a.v FROM mid a JOIN mid b ON a.k = b.k AND a.id <> b.id")
 
@@ -314,9 +378,12 @@ def main(directory):
         lookups,
         overlapping_conditions,
         sums,
+        kernels,
+        tallies,
         patterns,
         substring_joins,
         other_joins,
+        element_joins,
         not_in,
         running_aggregates,
         duplicates,

@@ -76,19 +76,22 @@ static inline bool put_word_item(struct sc_buf *b, const struct sc_vec *v, uint3
 /* A bit for the first zero byte of a word, and perhaps for later ones. */
 static inline uint64_t zero_bytes(uint64_t word) { return (word - UINT64_C(0x0101010101010101)) & ~word & UINT64_C(0x8080808080808080); }
 
-/* The same for a string that lies in its view and has no zero byte. */
-static inline bool put_short_item(struct sc_buf *b, const struct sc_vec *v, uint32_t row) {
-    const struct sc_strv *s = (const struct sc_strv *)sc_vec_values(v) + sc_vec_index(v, row);
-    if (s->n > SC_STRV_INLINE || b->failed || b->limit || b->cap - b->n < SC_STRV_INLINE + 3) return false;
+/* Does the string lie in its view, and has it no zero byte? */
+static inline bool is_plain_short(const struct sc_strv *s) {
     uint64_t head, tail = 0;
     memcpy(&head, (const char *)s + offsetof(struct sc_strv, prefix), 8);
     memcpy(&tail, s->rest + 4, 4);
-    const unsigned length = zero_bytes(head) ? (unsigned)__builtin_ctzll(zero_bytes(head)) / 8 : 8 + (unsigned)__builtin_ctzll(zero_bytes(tail)) / 8;
-    if (length != s->n) return false;
+    return s->n == (zero_bytes(head) ? (unsigned)__builtin_ctzll(zero_bytes(head)) / 8 : 8 + (unsigned)__builtin_ctzll(zero_bytes(tail)) / 8);
+}
+
+/* As put_word_item, for such a string. */
+static inline bool put_short_item(struct sc_buf *b, const struct sc_vec *v, uint32_t row) {
+    const struct sc_strv *s = (const struct sc_strv *)sc_vec_values(v) + sc_vec_index(v, row);
+    if (s->n > SC_STRV_INLINE || b->failed || b->limit || b->cap - b->n < SC_STRV_INLINE + 3 || !is_plain_short(s)) return false;
+    const uint32_t length = s->n;
     unsigned char *to = b->p + b->n;
     *to++ = ITEM;
-    memcpy(to, &head, 8);
-    memcpy(to + 8, &tail, 4);
+    memcpy(to, (const char *)s + offsetof(struct sc_strv, prefix), SC_STRV_INLINE);
     to[length] = 0;
     to[length + 1] = STR_END;
     b->n += length + 3;
@@ -161,6 +164,34 @@ void sc_pack(struct sc_buf *b, const struct sc_vec *v, uint32_t row, bool key) {
     }
 }
 
+static bool pack_short_strings(const struct sc_vec *v, const uint32_t *rows, uint32_t n, struct sc_strv *to) {
+    bool all = true;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_strv *s = (const struct sc_strv *)sc_vec_values(v) + sc_vec_index(v, rows[i]);
+        const bool fits = s->n + 2 <= SC_STRV_INLINE && is_plain_short(s);
+        all &= fits;
+        to[i] = fits ? *s : (struct sc_strv){0};
+        if (!fits) continue;
+        ((char *)&to[i])[offsetof(struct sc_strv, prefix) + s->n + 1] = STR_END;
+        to[i].n += 2;
+    }
+    return all;
+}
+
+bool sc_pack_short(const struct sc_vec *v, const uint32_t *rows, uint32_t n, struct sc_strv *to) {
+    if (v->phys == SC_P_STR) return pack_short_strings(v, rows, n, to);
+    const bool is_integer = v->phys == SC_P_I8 || v->phys == SC_P_I16 || v->phys == SC_P_I32 || v->phys == SC_P_I64;
+    const uint32_t bytes = is_integer ? sc_phys_size(sc_phys_of(v->type)) : UINT32_MAX;
+    memset(to, 0, n * sizeof *to);
+    for (uint32_t i = 0; i < n && bytes <= 8; i++) {
+        const uint64_t x = (uint64_t)sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, rows[i]));
+        const uint64_t word = __builtin_bswap64(x << (64 - 8 * bytes) ^ (uint64_t)1 << 63);
+        to[i].n = bytes;
+        memcpy((char *)&to[i] + offsetof(struct sc_strv, prefix), &word, sizeof word);
+    }
+    return bytes <= 8;
+}
+
 /* ---- back ---- */
 
 static inline unsigned __int128 get_be(const unsigned char **p, uint32_t bytes) {
@@ -173,6 +204,16 @@ static inline unsigned __int128 get_be(const unsigned char **p, uint32_t bytes) 
     unsigned __int128 x = 0;
     for (uint32_t i = 0; i < bytes; i++) x = x << 8 | *(*p)++;
     return x;
+}
+
+void sc_pack_wide(sc_i128 value, char *to) {
+    memcpy(to, (uint64_t[]){__builtin_bswap64((uint64_t)(value >> 64) ^ (uint64_t)1 << 63), __builtin_bswap64((uint64_t)value)}, 16);
+}
+
+sc_i128 sc_unpack_wide(const char *bytes) {
+    const unsigned char *p = (const unsigned char *)bytes;
+    const unsigned __int128 high = get_be(&p, 8) ^ (uint64_t)1 << 63;
+    return (sc_i128)(high << 64 | get_be(&p, 8));
 }
 
 static uint64_t bits_float(uint64_t u, uint64_t sign) { return u & sign ? u ^ sign : ~u; }

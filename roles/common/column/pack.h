@@ -12,6 +12,12 @@
 
 /* Appends a row that is not null. */
 void sc_pack(struct sc_buf *b, const struct sc_vec *v, uint32_t row, bool key);
+/* Packs integers and short strings, which are not null, into views that hold their bytes. Other values get a length of 0, and the
+ * result is false. */
+bool sc_pack_short(const struct sc_vec *v, const uint32_t *rows, uint32_t n, struct sc_strv *to);
+/* The 16 bytes of a decimal of more than 18 digits. */
+void sc_pack_wide(sc_i128 value, char *to);
+sc_i128 sc_unpack_wide(const char *bytes);
 /* Appends the value to a builder of its type. Strings refer to the bytes where they can: these must outlive what is built. */
 void sc_unpack(struct sc_build *b, struct sc_str bytes);
 

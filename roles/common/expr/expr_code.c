@@ -153,8 +153,6 @@ static bool args_fit(const struct sc_expr *e) {
                e->args[own.n_args + 1]->type->id == SC_T_LONG && args_fit(&own);
     }
     if (e->kind == SC_X_CALL && e->fn == SC_F_FIELD) return field_fits(e);
-    if (e->kind == SC_X_AGG && e->fn == SC_F_MODE && e->n_args == 2 && !e->window && e->args[1]->type->id == SC_T_LONG) /* of counted values */
-        return sc_type_eq(e->type, e->args[0]->type);
     switch (e->kind) {
     case SC_X_CALL:
     case SC_X_AGG: {

@@ -77,30 +77,28 @@ uint32_t sc_java_hash(const struct sc_vec *v, uint32_t row, struct sc_buf *scrat
 
 static uint32_t spread(uint32_t h) { return sc_hash_murmur(&h, 4, 0); } /* MurmurHash3 of four bytes */
 
-/* Puts a key where it belongs; steps grow by one. */
-static void put(uint32_t *slots, uint32_t mask, uint32_t hash, uint32_t key) {
+/* Puts a key where it belongs, and returns that place; steps grow by one. */
+static uint32_t put(uint32_t *slots, uint32_t mask, uint32_t hash, uint32_t key) {
     uint32_t at = spread(hash) & mask;
     for (uint32_t step = 1; slots[at] != FREE; step++) at = (at + step) & mask;
     slots[at] = key;
+    return at;
 }
 
 bool sc_spark_map_places(struct sc_arena *a, const uint32_t *hashes, uint32_t n, uint32_t *places) {
-    uint32_t size = FIRST_SIZE, *slots = SC_NEW_N(a, uint32_t, size);
-    if (!slots || n > UINT32_MAX / 4) return false;
-    memset(slots, 0xff, size * sizeof *slots);
+    uint32_t size = FIRST_SIZE, first[FIRST_SIZE], *slots = memset(first, 0xff, sizeof first);
+    if (n > UINT32_MAX / 4) return false;
     for (uint32_t i = 0; i < n; i++) {
-        put(slots, size - 1, hashes[i], i);
+        places[i] = put(slots, size - 1, hashes[i], i);
         if (i + 1 <= size / 10 * 7 + size % 10 * 7 / 10) continue; /* 0.7 of it */
         uint32_t *more = SC_NEW_N(a, uint32_t, 2 * (size_t)size);
         if (!more) return false;
         memset(more, 0xff, 2 * (size_t)size * sizeof *more);
         for (uint32_t k = 0; k < size; k++)
-            if (slots[k] != FREE) put(more, 2 * size - 1, hashes[slots[k]], slots[k]);
+            if (slots[k] != FREE) places[slots[k]] = put(more, 2 * size - 1, hashes[slots[k]], slots[k]);
         slots = more;
         size *= 2;
     }
-    for (uint32_t k = 0; k < size; k++)
-        if (slots[k] != FREE) places[slots[k]] = k;
     return true;
 }
 

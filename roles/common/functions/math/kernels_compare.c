@@ -221,11 +221,28 @@ static struct sc_error *k_extreme(struct sc_call *c) {
     }
     return NULL;
 }
+#define EXTREME(T)                                                                                  \
+    static struct sc_error *k_extreme_##T(struct sc_call *c) {                                      \
+        const T turn = c->e->fn == SC_F_GREATEST ? 0 : -1; /* the least is the greatest complement */ \
+        T *o = c->out;                                                                              \
+        for (uint32_t k = 0; k < c->n_args; k++)                                                    \
+            if (c->args[k].valid || c->args[k].phys == SC_P_NONE) return k_extreme(c);              \
+        for (uint32_t k = 0; k < c->n_args; k++) {                                                  \
+            const T *v = c->args[k].data;                                                           \
+            const uint32_t mask = c->args[k].form == SC_CONST ? 0 : UINT32_MAX;                     \
+            SC_EACH(c, i) o[i] = k ? SC_MAX(o[i] ^ turn, v[i & mask] ^ turn) ^ turn : v[i & mask];  \
+        }                                                                                           \
+        return NULL;                                                                                \
+    }
+EXTREME(int32_t)
+EXTREME(int64_t)
+#undef EXTREME
+
 static sc_kernel_fn choose_extreme(const struct sc_expr *e, uint8_t *flags) {
     (void)flags;
     for (uint32_t i = 0; i < e->n_args; i++)
         if (e->args[i]->phys != e->phys || e->args[i]->type->scale != e->type->scale || !comparable(e->type, e->args[i]->type)) return NULL;
-    return k_extreme;
+    return e->phys == SC_P_I32 ? k_extreme_int32_t : e->phys == SC_P_I64 ? k_extreme_int64_t : k_extreme;
 }
 
 #define CMP(fn) {SC_F_##fn, 0, {SC_M_ANY, SC_M_ANY}, SC_M(BOOLEAN), .choose = choose_compare, .choose_select = choose_select}

@@ -99,6 +99,28 @@ static struct sc_error *k_general(struct sc_call *c) {
     return NULL;
 }
 
+/* Most quotients need no more than 128 bits by 64. The first row that does, or fails, hands the batch to k_general. */
+static struct sc_error *k_divide(struct sc_call *c) {
+    const struct sc_type *t = c->e->type;
+    const int shift = t->scale + c->e->args[1]->type->scale - c->e->args[0]->type->scale;
+    if (shift < 0 || shift > SC_DECIMAL_MAX) return k_general(c);
+    const sc_u128 factor = (sc_u128)sc_pow10[shift], most = ~(sc_u128)0 / factor, bound = (sc_u128)sc_pow10[t->precision];
+    SC_EACH(c, i) {
+        const sc_i128 a = value_at(c, 0, i), b = value_at(c, 1, i);
+        const sc_u128 x = a < 0 ? -(sc_u128)a : (sc_u128)a, y = b < 0 ? -(sc_u128)b : (sc_u128)b;
+        if (x > most || !y) return k_general(c);
+        const sc_u128 n = x * factor, whole = (n | y) >> 64 ? n / y : (uint64_t)n / (uint64_t)y, rest = n - whole * y;
+        const sc_u128 q = whole + (rest >= y - rest);
+        if (q >= bound) return k_general(c);
+        const sc_i128 r = (a < 0) != (b < 0) ? -(sc_i128)q : (sc_i128)q;
+        if (c->e->phys == SC_P_I64)
+            ((int64_t *)c->out)[i] = (int64_t)r;
+        else
+            ((sc_i128 *)c->out)[i] = r;
+    }
+    return NULL;
+}
+
 static struct sc_error *k_idiv(struct sc_call *c) {
     int64_t *o = c->out;
     SC_EACH(c, i) {
@@ -148,7 +170,7 @@ static sc_kernel_fn choose(const struct sc_expr *e, uint8_t *flags) {
 #define DEC SC_M(DECIMAL)
 static const struct sc_kernel sc_kernels_decimal_table[] = {
     {SC_F_ADD, 0, {DEC, DEC}, DEC, .choose = choose}, {SC_F_SUB, 0, {DEC, DEC}, DEC, .choose = choose},
-    {SC_F_MUL, 0, {DEC, DEC}, DEC, .choose = choose}, {SC_F_DIV, 0, {DEC, DEC}, DEC, k_general},
+    {SC_F_MUL, 0, {DEC, DEC}, DEC, .choose = choose}, {SC_F_DIV, 0, {DEC, DEC}, DEC, k_divide},
     {SC_F_MOD, 0, {DEC, DEC}, DEC, k_general},        {SC_F_IDIV, 0, {DEC, DEC}, SC_M(LONG), k_idiv},
     {SC_F_NEG, 0, {DEC}, DEC, k_sign},                {SC_F_ABS, 0, {DEC}, DEC, k_sign},
 };

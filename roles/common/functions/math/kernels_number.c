@@ -167,6 +167,19 @@ static sc_kernel_fn choose_idiv(const struct sc_expr *e, uint8_t *flags) {
 }
 SC_BINARY(k_div_double, double, double, double, int32_t, div_double, division)
 
+/* By a positive constant, of numbers that have 32 bits: two multiplications (Lemire et al., "Faster remainder by direct computation", 2019). */
+#define MOD_CONSTANT(T)                                                                                                    \
+    static struct sc_error *k_remainder_##T(struct sc_call *c) {                                                           \
+        const T *x = c->v[0], y = *(const T *)c->v[1];                                                                     \
+        if (!c->mask[0] || c->mask[1] || c->exact || y <= 0 || (uint64_t)y >> 32) return k_mod_##T(c);                     \
+        const uint64_t inverse = UINT64_MAX / (uint64_t)y + 1;                                                             \
+        T *o = c->out;                                                                                                     \
+        SC_EACH(c, i) o[i] = (uint64_t)x[i] >> 32 ? x[i] % y : (T)((unsigned __int128)(inverse * (uint64_t)x[i]) * (uint64_t)y >> 64); \
+        return NULL;                                                                                                       \
+    }
+MOD_CONSTANT(int32_t)
+MOD_CONSTANT(int64_t)
+
 /* A null is a value that is not NaN. */
 #define IS_NAN(T)                                                                        \
     static struct sc_error *k_nan_##T(struct sc_call *c) {                               \
@@ -189,6 +202,8 @@ IS_NAN(double)
     {SC_F_ABS, SC_K_DENSE | SC_K_WRAPS, {SC_M(id)}, SC_M(id), k_abs_##T}
 
 static const struct sc_kernel sc_kernels_number_table[] = {
+    {SC_F_MOD, SC_K_DENSE, {SC_M(INT), SC_M(INT)}, SC_M(INT), k_remainder_int32_t}, /* the first row that fits counts */
+    {SC_F_MOD, SC_K_DENSE, {SC_M(LONG), SC_M(LONG)}, SC_M(LONG), k_remainder_int64_t},
     FOR(INT, int32_t),
     FOR(LONG, int64_t),
     FOR(DOUBLE, double),

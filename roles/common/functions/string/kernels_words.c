@@ -251,8 +251,42 @@ SC_TEXTS(k_quote, quote)
 
 /* ---- character by character ---- */
 
+#define DELETED 0xffu
+
+/* A table of what each ASCII character becomes, if the lists are literals and it stays ASCII. */
+static struct sc_error *prepare_translate(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
+    (void)env;
+    for (uint32_t k = 1; k < 3; k++)
+        if (e->args[k]->kind != SC_X_LITERAL || e->args[k]->value->null || !sc_utf8_is_valid(e->args[k]->value->s)) return NULL;
+    struct sc_str from = e->args[1]->value->s, to = e->args[2]->value->s;
+    uint8_t *table = SC_NEW_N(a, uint8_t, 128);
+    bool is_set[128] = {0};
+    SC_TRY_ALLOC(table);
+    for (unsigned x = 0; x < 128; x++) table[x] = (uint8_t)x;
+    while (from.n) {
+        const uint32_t x = sc_next_char(&from), y = to.n ? sc_next_char(&to) : UINT32_MAX;
+        if (x >= 128 || is_set[x]) continue;
+        if (y >= 128 && y != UINT32_MAX) return NULL;
+        is_set[x] = true;
+        table[x] = y == UINT32_MAX ? DELETED : (uint8_t)y;
+    }
+    *ret = table;
+    return NULL;
+}
+
 static struct sc_error *translate(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
+    if (c->state && sc_is_ascii(s)) {
+        const uint8_t *table = c->state;
+        unsigned char *to = sc_buf_reserve(b, s.n);
+        size_t n = 0;
+        for (size_t k = 0; to && k < s.n; k++) {
+            to[n] = table[(unsigned char)s.p[k]];
+            n += table[(unsigned char)s.p[k]] != DELETED;
+        }
+        b->n += n;
+        return NULL;
+    }
     SC_TRY(sc_utf8_repair_string(c->heap, &s));
     while (s.n) {
         const char *p = s.p;
@@ -505,7 +539,7 @@ static const struct sc_kernel sc_kernels_words_table[] = {
     F(RIGHT, .run = k_right), F(SUBSTRING_INDEX, .run = k_substring_index), F(SPLIT_PART, .run = k_split_part), F(FIND_IN_SET, .run = k_find_in_set),
     F(LOCATE, .run = k_locate, .flags = SC_K_NULLS), F(OVERLAY, .run = k_overlay), F(REPEAT, .run = k_repeat), F(SPACE, .run = k_repeat),
     F(CONCAT_WS, .run = k_concat_ws, .flags = SC_K_NULLS), F(ELT, .run = k_elt, .flags = SC_K_NULLS), F(QUOTE, .run = k_quote),
-    F(TRANSLATE, .run = k_translate), F(INITCAP, .run = k_initcap), F(MASK, .run = k_mask, .flags = SC_K_NULLS, .prepare = prepare_mask),
+    F(TRANSLATE, .run = k_translate, .prepare = prepare_translate), F(INITCAP, .run = k_initcap), F(MASK, .run = k_mask, .flags = SC_K_NULLS, .prepare = prepare_mask),
     F(SOUNDEX, .run = k_soundex), F(LUHN_CHECK, .run = k_luhn), F(LEVENSHTEIN, .run = k_levenshtein), F(JARO_WINKLER, .run = k_jaro_winkler),
     F(IS_VALID_UTF8, .run = k_is_valid_utf8), F(MAKE_VALID_UTF8, .run = k_make_valid_utf8), F(VALIDATE_UTF8, .run = k_validate_utf8),
     F(TRY_VALIDATE_UTF8, .run = k_validate_utf8),

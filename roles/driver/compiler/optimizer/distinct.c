@@ -2,17 +2,14 @@
  *
  *   one set of distinct arguments   GROUP BY g, x below, with the other aggregates half done; GROUP BY g above
  *   one value under conditions      likewise, and the aggregate below counts for each condition the rows that satisfy it
- *   mode of many rows               likewise, and that counts the rows of each value
  *   several sets, or aggregates     each row once for each set and once for the others; then the same, in one pass
  *   that cannot be done in halves */
 #include <float.h>
 
-#include "stats.h"
+#include "optimizer.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/functions/aggregate/aggregate.h"
 #include "roles/driver/compiler/excluded.h"
-
-#define MODE_ROWS_MIN 65536.0
 
 struct list {
     struct sc_exprs exprs;
@@ -82,10 +79,7 @@ static struct sc_error *over(struct sc_opt *o, const struct sc_expr *e, const st
     for (uint32_t i = 0, own = sc_expr_own_args(e); i < e->n_args; i++) {
         args[i] = e->args[i];
         if (args[i]->kind == SC_X_LITERAL) continue;
-        if (i < own) args[i] = values[i];
-        else if (e->fn == SC_F_MODE && position[0]->kind == SC_X_LITERAL) args[i] = sc_expr_call(o->a, SC_F_MIN, position[1]->type, &position[1], 1);
-        else args[i] = sc_opt_first_by_position(o->a, position[i - own], position);
-        SC_TRY_ALLOC(args[i]);
+        SC_TRY_ALLOC(args[i] = i < own ? values[i] : sc_opt_first_by_position(o->a, position[i - own], position));
         if (i >= own) SC_TRY(add_new(o, below, args[i], &args[i]));
     }
     *x = *e;
@@ -179,16 +173,6 @@ static struct sc_error *filter_values(struct sc_opt *o, struct list *below, stru
     return NULL;
 }
 
-/* Gives mode the number of rows of each value as its second argument. */
-static struct sc_error *weigh_values(struct sc_opt *o, struct list *below, struct sc_expr *call) {
-    const struct sc_expr **args = SC_NEW_N(o->a, const struct sc_expr *, call->n_args + 1), *count = sc_expr_call(o->a, SC_F_COUNT, sc_type_of(SC_T_LONG), NULL, 0);
-    if (!args || !count) return sc_error_no_memory();
-    memcpy(args + 1, call->args, call->n_args++ * sizeof *args);
-    args[0] = args[1];
-    call->args = args;
-    return add_new(o, below, count, &args[1]);
-}
-
 /* aggs: normalised, or from share_values; those that are distinct have the same arguments. */
 static struct sc_error *one_set(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr *const *aggs, const struct sc_expr *set,
                                 const struct sc_logical **ret) {
@@ -205,10 +189,9 @@ static struct sc_error *one_set(struct sc_opt *o, const struct sc_logical *n, co
     for (uint32_t i = 0; i < sc_expr_own_args(set); i++) SC_TRY(add_new(o, &h.below, set->args[i], &values[i]));
     for (uint32_t i = groups; i < n->n_out; i++) {
         const struct sc_expr *e = aggs[i];
-        if (e->distinct || e->fn == SC_F_MODE) {
+        if (e->distinct) {
             struct sc_expr *x;
             SC_TRY(over(o, e, values, e->args + sc_expr_own_args(e), &h.below, &x));
-            if (e->fn == SC_F_MODE && !e->distinct) SC_TRY(weigh_values(o, &h.below, x));
             if (x->filter) SC_TRY(filter_values(o, &h.below, x));
             SC_TRY(add_new(o, &h.above, x, &e));
         } else {
@@ -388,24 +371,6 @@ static struct sc_error *several_sets(struct sc_opt *o, const struct sc_logical *
     return NULL;
 }
 
-/* A call of mode, if all that n has are of one value, and grouping by that is likely to pay; else NULL. */
-static struct sc_error *countable_mode(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr **ret) {
-    const struct sc_expr *mode = NULL;
-    double rows;
-    *ret = NULL;
-    for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++) {
-        const struct sc_expr *e = n->exprs.exprs[i];
-        if (has_halves(e) && e->fn != SC_F_ANY_VALUE) continue;
-        if (e->fn != SC_F_MODE || e->filter || e->window || sc_expr_own_args(e) != 1 || (mode && !same_set(e, mode))) return NULL;
-        if (!sc_opt_is_plain_key(e->type) || !sc_expr_is_deterministic(e) || e->args[0]->kind == SC_X_LITERAL) return NULL;
-        mode = e;
-    }
-    if (!mode || sc_excludes(o->env->conf, SC_OPTIMIZE_MODE_COUNTS)) return NULL;
-    SC_TRY(sc_stats_rows(o, n->children[0], &rows));
-    *ret = rows >= MODE_ROWS_MIN ? mode : NULL;
-    return NULL;
-}
-
 static struct sc_error *rewrite(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
     (void)ctx;
     *ret = n;
@@ -422,9 +387,7 @@ static struct sc_error *rewrite(struct sc_opt *o, const struct sc_logical *n, vo
         for (size_t k = 0; k < sets.n; k++) known |= same_set(sets.v[k], aggs[i]);
         if (!known) SC_TRY_ALLOC(sc_vec_push(o->a, &sets, aggs[i]));
     }
-    const struct sc_expr *mode = NULL;
-    if (!any) SC_TRY(countable_mode(o, n, &mode));
-    if (!any) return mode ? one_set(o, n, aggs, mode, ret) : NULL;
+    if (!any) return NULL;
     const struct sc_expr *one = sets.n == 1 && halves ? sets.v[0] : NULL;
     if (sets.n > 1 && halves) SC_TRY(share_values(o, n, aggs, &one));
     if (one) return one_set(o, n, aggs, one, ret);

@@ -75,11 +75,12 @@ static bool add_equality(const struct sc_join *j, const struct sc_expr *e, struc
     return true;
 }
 
-static void add_conjuncts(const struct sc_join *j, const struct sc_expr *e, struct disjunct *d) {
+/* Returns whether it has taken all. */
+static bool add_conjuncts(const struct sc_join *j, const struct sc_expr *e, struct disjunct *d) {
+    bool are_taken = true;
     for (uint32_t i = 0; is_call(e, SC_F_AND) && i < e->n_args; i++)
-        add_conjuncts(j, e->args[i], d);
-    if (!is_call(e, SC_F_AND) && !add_equality(j, e, d))
-        add_guard(j, e, d);
+        are_taken &= add_conjuncts(j, e->args[i], d);
+    return is_call(e, SC_F_AND) ? are_taken : add_equality(j, e, d) || add_guard(j, e, d);
 }
 
 struct search {
@@ -97,6 +98,7 @@ static struct sc_error *split_conjunct(const struct search *s, const struct sc_e
     *ret = false;
     for (uint32_t i = 0; is_call(e, SC_F_AND) && i < e->n_args && !*ret; i++)
         SC_TRY(split_conjunct(s, e->args[i], around, ret));
+    SC_TRY(sc_disjuncts_of_choice(s->a, s->join, &e));
     if (!is_call(e, SC_F_OR))
         return NULL;
     const size_t first = s->found->all.n;
@@ -120,11 +122,11 @@ static struct sc_error *split(const struct search *s, const struct sc_expr *e, c
             SC_TRY(split(s, e->args[i], around, ret));
         if (is_call(e, SC_F_OR))
             return NULL;
-        add_conjuncts(s->join, e, &d);
+        const bool is_exact = add_conjuncts(s->join, e, &d);
         SC_TRY(split_conjunct(s, e, &d, ret));
         if (*ret)
             return NULL;
-        *ret = d.n_keys > 0;
+        *ret = d.n_keys > 0 || is_exact;
     }
     if (*ret)
         SC_TRY_ALLOC(sc_vec_push(s->a, &s->found->all, d));

@@ -14,6 +14,9 @@
 
 /* Sets j->disjuncts, or leaves it NULL when the condition requires no such disjunction. */
 struct sc_error *sc_disjuncts_find(struct sc_exec *x, struct sc_join *j, const struct sc_expr *condition);
+/* choices.c: replaces CASE WHEN p THEN a = b ELSE c = d END, a = coalesce(b, a) and their like by an OR that they
+ * imply. */
+struct sc_error *sc_disjuncts_of_choice(struct sc_arena *a, const struct sc_join *j, const struct sc_expr **e);
 size_t sc_disjuncts_row_bytes(const struct sc_disjuncts *d); /* that the directory takes, at most */
 
 /* Makes d->chains of these build rows, which are pinned and in no chain. Leaves it NULL where j->bounds tell the rows

@@ -1,6 +1,7 @@
 #include "range.h"
 
 #include "roles/common/column/collation.h"
+#include "roles/common/value/decimal.h"
 #include "roles/executor/operators/sort/sort.h"
 
 #define FAN 8u     /* children of a node of the tree: a cache line */
@@ -38,7 +39,7 @@ struct sc_range {
 static bool is_call(const struct sc_expr *e, enum sc_fn fn) { return e->kind == SC_X_CALL && e->fn == fn; }
 
 static bool have_words(const struct sc_type *a, const struct sc_type *b) {
-    if (a->id != b->id || a->scale != b->scale) return false;
+    if (a->id != b->id || (a->scale != b->scale && a->id != SC_T_DECIMAL)) return false;
     switch (sc_phys_of(a)) {
     case SC_P_I8:
     case SC_P_I16:
@@ -101,7 +102,7 @@ bool sc_range_is_band(const struct sc_range_bounds *b) { return b && b->n == 2 &
 /* ---- Words ---- */
 
 /* Never falls when the value rises. But for strings, and for the least and the greatest word, it rises too. */
-static uint64_t word_of(const struct sc_vec *v, uint32_t row) {
+static uint64_t word_of(const struct sc_vec *v, uint32_t row, unsigned more_scale) {
     const void *data = sc_vec_values(v);
     uint32_t i = sc_vec_index(v, row);
     if (v->phys == SC_P_F32) return sc_sort_float_word(((const float *)data)[i]);
@@ -113,6 +114,8 @@ static uint64_t word_of(const struct sc_vec *v, uint32_t row) {
         return __builtin_bswap64(first);
     }
     sc_i128 x = sc_int_at(data, v->phys, i);
+    if (more_scale && __builtin_mul_overflow(x, sc_pow10[more_scale], &(sc_i128){0})) return x < 0 ? 0 : UINT64_MAX;
+    x *= sc_pow10[more_scale];
     return x < INT64_MIN ? 0 : x > INT64_MAX ? UINT64_MAX : (uint64_t)x ^ (uint64_t)1 << 63;
 }
 
@@ -125,6 +128,7 @@ static void put_words(const struct sc_range_bounds *bounds, enum side side, stru
     sc_error_free(e);
     for (uint32_t k = 0; k < 2; k++) {
         const struct bound *b = &bounds->v[k];
+        const unsigned more_scale = k < known ? (unsigned)SC_MAX(b->value[!side]->type->scale - b->value[side]->type->scale, 0) : 0;
         for (uint32_t i = 0; i < sc_batch_count(in); i++) {
             uint32_t row = sc_batch_row(in, i);
             uint64_t *word = &to[row].word[k];
@@ -132,7 +136,7 @@ static void put_words(const struct sc_range_bounds *bounds, enum side side, stru
                 *word = k >= known || b->null_matches[side] ? any : ~any;
                 continue;
             }
-            *word = word_of(&values[k], row) ^ (b->turned ? UINT64_MAX : 0);
+            *word = word_of(&values[k], row, more_scale) ^ (b->turned ? UINT64_MAX : 0);
             *word -= side == PROBE && b->strict && values[k].phys != SC_P_STR && *word && *word != UINT64_MAX;
         }
     }
