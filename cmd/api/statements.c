@@ -118,6 +118,7 @@ static struct sc_error *print_cell(struct sc_buf *line, const struct sc_result *
 
 static struct sc_error *print_batch(struct sc_buf *line, const struct sc_result *r, const struct sc_batch *b, const struct look *look) {
     uint32_t first = sc_result_style(r) == SC_RESULT_NAMES, last = first ? 2 : b->n_cols;
+    if (!first && sc_result_style(r) != SC_RESULT_PADDED) return sc_batch_print(line, b, look->zone, look->as);
     for (uint32_t i = 0; i < sc_batch_count(b); i++) {
         for (uint32_t c = first; c < last && c < b->n_cols; c++) {
             if (c > first) sc_put_u8(line, '\t');

@@ -24,6 +24,8 @@ bool sc_read_bytes(struct sc_str s, enum sc_print_as as, char *to, size_t *ret_n
 /* Appends the value of `row`. Rows have NULL for nulls, {"a":1} for structs, {k:v} for maps (entries
  * sorted by their text), [1,2] for arrays, nested strings quoted. Otherwise as CAST does. Doubles are spelled as Java does (1.0E10, NaN, Infinity). */
 struct sc_error *sc_value_print(struct sc_buf *out, const struct sc_vec *v, uint32_t row, const struct sc_zone *zone, enum sc_print_as as);
+/* The selected rows likewise, a line each, with tabs between the values. */
+struct sc_error *sc_batch_print(struct sc_buf *out, const struct sc_batch *b, const struct sc_zone *zone, enum sc_print_as as);
 /* As a non-ANSI CAST does, but with bytes in a style of their own and this text for nested nulls. */
 struct sc_error *sc_value_print_csv(struct sc_buf *out, const struct sc_vec *v, uint32_t row, const struct sc_zone *zone, enum sc_print_as bytes, struct sc_str null);
 /* As DataFrame.show() does: like an ANSI CAST, but with NULL at every level and bytes in a style of their own. */

@@ -31,12 +31,19 @@ static size_t put_u64(char *out, uint64_t v, unsigned width) {
         digits = (digits | UINT64_C(0x3030303030303030)) >> 8 * zeros;
         n = 8 - zeros;
         if (n < 4) {
-            for (unsigned i = 0; i < n; i++, digits >>= 8) out[i] = (char)digits;
+            out[0] = (char)digits;
+            out[n / 2] = (char)(digits >> 8 * (n / 2));
+            out[n - 1] = (char)(digits >> 8 * (n - 1));
             return n;
         }
         memcpy(out, &(uint32_t){(uint32_t)digits}, 4);
         memcpy(out + n - 4, &(uint32_t){(uint32_t)(digits >> 8 * (n - 4))}, 4);
         return n;
+    }
+    if (v >= 100000000) {
+        const size_t high = put_u64(out, v / 100000000, width > 8 ? width - 8 : 1);
+        memcpy(out + high, &(uint64_t){eight_digits(v % 100000000) | UINT64_C(0x3030303030303030)}, 8);
+        return high + 8;
     }
     do d[n++] = (char)('0' + v % 10);
     while (v /= 10);
@@ -94,18 +101,24 @@ size_t sc_text_decimal_scientific(char *out, sc_i128 unscaled, unsigned scale) {
 
 /* ---- floating point ---- */
 
-/* Numbers written with few decimal places, such as prices: the first whole number m for which m / 10^k is v. Both are exact and
- * the division rounds correctly, and of so few digits no two texts read back as the same number. */
+/* Numbers written with few digits, such as prices: a whole number m for which m / 10^k is v. Both are exact and the division rounds
+ * correctly, and of so few digits no two texts read back as the same number. So one try with the most places finds it, with zeros behind. */
 static bool find_short(double v, bool is_float, struct sc_float_digits *r) {
-    double most = is_float ? 1e6 : 1e15, p = 1;
-    for (int k = 0; k <= 15 && v * p < most; k++, p *= 10) {
-        double m = rint(v * p), back = m / p;
-        if ((is_float ? (double)(float)back : back) != v || m < 1) continue;
-        r->n = (int)put_u64(r->d, (uint64_t)m, 1);
-        r->exp = r->n - 1 - k;
-        return true;
-    }
-    return false;
+    static const double powers[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+    const double most = is_float ? 1e6 : 1e15;
+    uint64_t bits;
+    if (v >= most) return false;
+    memcpy(&bits, &v, sizeof bits);
+    const int whole = ((int)(bits >> 52) - 1022) * 1233 >> 12; /* the digits before the point, or one less */
+    int k = SC_MIN((is_float ? 6 : 15) - whole, 15);
+    k -= v * powers[k] >= most;
+    const int64_t m = (int64_t)(v * powers[k] + 0.5);
+    const double back = (double)m / powers[k];
+    if ((is_float ? (double)(float)back : back) != v || m < 1) return false;
+    r->n = (int)put_u64(r->d, (uint64_t)m, 1);
+    r->exp = r->n - 1 - k;
+    while (r->d[r->n - 1] == '0') r->n--;
+    return true;
 }
 
 static size_t put_float(char *out, double v, bool is_float) {
@@ -137,8 +150,10 @@ static size_t put_float(char *out, double v, bool is_float) {
 }
 
 size_t sc_text_f64(char *out, double v) {
-    if (v > -1e7 && v < 1e7 && v == (double)(int64_t)v && (v != 0 || !signbit(v))) /* common and fast: whole numbers */
-        return sc_text_i64(out, (int64_t)v) + put_text(out + sc_text_i64(out, (int64_t)v), ".0");
+    if (v > -1e7 && v < 1e7 && v == (double)(int64_t)v && (v != 0 || !signbit(v))) { /* common and fast: whole numbers */
+        const size_t n = sc_text_i64(out, (int64_t)v);
+        return n + put_text(out + n, ".0");
+    }
     return put_float(out, v, false);
 }
 size_t sc_text_f32(char *out, float v) { return put_float(out, (double)v, true); }
