@@ -189,7 +189,8 @@ def tallies():
         counts = f"SELECT n, x, count(*) c, max(count(*)) OVER (PARTITION BY n) most FROM {rows} WHERE x IS NOT NULL"
         lists = "sort_array(collect_list(x)) every, collect_list(x) FILTER (WHERE c = most) modes"
         calls = "mode(x) any, mode() WITHIN GROUP (ORDER BY x) least, sort_array(collect_set(x)) found"
-        both = f"(SELECT n, {lists} FROM ({counts} GROUP BY n, x) GROUP BY n) JOIN (SELECT n, {calls} FROM {rows} GROUP BY n)"
+        expected = f"SELECT n, {lists} FROM ({counts} GROUP BY n, x) GROUP BY n"
+        both = f"({expected}) JOIN (SELECT n, {calls} FROM {rows} GROUP BY n)"
         same = "array_contains(modes, `any`) AND least = array_min(modes) AND found = every"
         yield value, None, f"SELECT assert_true(every({same})) FROM {both} USING (n)"
 
