@@ -1,6 +1,5 @@
 #include "statements.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -11,11 +10,11 @@
 #include "roles/common/conf/ignored.h"
 #include "roles/common/conf/security/protections.h"
 #include "roles/common/conf/spark3.h"
-#include "roles/common/serde/print.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/formats/format.h"
 #include "hadoop.h"
 #include "metastore.h"
+#include "rows.h"
 #include "roles/common/conf/storage.h"
 #include "roles/driver/cluster/local_cluster.h"
 #include "roles/driver/dispatch/dispatch.h"
@@ -101,66 +100,11 @@ struct sc_error *sc_client_progress(struct sc_client *c) {
 
 /* ---- rows ---- */
 
-struct look { /* of values */
-    const struct sc_zone *zone;
-    enum sc_print_as as;
-};
-
-static struct sc_error *print_cell(struct sc_buf *line, const struct sc_result *r, const struct sc_batch *b, uint32_t col, uint32_t row,
-                                   const struct look *look) {
-    size_t from = line->n;
-    bool is_blank = sc_result_style(r) == SC_RESULT_PADDED && sc_vec_is_null(&b->cols[col], row); /* no comment */
-    if (!is_blank) SC_TRY(sc_value_print(line, &b->cols[col], row, look->zone, look->as));
-    if (sc_result_style(r) == SC_RESULT_PADDED)
-        while (line->n - from < 20 && !line->failed) sc_put_u8(line, ' ');
-    return NULL;
-}
-
-static struct sc_error *print_batch(struct sc_buf *line, const struct sc_result *r, const struct sc_batch *b, const struct look *look) {
-    uint32_t first = sc_result_style(r) == SC_RESULT_NAMES, last = first ? 2 : b->n_cols;
-    if (!first && sc_result_style(r) != SC_RESULT_PADDED) return sc_batch_print(line, b, look->zone, look->as);
-    for (uint32_t i = 0; i < sc_batch_count(b); i++) {
-        for (uint32_t c = first; c < last && c < b->n_cols; c++) {
-            if (c > first) sc_put_u8(line, '\t');
-            SC_TRY(print_cell(line, r, b, c, sc_batch_row(b, i), look));
-        }
-        sc_put_u8(line, '\n');
-    }
-    return line->failed ? sc_error_no_memory() : NULL;
-}
-
-static struct sc_error *flush(struct sc_buf *text, FILE *to, bool last) {
-    bool ok = (!text->n || fwrite(text->p, 1, text->n, to) == text->n) && (!last || !fflush(to));
-    text->n = 0;
-    if (ok) return NULL;
-    if (errno == EPIPE) sc_interrupt_pipe(); /* `| head`: the reader has what it wanted */
-    return SC_ERR(IO, {"action", "write to"}, {"path", "standard output"}, {"reason", strerror(errno)});
-}
-
-static struct sc_error *print_lines(struct sc_client *c, struct sc_result *r, const struct sc_zone *zone, FILE *to) {
-    struct sc_buf text = {0};
-    struct sc_error *e = NULL;
-    const struct sc_batch *b = NULL;
-    const struct sc_schema *schema = sc_result_schema(r);
-    const struct look look = {zone, sc_print_style(sc_conf_get(sc_session_conf(c->session), SC_PRINT_STYLE))};
-    if (schema->n && sc_conf_bool(sc_session_conf(c->session), SC_K_CLI_PRINT_HEADER)) {
-        for (uint32_t i = 0; i < schema->n; i++) sc_put_fmt(&text, "%s" SC_STR_FMT, i ? "\t" : "", SC_STR_ARG(schema->fields[i].name));
-        sc_put_u8(&text, '\n');
-    }
-    while (!e && !(e = sc_result_next(r, &b)) && b) {
-        e = print_batch(&text, r, b, &look);
-        if (!e && text.n > (size_t)1 << 16) e = flush(&text, to, false);
-    }
-    if (!e) e = flush(&text, to, true);
-    sc_buf_free(&text);
-    return e;
-}
-
 static struct sc_error *print_rows(struct sc_client *c, struct sc_result *r, const struct sc_print *to) {
     struct sc_arena arena = {0};
     const struct sc_zone *zone = NULL;
     struct sc_error *e = sc_zone_load(&arena, sc_str_c(sc_conf_str(sc_session_conf(c->session), SC_K_TIME_ZONE)), &zone);
-    if (!e) e = to->table ? sc_table_print(r, zone, to->table, to->rows) : print_lines(c, r, zone, to->rows);
+    if (!e) e = to->table ? sc_table_print(r, zone, to->table, to->rows) : sc_rows_print(r, sc_session_conf(c->session), zone, to->rows);
     sc_arena_free(&arena);
     return e;
 }

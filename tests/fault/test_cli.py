@@ -76,6 +76,16 @@ def a_reader_that_has_enough_ends_it_quietly():
     nothing_left()
 
 
+def a_long_result_is_printed_in_order():
+    wide = range(60_000, 66_000)  # batches that are too large for another thread
+    text = f"CASE WHEN id >= {wide.start} AND id < {wide.stop} THEN repeat('x', 5000) WHEN id % 3 > 0 THEN 'y' END"
+    query = f"SELECT id, array(id, -id) pair, {text} text FROM range(150000)"
+    header = ("--conf", "spark.sql.cli.print.header=true")
+    lines = [f"{i}\t[{i},{-i}]\t{'x' * 5000 if i in wide else 'y' if i % 3 else 'NULL'}" for i in range(150_000)]
+    assert sql(query, "-S", *header).stdout.splitlines() == ["id\tpair\ttext", *lines]
+    expect("no rows", sql(f"{query} WHERE id < 0", "-S", *header).stdout, "id\tpair\ttext\n")
+
+
 def output_that_goes_nowhere_is_an_error():
     for to, why in (("/dev/full", "No space left"), ("&-", "Bad file descriptor")):
         for args in ("sql -S -e 'SELECT 1'", "version", "--help"):
