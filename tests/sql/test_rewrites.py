@@ -306,6 +306,15 @@ def duplicates():
     yield "DISTINCT", "Semi", digest("SELECT DISTINCT a.v FROM mid a JOIN mid b ON a.k = b.k AND a.id <> b.id")
 
 
+def large_inputs():
+    """Sizes at which the plain way is quadratic, or a top-N has to drop rows many times."""
+    few, many = "(SELECT id, id % 4 AS k FROM range(200000)) a", "(SELECT id % 3 AS k FROM range(1000000)) b"
+    for kind, rest in (("Semi", "count(*) = 150000 AND max(k) = 2"), ("Anti", "count(*) = 50000 AND min(k) = 3")):
+        yield "few keys", f"Right{kind}", f"SELECT assert_true({rest}) FROM {few} {kind} JOIN {many} USING (k)"
+    page = "SELECT id * 7919 % 400000 AS n FROM range(400000) ORDER BY n LIMIT 3 OFFSET 70000"
+    yield "a late page", "TakeOrdered", f"SELECT assert_true(min(n) = 70000 AND sum(n) = 210003) FROM ({page})"
+
+
 def shared_scans():
     filters = ["WHERE k = 1", "WHERE k = 2 AND v > 9", "WHERE k > 38", "WHERE k = 99", "WHERE name LIKE '%7'"]
     for last in ("", "WHERE u < 9"):
@@ -388,6 +397,7 @@ def main(directory):
         not_in,
         running_aggregates,
         duplicates,
+        large_inputs,
         shared_scans,
         windows,
     ):

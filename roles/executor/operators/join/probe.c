@@ -40,6 +40,7 @@ struct sc_join_probe {
     uint32_t *rows, *at, *idx, n;
     unsigned char **ptrs;
     uint64_t *found;       /* probe rows that have met a match */
+    uint64_t *overtaken;   /* probe rows whose further matches another one marks; NULL: each has to see all its own */
     bool own_found, last;  /* passes of a partition keep `found` from one to the next */
     bool started, over;    /* rounds */
     bool tail_due;         /* something comes after the last one */
@@ -68,6 +69,11 @@ struct sc_error *sc_join_frame_load(const struct sc_join *j, struct sc_frame *fr
     return NULL;
 }
 
+/* Probe rows with equal keys then have the same effect, so that a chain is gone through once and not for each of them. */
+static bool only_marks_keys(const struct sc_join *op) {
+    return (op->type == SC_JOIN_RIGHT_SEMI || op->type == SC_JOIN_RIGHT_ANTI) && op->n_keys && !op->condition;
+}
+
 struct sc_error *sc_join_probe_new(struct sc_join *op, struct sc_join_probe **ret) {
     struct sc_join_probe *p = calloc(1, sizeof *p);
     SC_TRY_ALLOC(p);
@@ -87,6 +93,7 @@ struct sc_error *sc_join_probe_new(struct sc_join *op, struct sc_join_probe **re
     SC_TRY_ALLOC(p->open_heads = SC_NEW_N(&p->mem, unsigned char *, cap));
     SC_TRY_ALLOC(p->ptrs = SC_NEW_N(&p->mem, unsigned char *, cap));
     SC_TRY_ALLOC(p->found = SC_NEW_N(&p->mem, uint64_t, SC_BITS_WORDS(cap)));
+    if (only_marks_keys(op)) SC_TRY_ALLOC(p->overtaken = SC_NEW_N(&p->mem, uint64_t, SC_BITS_WORDS(cap)));
     uint32_t **lists[] = {&p->ident, &p->open_rows, &p->rows, &p->at, &p->idx, &p->out_sel};
     for (uint32_t i = 0; i < SC_COUNTOF(lists); i++) SC_TRY_ALLOC(*lists[i] = SC_NEW_N(&p->mem, uint32_t, cap));
     for (uint32_t i = 0; i < cap; i++) p->ident[i] = i;
@@ -165,6 +172,7 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
     p->burst = 1;
     p->tail_due = p->last && (sc_join_keeps_left(op->type) || one_is_enough(op->type));
     if (p->own_found) memset(p->found, 0, SC_BITS_WORDS(in->rows) * sizeof *p->found);
+    if (p->overtaken) memset(p->overtaken, 0, SC_BITS_WORDS(in->rows) * sizeof *p->overtaken);
     if (op->loop) {
         loop_unpin(p);
         p->thread = p->page = p->page_row = p->outer = 0;
@@ -201,13 +209,13 @@ static inline unsigned char *follow(struct sc_join_probe *p, bool searches, uint
 }
 
 /* A few rows of every chain, and twice as many in the next round: most chains end with the first. */
-static void next_few_pairs(struct sc_join_probe *p) {
+static void next_few_pairs(struct sc_join_probe *p, const uint64_t *done) {
     bool searches = sc_join_dir_is_of_condition(p->dir);
     uint32_t n = 0, open = 0;
     for (uint32_t i = 0; i < p->n_open; i++) {
         uint32_t row = p->open_rows[i];
         unsigned char *b = p->open_heads[i];
-        if (sc_bit(p->found, row)) continue;
+        if (sc_bit(done, row)) continue;
         for (uint32_t k = 0; b && k < p->burst && n < p->cap; k++, n++) {
             p->rows[n] = row;
             p->ptrs[n] = b;
@@ -363,9 +371,26 @@ static struct sc_error *apply_condition(struct sc_join_probe *p, bool dense) {
     return NULL;
 }
 
+/* A probe row's last pair decides: whoever is first at a build row goes on, unless another is further already. */
+static void mark_or_give_way(struct sc_join_probe *p) {
+    for (uint32_t i = 0; i < p->n; i++) {
+        unsigned char *met = p->ptrs[i] + SC_JOIN_MET;
+        if (__atomic_load_n(met, __ATOMIC_RELAXED)) {
+            sc_bit_set(p->overtaken, p->rows[i]);
+        } else {
+            __atomic_store_n(met, 1, __ATOMIC_RELAXED);
+            sc_bit_clear(p->overtaken, p->rows[i]);
+        }
+    }
+}
+
 /* Notes the matches on both sides. */
 static struct sc_error *mark(struct sc_join_probe *p) {
     const struct sc_join *op = p->op;
+    if (p->overtaken) {
+        mark_or_give_way(p);
+        return NULL;
+    }
     if (op->met)
         for (uint32_t i = 0; i < p->n; i++) {
             unsigned char *met = p->ptrs[i] + SC_JOIN_MET;
@@ -462,8 +487,8 @@ static struct sc_error *next_round(struct sc_join_probe *p, struct sc_batch **ou
         SC_TRY(sc_merge_next(p->merge, p->rows, p->ptrs, &p->n, &p->over));
     else if (op->loop)
         SC_TRY(next_loop_pairs(p));
-    else if (one_is_enough(op->type))
-        next_few_pairs(p);
+    else if (one_is_enough(op->type) || p->overtaken)
+        next_few_pairs(p, p->overtaken ? p->overtaken : p->found);
     else
         next_pairs(p);
     match(p);

@@ -3,10 +3,9 @@
 #include "roles/executor/operators/aggregate/codes.h"
 #include "roles/executor/operators/aggregate/groups.h"
 
-#define MOST_MAX 128u                     /* words of a partition are kept in order by moving them */
-#define CACHED_BYTES ((size_t)4 << 20)    /* a larger table has to refuse half of the rows */
-#define LEARNING_BYTES ((size_t)32 << 20) /* unless, up to this size, many rows find their partition in it */
-#define TRIAL_ROWS 65536u                 /* over which that is measured */
+#define MOST_MAX 128u                  /* words of a partition are kept in order by moving them */
+#define CACHED_BYTES ((size_t)4 << 20) /* a larger table has to refuse half of the rows, or promise to */
+#define TRIAL_ROWS 65536u              /* over which that is measured */
 #define RUNS_RETRY_BATCHES 32u
 
 struct best { /* the tail of a partition's row */
@@ -116,12 +115,14 @@ static bool has_nested_columns(const struct sc_layout *layout) {
 
 static bool still_pays(struct sc_leaders *l) {
     const struct sc_exec *x = l->op->node.exec;
-    size_t bytes = sc_rows_bytes(&l->table.rows);
-    if (bytes > sc_mem_share(x->pool) / x->width / 8)
+    const size_t bytes = sc_rows_bytes(&l->table.rows), most_bytes = sc_mem_share(x->pool) / x->width / 8;
+    if (bytes > most_bytes)
         return false;
     if (l->seen < TRIAL_ROWS)
         return true;
-    const bool learns = bytes <= LEARNING_BYTES && l->table.n - l->known <= l->seen / 8 * 7;
+    /* The share of rows that found their partition tells what share of the partitions the table has: will all fit? */
+    const double found = 1 - (double)(l->table.n - l->known) / (double)l->seen;
+    const bool learns = (double)bytes <= found * (double)most_bytes;
     bool pays = has_nested_columns(l->op->layout) || bytes <= CACHED_BYTES || l->passed <= l->seen / 2 || learns;
     l->known = l->table.n;
     l->seen = l->passed = 0;

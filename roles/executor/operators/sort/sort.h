@@ -134,7 +134,7 @@ struct sc_sort {
     uint32_t longest; /* part with the most rows: its entries at i * n / morsels divide the whole order */
 };
 #define SC_SORT_NOWHERE UINT32_MAX
-#define SC_SORT_TOPN_MAX ((uint64_t)1 << 16) /* more wanted rows than this are sorted like any others */
+#define SC_SORT_TOPN_MAX ((uint64_t)1 << 32) /* more wanted rows than this are sorted like any others */
 
 /* bound.c: any thread. */
 uint64_t sc_sort_bound(const struct sc_sort *op);
