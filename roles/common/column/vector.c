@@ -21,10 +21,12 @@ void sc_vec_gather(const struct sc_vec *v, const uint32_t *sel, uint32_t n, void
         T *o = out;                                                                                 \
         if (v->form == SC_CONST)                                                                    \
             for (uint32_t i = 0; i < n; i++) o[dense || !sel ? i : sel[i]] = x[0];                  \
+        else if (dense && sel && v->form == SC_FLAT)                                                \
+            _Pragma("GCC unroll 4") for (uint32_t i = 0; i < n; i++) o[i] = x[sel[i]];              \
         else if (v->form == SC_DICT)                                                                \
             for (uint32_t i = 0; i < n; i++) o[dense || !sel ? i : sel[i]] = x[v->codes[sel ? sel[i] : i]]; \
         else if (sel)                                                                               \
-            for (uint32_t i = 0; i < n; i++) o[dense ? i : sel[i]] = x[sel[i]];                     \
+            for (uint32_t i = 0; i < n; i++) o[sel[i]] = x[sel[i]];                                 \
         else                                                                                        \
             memcpy(o, x, (size_t)n * sizeof(T));                                                    \
     } while (0)

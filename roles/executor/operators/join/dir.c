@@ -134,9 +134,31 @@ void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, unsigned
         met += at < d->n;                                                               \
     })
 
+/* Slots that stay in the cache need no second loop. */
+#define LOOK_FEW(T)                                                                     \
+    SC_EACH(T, key, n, sel[i], {                                                        \
+        const uint64_t at = (uint64_t)(int64_t)*v - min;                                \
+        const uint64_t slot = slots[SC_MIN(at, last)];                                  \
+        rows[found] = sel[i];                                                           \
+        heads[found] = (unsigned char *)(uintptr_t)slot;                                \
+        found += (at <= last) & (slot != 0);                                            \
+    })
+
+static uint32_t look_few(const struct sc_join_dir *d, const struct sc_vec *key, const uint32_t *sel, uint32_t n, uint32_t *rows,
+                         unsigned char **heads) {
+    const uint64_t *slots = d->slots, min = (uint64_t)d->min, last = d->n - 1;
+    uint32_t found = 0;
+    if (key->phys == SC_P_I32)
+        LOOK_FEW(int32_t);
+    else
+        LOOK_FEW(int64_t);
+    return found;
+}
+
 static uint32_t look_direct(const struct sc_join_dir *d, const struct sc_vec *key, const uint32_t *sel, uint32_t n, uint32_t *rows,
                             unsigned char **heads) {
     uint32_t met = 0, found = 0;
+    if (d->n && d->n <= FEW_SLOTS && (key->phys == SC_P_I32 || key->phys == SC_P_I64)) return look_few(d, key, sel, n, rows, heads);
     switch (key->phys) {
     case SC_P_I8: LOOK_DIRECT(int8_t); break;
     case SC_P_I16: LOOK_DIRECT(int16_t); break;

@@ -8,6 +8,7 @@
 #include "substrings.h"
 #include "roles/executor/memory/each.h"
 
+#define PREFETCH_ROWS 1024u /* of the build side: fewer stay in the first cache */
 #define WARM_ROWS 32768u /* of the build side: fewer stay in the cache */
 #define WARM_CHAINS 32u
 #define WARM_DEPTH 64u
@@ -197,7 +198,8 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
     p->n_open = p->dir->range    ? sc_range_look(p->range, p->dir->range, in, p->hash, p->idx, n, p->open_rows, p->open_heads)
                 : p->dir->chains ? sc_disjunct_look(p->disjuncts, p->dir->chains, in, p->hash, p->idx, n, p->open_rows, p->open_heads)
                                  : sc_join_dir_look(p->dir, &p->keys[0], p->hash, p->idx, n, p->open_rows, p->open_heads);
-    for (uint32_t i = 0; i < p->n_open; i++) __builtin_prefetch(p->open_heads[i]);
+    if (op->rows > PREFETCH_ROWS)
+        for (uint32_t i = 0; i < p->n_open; i++) __builtin_prefetch(p->open_heads[i]);
     return NULL;
 }
 
@@ -472,9 +474,13 @@ static struct sc_error *tail(struct sc_join_probe *p, struct sc_batch **out) {
 
 /* Strictly rising probe rows: none has two matches in this round. */
 static bool is_unique(const struct sc_join_probe *p) {
-    bool ok = true;
-    for (uint32_t i = 1; i < p->n; i++) ok &= p->rows[i - 1] < p->rows[i];
-    return ok;
+    enum { BLOCK = 16 }; /* compilers vectorize a loop of fixed length */
+    const uint32_t *row = p->rows, *end = row + p->n;
+    uint32_t falls = 0;
+    for (; end - row > BLOCK; row += BLOCK)
+        for (size_t i = 0; i < BLOCK; i++) falls |= row[i] >= row[i + 1];
+    for (; end - row > 1; row++) falls |= row[0] >= row[1];
+    return !falls;
 }
 
 static struct sc_error *next_round(struct sc_join_probe *p, struct sc_batch **out) {
