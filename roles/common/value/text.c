@@ -101,7 +101,7 @@ size_t sc_text_decimal_scientific(char *out, sc_i128 unscaled, unsigned scale) {
 
 /* ---- floating point ---- */
 
-/* Numbers written with few digits, such as prices: a whole number m for which m / 10^k is v. Both are exact and the division rounds
+/* Numbers written with few digits, such as prices: an integer m for which m / 10^k is v. Both are exact and the division rounds
  * correctly, and of so few digits no two texts read back as the same number. So one try with the most places finds it, with zeros behind. */
 static bool find_short(double v, bool is_float, struct sc_float_digits *r) {
     static const double powers[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
@@ -150,7 +150,7 @@ static size_t put_float(char *out, double v, bool is_float) {
 }
 
 size_t sc_text_f64(char *out, double v) {
-    if (v > -1e7 && v < 1e7 && v == (double)(int64_t)v && (v != 0 || !signbit(v))) { /* common and fast: whole numbers */
+    if (v > -1e7 && v < 1e7 && v == (double)(int64_t)v && (v != 0 || !signbit(v))) { /* fast path: integers */
         const size_t n = sc_text_i64(out, (int64_t)v);
         return n + put_text(out + n, ".0");
     }
