@@ -38,7 +38,7 @@ DRIVER_ORDER = [
     ["cache"],
     ["query"],
     ["tables/files"],
-    ["tables/snapshot"],
+    ["tables/define", "tables/snapshot"],
     ["commands", "streaming", "tables/*"],
     ["planner"],
     ["graph", "ml"],

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A tag names one type, and code asks for the capabilities of providers and formats instead of testing their names."""
+"""A tag names one type, and code asks for the capabilities of catalogs, providers and formats, not their names."""
 
 import re
 import sys
@@ -22,6 +22,18 @@ OLDER = {"block_reader", "call", "frame", "node", "opt", "process", "run", "stor
 # The formats themselves, and the translation of Hive's SerDes and a metastore's entries to them.
 KNOW_FORMATS = ("roles/common/formats/", "roles/driver/tables/files/serde.c", "roles/driver/compiler/parser/serde.c")
 KNOW_FORMATS += ("roles/driver/tables/files/hive_avro.c", "roles/driver/catalog/external/")
+
+
+# What tells catalogs or table formats apart. Statements that only Delta has keep its error classes.
+KINDS = r"txn(?:\.|->)external|sc_external_\w+|in_metastore|catalog\.n\b|(?<!conf)_is_named\w*|_is_vended"
+KINDS += r"|(?i:\w*iceberg_\w+)|DELTA_\w+"
+DELTA_STATEMENTS = ("roles/driver/commands/ddl/maintain.c", "roles/driver/commands/modify/")
+
+
+def known_kinds(sources):
+    commands = (path for path in sources if path.startswith(("roles/driver/commands/", "roles/driver/streaming/")))
+    found = ((path, word) for path in commands for word in re.findall(KINDS, sources[path]))
+    return [f"{path}: {word}" for path, word in found if "DELTA" not in word or not path.startswith(DELTA_STATEMENTS)]
 
 
 def repeated_tags(sources):
@@ -56,4 +68,14 @@ def nothing_tests_the_name_of_a_provider_or_format(_):
     assert not (found := tested_names(SOURCES)), f"use sc_provider_has or sc_format_has: {found}"
 
 
-sys.exit(run_tests(a_tag_names_one_type, nothing_tests_the_name_of_a_provider_or_format))
+def commands_know_no_kind_of_catalog_or_format(_):
+    for text in ("if (t->catalog.n)", "x->txn.external", "sc_run_is_named_table(x, n)", "SC_E_ICEBERG_OPERATION"):
+        assert known_kinds({"roles/driver/commands/a.c": text}), text
+    assert not (found := known_kinds(SOURCES)), f"use sc_catalog_ops, or a capability: {found}"
+
+
+sys.exit(
+    run_tests(
+        a_tag_names_one_type, nothing_tests_the_name_of_a_provider_or_format, commands_know_no_kind_of_catalog_or_format
+    )
+)

@@ -39,7 +39,7 @@ bool sc_names_table_path(const struct sc_str *parts, uint32_t n) {
     return n == 2 && sc_is_table_format(parts[0]) && parts[1].n && memchr(parts[1].p, '/', parts[1].n);
 }
 
-bool sc_is_iceberg_selector(struct sc_str part) {
+bool sc_is_table_selector(struct sc_str part) {
     static const char *const tables[] = {
         "all_data_files",       "all_delete_files", "all_entries",      "all_files", "all_manifests", "changes",
         "data_files",           "delete_files",     "entries",          "files",     "history",       "manifests",

@@ -22,14 +22,17 @@ enum sc_table_trait {
     SC_TABLE_SELECTORS = 1 << 0,      /* a name may end with a selector, and load() and save() take names too */
     SC_TABLE_TRANSFORMS = 1 << 1,     /* its partitions are transforms of columns, such as buckets, and have no names */
     SC_TABLE_FIXED_LOCATION = 1 << 2, /* its metadata has absolute paths */
-    SC_TABLE_SPARK_RULES = 1 << 3,    /* CREATE, REPLACE and PURGE are those of Spark's data sources V2, not Delta's */
+    /* A DataFrameWriter's overwrite replaces the definition too, and CREATE OR REPLACE the table at its location. */
+    SC_TABLE_REPLACES_WHOLE = 1 << 3,
+    SC_TABLE_POINTER = 1 << 4, /* a metastore's entry points to its metadata, so its first commit makes that entry */
+    SC_TABLE_OWN_CLASSES = 1 << 5, /* its errors have its own classes where Spark has one for all data sources */
 };
 
 /* False if it is not a table format. */
 bool sc_table_format_has(struct sc_str format, enum sc_table_trait trait);
 
 /* By its spelling; the provider checks what it means. */
-bool sc_is_iceberg_selector(struct sc_str part);
+bool sc_is_table_selector(struct sc_str part);
 /* Is the path of load() or save() in fact a table's name? */
 bool sc_path_is_table_name(struct sc_str format, struct sc_str path);
 

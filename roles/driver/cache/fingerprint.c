@@ -5,7 +5,7 @@
 #include <xxhash.h>
 
 #include "roles/common/conf/storage.h"
-#include "roles/driver/session/loans.h"
+#include "roles/driver/session/vended.h"
 #include "roles/common/plan/dataset.h"
 #include "roles/common/storage/glob.h"
 #include "roles/driver/catalog/catalog.h"
@@ -179,9 +179,9 @@ static void put_relation(struct scope *s) {
     }
     sc_put_str(&s->bytes, r->format);
     sc_put_varint(&s->bytes, r->n_options);
-    const bool is_lent = sc_options_have_loan(r->options, r->n_options);
+    const bool is_vended = sc_options_are_vended(r->options, r->n_options);
     for (uint32_t i = 0; i < r->n_options; i++) {
-        if (is_lent && sc_is_file_system_key(r->options[i].key)) /* each statement has other credentials */
+        if (is_vended && sc_is_file_system_key(r->options[i].key)) /* each statement has other credentials */
             continue;
         sc_put_str(&s->bytes, r->options[i].key);
         sc_put_str(&s->bytes, r->options[i].value);

@@ -71,6 +71,22 @@ struct sc_partition {
 struct sc_external;
 struct sc_external_listing;
 
+/* What a catalog can do. spark_catalog has all of these; the others declare theirs (session/catalogs.h). */
+enum sc_catalog_capability {
+    SC_CATALOG_FLAT = 1 << 0,         /* a namespace has one part, names ignore case, and tables cannot change theirs */
+    SC_CATALOG_LOCKS = 1 << 1,        /* statements look up what they change under the lock of transaction.h */
+    SC_CATALOG_V1_OUTPUT = 1 << 2,    /* DESCRIBE and SHOW print Spark's forms for its session catalog */
+    SC_CATALOG_DESCRIBES = 1 << 3,    /* an entry has the table's location and comment, and not only its name */
+    SC_CATALOG_ALTERS = 1 << 4,       /* the definition of a table can change */
+    SC_CATALOG_PARTITIONS = 1 << 5,   /* it records those of tables of files */
+    SC_CATALOG_STATISTICS = 1 << 6,   /* it keeps what ANALYZE finds */
+    SC_CATALOG_VIEWS = 1 << 7,
+    SC_CATALOG_FUNCTIONS = 1 << 8,
+    SC_CATALOG_HIVE_FORMATS = 1 << 9, /* a DataFrameWriter may name the format `hive` */
+    SC_CATALOG_FILE_SINKS = 1 << 10,  /* streams may write to tables that have no table format */
+    SC_CATALOG_DIRECTORIES = 1 << 11, /* it takes a table's location as the driver has resolved it */
+};
+
 /* A table over files, or a view. */
 struct sc_table {
     struct sc_shared shared;
@@ -80,6 +96,7 @@ struct sc_table {
     struct sc_str schema;       /* empty: a session's temporary view. In a named catalog: sc_table_namespace */
     struct sc_str name;
     struct sc_str catalog;      /* a named catalog, and then it is never stored; empty: SC_CATALOG_NAME */
+    unsigned catalog_lacks;     /* of that: enum sc_catalog_capability */
     struct sc_str comment;
     int64_t created_us;
     uint32_t n_columns;         /* files: as declared, 0: the files tell. Views: of the result */
@@ -139,6 +156,10 @@ struct sc_str sc_table_selector(const struct sc_table *t); /* SC_ICEBERG_SELECTO
 
 static inline struct sc_str sc_table_catalog(const struct sc_table *t) {
     return t->catalog.n ? t->catalog : SC_STR(SC_CATALOG_NAME);
+}
+
+static inline bool sc_table_catalog_has(const struct sc_table *t, enum sc_catalog_capability capability) {
+    return !(t->catalog_lacks & capability);
 }
 
 /* For display. That of a named catalog is as sc_name_join writes it. */

@@ -4,12 +4,6 @@
 
 #include "roles/driver/session/catalogs.h"
 
-extern const struct sc_catalog_ops sc_warehouse_ops; /* of spark_catalog */
-
-/* ---- definitions ---- */
-/* Strings without a collation of their own get the default one; 0: none. */
-struct sc_error *sc_run_collate(struct sc_arena *a, uint16_t collation, const struct sc_type **t);
-
 /* ---- views ---- */
 /* What was analysed last is to outlive the session: it cannot refer to the session's own variables, views and
  * functions. */
@@ -44,8 +38,7 @@ struct sc_error *sc_run_refresh_function(struct sc_run *x, const struct sc_ast_n
 struct sc_error *sc_run_routine_fact(struct sc_run *x, const struct sc_fact_request *what, struct sc_fact *ret);
 /* The query for a column's histogram; NULL: it gets none. */
 const char *sc_run_histogram_query(struct sc_run *x, const struct sc_table *t, const struct sc_table_column *c);
-/* What descriptions share: options by key, how a view follows its tables. */
-struct sc_error *sc_run_sorted(struct sc_run *x, const struct sc_option *v, uint32_t n, struct sc_option **ret);
+/* What descriptions share: how a view follows its tables, and the kind of a table. */
 const char *sc_run_view_mode(const struct sc_table *t);
 struct sc_str sc_run_table_type(const struct sc_table *t);
 /* What SHOW TABLE EXTENDED tells of one. */

@@ -3,10 +3,10 @@
 
 #include "roles/common/conf/catalogs.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/commands/commands.h"
 #include "roles/driver/tables/iceberg/catalog/kinds.h"
 #include "roles/driver/tables/iceberg/procedures/procedures.h"
 #include "roles/driver/tables/unity/unity.h"
+#include "roles/driver/tables/warehouse/warehouse.h"
 
 /* The connector's manual sets its class for spark_catalog too, without options. That one stays the warehouse. */
 static struct sc_error *open_unity(struct sc_open_catalog *catalog) {
@@ -24,7 +24,6 @@ static struct sc_error *open_unity(struct sc_open_catalog *catalog) {
 struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name, struct sc_open_catalog *catalog) {
     const bool is_iceberg = sc_str_eqc(class_name, SC_ICEBERG_CATALOG_CLASS);
     const struct sc_str name = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
-    catalog->purge = sc_iceberg_purge;
     if (sc_str_eqc(class_name, SC_UNITY_CATALOG_CLASS))
         return open_unity(catalog);
     if (is_iceberg || sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS))

@@ -95,6 +95,26 @@ struct sc_error *sc_run_namespace_for(struct sc_run *x, const struct sc_ast_name
     return open_schema(x, schema, ret);
 }
 
+struct sc_error *sc_run_catalog_has(struct sc_run *x, const struct sc_ast_name *table,
+                                    enum sc_catalog_capability capability, bool *ret) {
+    struct sc_namespace ns;
+    *ret = !sc_run_is_named_table(x, table);
+    if (*ret)
+        return NULL;
+    SC_TRY(sc_run_namespace_for(x, table, &ns));
+    *ret = sc_namespace_has(&ns, capability);
+    return NULL;
+}
+
+struct sc_error *sc_run_name_in(struct sc_run *x, const struct sc_ast_name *in, struct sc_ast_name *table) {
+    const uint32_t first = sc_is_marked(x->scope.schema) || sc_run_is_named_namespace(x, in) ? 0 : in->n - 1;
+    struct sc_name_parts whole = {in->parts + first, in->n - first};
+    SC_TRY(sc_name_append(x->a, &whole, one_part(&table->parts[table->n - 1])));
+    if (!sc_run_is_named_table(x, table) || table->n <= whole.n)
+        *table = (struct sc_ast_name){.n = whole.n, .parts = whole.v, .at = table->at};
+    return NULL;
+}
+
 struct sc_error *sc_run_not_in_catalog(struct sc_run *x, const struct sc_ast_name *n) {
     struct sc_str catalog, namespace;
     SC_TRY(sc_schema_show(x->a, x->scope.schema, &catalog, &namespace));
@@ -167,7 +187,7 @@ struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, c
                                const struct sc_table **ret) {
     const struct sc_table *whole;
     SC_TRY(find_whole(x, scope, parts, n, ret));
-    if (*ret || n < 2 || !sc_is_iceberg_selector(parts[n - 1]))
+    if (*ret || n < 2 || !sc_is_table_selector(parts[n - 1]))
         return NULL;
     SC_TRY(find_whole(x, scope, parts, n - 1, &whole));
     if (!whole || whole->temporary || !sc_table_format_has(whole->format, SC_TABLE_SELECTORS))
@@ -176,6 +196,28 @@ struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, c
     SC_TRY_ALLOC(*ret = t);
     *t = sc_table_borrow(whole);
     return sc_options_append(x->a, &t->options, &t->n_options, SC_STR(SC_ICEBERG_SELECTOR), parts[n - 1]);
+}
+
+struct sc_error *sc_run_list_partitions(struct sc_run *x, const struct sc_str *names, size_t n, struct sc_table *t) {
+    const struct sc_open_catalog *catalog;
+    if (!t->partitions_pending)
+        return NULL;
+    SC_TRY(sc_run_catalog(x, t->catalog, &catalog));
+    return catalog->ops->list_partitions(x, names, n, t);
+}
+
+struct sc_error *sc_run_provenance(struct sc_run *x, const struct sc_table *t, struct sc_provenance *ret) {
+    struct sc_namespace ns;
+    SC_TRY(sc_run_namespace_of(x, t, &ns));
+    return ns.catalog->ops->provenance(x, &ns, t, ret);
+}
+
+struct sc_error *sc_run_require_catalog(struct sc_run *x, const struct sc_table *t,
+                                        enum sc_catalog_capability capability, const char *operation) {
+    return sc_table_catalog_has(t, capability)
+               ? NULL
+               : SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
+                        {"operation", SC_F("%s, since its catalog cannot record that", operation)});
 }
 
 struct sc_error *sc_run_require_whole(struct sc_run *x, const struct sc_table *t, const char *operation) {
@@ -198,14 +240,18 @@ struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace 
     struct sc_table *t = SC_NEW(x->a, struct sc_table);
     SC_TRY_ALLOC(*ret = t);
     t->catalog = ns->catalog->name;
-    t->schema = ns->name.n ? sc_name_join(x->a, ns->name, false) : SC_STR(SC_ROOT_NAMESPACE);
+    t->catalog_lacks = ~ns->catalog->ops->capabilities;
+    if (sc_namespace_is_named(ns))
+        t->schema = ns->name.n ? sc_name_join(x->a, ns->name, false) : SC_STR(SC_ROOT_NAMESPACE);
+    else
+        t->schema = ns->name.v[0];
     t->name = sc_arena_str(x->a, name);
     t->format = ns->catalog->format;
     return t->schema.p && t->name.p ? NULL : sc_error_no_memory();
 }
 
 struct sc_error *sc_namespace_error(struct sc_run *x, enum sc_error_class cls, const struct sc_namespace *ns) {
-    const struct sc_str catalog = sc_namespace_is_named(ns) ? ns->catalog->name : SC_STR(SC_CATALOG_NAME);
+    const struct sc_str catalog = sc_namespace_catalog(ns);
     struct sc_name_parts name = one_part(&catalog);
     SC_TRY(sc_name_append(x->a, &name, ns->name));
     return sc_error_new(cls, &(struct sc_param){"schemaName", sc_name_join(x->a, name, true).p}, 1);

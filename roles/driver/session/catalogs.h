@@ -10,8 +10,8 @@
 #include "run.h"
 
 struct sc_catalog_ops;
-struct sc_lender; /* loans.h */
 struct sc_namespace;
+struct sc_vended; /* vended.h */
 
 struct sc_open_catalog {
     const struct sc_catalog_ops *ops;
@@ -22,9 +22,6 @@ struct sc_open_catalog {
     uint32_t n_options;
     /* Runs a CALL of a procedure in `ns`, and sets the statement's result. NULL: the catalog has none. */
     struct sc_error *(*call)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_procedure_call *call);
-    /* Drops an Iceberg table of a metastore, and removes its files. */
-    struct sc_error *(*purge)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t);
-    const struct sc_lender *lender; /* NULL: its tables need no loans */
 };
 
 struct sc_namespace {
@@ -32,9 +29,21 @@ struct sc_namespace {
     struct sc_name_parts name;
 };
 
-/* Tables are created and changed through their formats (tables/change.h), or the lender. Where a namespace must exist
- * and does not, the error is SCHEMA_NOT_FOUND. What a catalog cannot do is an error too, so none may be NULL. */
+enum sc_access { SC_ACCESS_READ, SC_ACCESS_WRITE };
+
+enum sc_if_exists { SC_IF_EXISTS_CHANGE, SC_IF_EXISTS_FAIL, SC_IF_EXISTS_SKIP };
+
+struct sc_provenance {
+    struct sc_str owner;   /* may be empty */
+    struct sc_str creator; /* a program and its version */
+    bool dates_partitions; /* each has a time of its own */
+};
+
+/* Where a namespace must exist and does not, the error is SCHEMA_NOT_FOUND. What a catalog cannot do is an error too,
+ * so only the last group of methods may be NULL. ../tables/define has what implementations share. */
 struct sc_catalog_ops {
+    unsigned capabilities; /* of enum sc_catalog_capability */
+
     /* The last parts of those directly below, sorted. */
     struct sc_error *(*list_namespaces)(struct sc_run *x, const struct sc_namespace *parent, struct sc_name_parts *ret);
     /* ret->name is for display, and ret->location is where new tables go. */
@@ -53,11 +62,30 @@ struct sc_catalog_ops {
     /* *ret is NULL if the table or its namespace does not exist. */
     struct sc_error *(*find_table)(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
                                    const struct sc_table **ret);
-    /* These two take a table of `ns` from sc_run_find_locked. `to` is in the same catalog. */
+    /* CREATE and REPLACE, with the query and the flags of `c`, whose name is in `ns`. */
+    struct sc_error *(*create_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_create *c);
+    /* These three take a table of `ns` from sc_run_find_locked, and the last two also a view.
+     * ALTER TABLE other than RENAME TO, which includes the changes to partitions. `operation` is for messages. */
+    struct sc_error *(*alter_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                    const struct sc_ast_statement *s, const char *operation);
     struct sc_error *(*drop_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                    bool purge);
+    /* `to` is in the same catalog. */
     struct sc_error *(*rename_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                      const struct sc_namespace *to, const struct sc_ast_name *name);
+
+    /* With SC_CATALOG_VIEWS. Stores a new view, or a changed one. TABLE_EXISTS. */
+    struct sc_error *(*put_view)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *view,
+                                 enum sc_if_exists if_exists);
+    /* With SC_CATALOG_PARTITIONS. For sc_run_list_partitions. */
+    struct sc_error *(*list_partitions)(struct sc_run *x, const struct sc_str *names, size_t n, struct sc_table *t);
+    /* With SC_CATALOG_V1_OUTPUT. Of the namespace if t is NULL. */
+    struct sc_error *(*provenance)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                   struct sc_provenance *ret);
+    /* For vended.h. `held` has the options and the path of the table `name`, as it was found. An error unless `access`
+     * is allowed. */
+    struct sc_error *(*vend)(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                             const struct sc_table *held, enum sc_access access, struct sc_vended *ret);
 };
 
 /* An empty name is spark_catalog. CATALOG_NOT_FOUND, or what is wrong with its settings. */
@@ -69,6 +97,18 @@ static inline bool sc_namespace_is_named(const struct sc_namespace *ns) {
     return ns->catalog->name.n > 0;
 }
 
+static inline bool sc_namespace_has(const struct sc_namespace *ns, enum sc_catalog_capability capability) {
+    return ns->catalog->ops->capabilities & capability;
+}
+
+static inline struct sc_str sc_namespace_catalog(const struct sc_namespace *ns) {
+    return sc_namespace_is_named(ns) ? ns->catalog->name : SC_STR(SC_CATALOG_NAME);
+}
+
+/* TABLE_OPERATION unless t's catalog has the capability. */
+struct sc_error *sc_run_require_catalog(struct sc_run *x, const struct sc_table *t,
+                                        enum sc_catalog_capability capability, const char *operation);
+
 /* ---- from names in statements; none of these checks that anything exists but the catalog ---- */
 
 /* Is it a namespace, or a table, of a named catalog? No parts mean the current namespace. */
@@ -78,6 +118,11 @@ bool sc_run_is_named_table(const struct sc_run *x, const struct sc_ast_name *n);
 struct sc_error *sc_run_namespace(struct sc_run *x, const struct sc_ast_name *n, struct sc_namespace *ret);
 /* The namespace in which a table or view of this name would be created. */
 struct sc_error *sc_run_namespace_for(struct sc_run *x, const struct sc_ast_name *table, struct sc_namespace *ret);
+/* Has the catalog of that namespace the capability? A name that leads nowhere counts as one of spark_catalog. */
+struct sc_error *sc_run_catalog_has(struct sc_run *x, const struct sc_ast_name *table,
+                                    enum sc_catalog_capability capability, bool *ret);
+/* Moves a table's name into the namespace `in`, unless it is of a named catalog and says more than that. */
+struct sc_error *sc_run_name_in(struct sc_run *x, const struct sc_ast_name *in, struct sc_ast_name *table);
 /* UNSUPPORTED_FEATURE, for a statement that only spark_catalog takes. */
 struct sc_error *sc_run_not_in_catalog(struct sc_run *x, const struct sc_ast_name *n);
 
@@ -89,6 +134,12 @@ struct sc_error *sc_run_find_namespace(struct sc_run *x, const struct sc_ast_nam
  * part, which becomes its option SC_ICEBERG_SELECTOR. */
 struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts, uint32_t n,
                                const struct sc_table **ret);
+/* Makes *t, which is not counted, have at least the wanted partitions, and does nothing unless they are pending. Each
+ * name is that of a partition, or its first levels. The empty one wants all, and so does `names` NULL. Committing such
+ * a table adds, changes and drops partitions where it differs from that list. */
+struct sc_error *sc_run_list_partitions(struct sc_run *x, const struct sc_str *names, size_t n, struct sc_table *t);
+/* Of a table or view that has SC_CATALOG_V1_OUTPUT. */
+struct sc_error *sc_run_provenance(struct sc_run *x, const struct sc_table *t, struct sc_provenance *ret);
 /* An error for a table that was named with a selector. */
 struct sc_error *sc_run_require_whole(struct sc_run *x, const struct sc_table *t, const char *operation);
 
@@ -96,7 +147,7 @@ struct sc_error *sc_run_require_whole(struct sc_run *x, const struct sc_table *t
 
 /* Of a table that is not temporary. */
 struct sc_error *sc_run_namespace_of(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ret);
-/* The table of a name in a named catalog, whether or not it exists. It is not counted. */
+/* The table of a name, whether or not it exists. It is not counted. */
 struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
                                     const struct sc_table **ret);
 /* An error of a class with the parameter schemaName. */

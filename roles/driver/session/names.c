@@ -1,6 +1,6 @@
 #include "roles/driver/catalog/path_options.h"
 #include "roles/common/plan/table_formats.h"
-#include "loans.h"
+#include "vended.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
@@ -83,7 +83,7 @@ struct sc_error *sc_run_find(struct sc_run *x, const struct sc_ast_name *n, cons
     if (sc_names_table_path(n->parts, n->n))
         return table_at_path(x, n->parts[n->n - 2], n->parts[n->n - 1], ret);
     SC_TRY(sc_run_lookup(x, &x->scope, n->parts, n->n, ret));
-    return *ret ? sc_run_borrow(x, SC_ACCESS_READ, ret) : sc_run_not_found(x, n);
+    return *ret ? sc_run_vend(x, SC_ACCESS_READ, ret) : sc_run_not_found(x, n);
 }
 
 struct sc_error *sc_run_temporary_name(const char *kind, const struct sc_ast_name *n, struct sc_str *ret) {
@@ -177,7 +177,7 @@ bool sc_pattern_match(struct sc_str pattern, struct sc_str s) {
 
 struct sc_error *sc_run_find_locked(struct sc_run *x, const struct sc_ast_name *n, const struct sc_table **ret) {
     SC_TRY(sc_run_find(x, n, ret));
-    if ((*ret)->temporary || (*ret)->catalog.n)
+    if ((*ret)->temporary || !sc_table_catalog_has(*ret, SC_CATALOG_LOCKS))
         return NULL;
     SC_TRY(sc_txn_lock(&x->txn));
     return sc_run_find(x, n, ret);

@@ -4,7 +4,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/session/loans.h"
+#include "roles/driver/session/catalogs.h"
 #include "roles/driver/session/sharing.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/files/stream/overlap.h"
@@ -48,17 +48,18 @@ static struct sc_error *open_sink(struct sc_run *x, void *query) {
     SC_TRY(sc_run_lookup(x, &x->scope, q->spec.table.parts, q->spec.table.n, &t));
     if (t && (t->is_view || t->temporary))
         return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
-    bool is_lent = t && sc_table_is_lent(t);
-    if (!t && sc_run_is_named_table(x, &q->spec.table)) {
+    bool takes_files = t && sc_table_catalog_has(t, SC_CATALOG_FILE_SINKS);
+    if (!t) {
         struct sc_namespace ns;
         SC_TRY(sc_run_namespace_for(x, &q->spec.table, &ns));
-        is_lent = ns.catalog->lender != NULL;
-        format = is_lent ? format : ns.catalog->format;
+        takes_files = sc_namespace_has(&ns, SC_CATALOG_FILE_SINKS);
+        format = ns.catalog->format.n ? ns.catalog->format : format;
     }
     if (!format.n)
         format = sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default")));
-    if (is_lent && !sc_table_format_of(x->s, t ? t->format : format))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming to a table of Unity Catalog that is not Delta"});
+    if (!takes_files && !sc_table_format_of(x->s, t ? t->format : format))
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", "streaming to a table of this catalog that is not Delta or Iceberg"});
     sc_sink_open *open = sc_provider_of(x->s, t ? t->format : format, SC_USE_TABLE)->open_table_sink;
     return open ? open(x, &q->spec, &q->sink)
                 : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming to a table that does not consist of files"});

@@ -3,6 +3,7 @@
 #define SC_TABLES_CHANGE_H
 
 #include "provider.h"
+#include "roles/driver/session/catalogs.h"
 
 enum sc_table_change_kind {
     SC_CHANGE_INSERT,   /* `insert`, whose values are cast. `create`, if set, has a layout that must be the table's */
@@ -26,7 +27,7 @@ struct sc_table_change {
     const struct sc_ast_alter *alter;
     const struct sc_ast_maintenance *maintenance;
     const struct sc_table *source;
-    enum { SC_IF_EXISTS_CHANGE, SC_IF_EXISTS_FAIL, SC_IF_EXISTS_SKIP } if_exists;
+    enum sc_if_exists if_exists;
     bool is_of_dataframe;
     bool overwrites_partitions; /* only those that get rows, whatever the options and settings */
     bool enters_catalog;        /* `table` is stored with the commit; only CONVERT replaces an entry */

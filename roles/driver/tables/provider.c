@@ -1,7 +1,7 @@
 /* Which provider a format has. */
 #include "provider.h"
 
-#include "roles/driver/session/loans.h"
+#include "roles/driver/session/vended.h"
 
 static const struct sc_provider *const providers[] = {
 #define SC_PROVIDER(id) &sc_provider_##id,
@@ -69,8 +69,15 @@ const struct sc_provider *sc_table_format_of(const struct sc_session *s, struct 
     return p->describe ? p : NULL;
 }
 
+bool sc_error_is_no_table(const struct sc_error *e) {
+    for (size_t i = 0; e && i < SC_COUNTOF(providers); i++)
+        if (providers[i]->refuse && providers[i]->not_found == e->cls)
+            return true;
+    return false;
+}
+
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret) {
     struct sc_run *x = run;
-    SC_TRY(sc_run_borrow(x, SC_ACCESS_READ, &t));
+    SC_TRY(sc_run_vend(x, SC_ACCESS_READ, &t));
     return sc_provider_of(x->s, t->format, SC_USE_TABLE)->open(x, t, ret);
 }

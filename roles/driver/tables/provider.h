@@ -92,6 +92,20 @@ struct sc_metadata_rows {
     SC_VEC(const struct sc_value *) rows;
 };
 
+/* Why a statement cannot have its way with a table of a table format. */
+enum sc_table_fault {
+    SC_FAULT_OTHER_LOCATION, /* the detail is the statement's */
+    SC_FAULT_NOT_EMPTY,      /* the directory of a new table */
+    SC_FAULT_HOLDS_TABLE,    /* the location, which is the detail, of CREATE TABLE … AS SELECT */
+    SC_FAULT_OTHER_SCHEMA,   /* than the existing table has, which is the detail; like the next three */
+    SC_FAULT_OTHER_PARTITIONING,
+    SC_FAULT_OTHER_CLUSTERING,
+    SC_FAULT_OTHER_PROPERTY, /* the detail is its key */
+    SC_FAULT_BUCKETS,
+    SC_FAULT_TRUNCATE_PARTITION,
+    SC_FAULT_SHARED_FILES, /* for PURGE */
+};
+
 enum sc_provider_capability {
     /* A table is a directory: commands manage its location, partitions and buckets, and DROP may remove it. */
     SC_PROVIDER_DIRECTORY = 1 << 0,
@@ -138,8 +152,16 @@ struct sc_provider {
                                 struct sc_metadata_rows *ret);
     /* Makes the change, with its jobs. x->txn.outcome tells whether an error came before its commit (change.h). */
     struct sc_error *(*change)(struct sc_run *x, const struct sc_table_change *change);
+    /* The format's error for that. `table` is a name or a path, and `detail` may be empty. */
+    struct sc_error *(*refuse)(enum sc_table_fault fault, const char *table, const char *detail);
+    enum sc_error_class not_found; /* of `describe`, where there is no table */
+    enum sc_error_class not_empty; /* of SC_FAULT_NOT_EMPTY */
 
     /* ---- each of the rest is optional by itself ---- */
+    /* May other tables use the files of t, so that DROP must leave them? A table that is damaged shares none. */
+    struct sc_error *(*shares_files)(struct sc_run *x, const struct sc_table *t, bool *ret);
+    /* Required with SC_TABLE_POINTER: drops t from its catalog, and removes the files that its metadata names. */
+    struct sc_error *(*purge)(struct sc_run *x, const struct sc_table *t);
     /* Before costs are compared: a relation with the same schema and better statistics, which may lack rows that
      * fail the filters. */
     struct sc_error *(*estimate)(struct sc_run *x, const struct sc_scan_request *request,
@@ -181,6 +203,8 @@ static inline bool sc_table_is_provided(const struct sc_table *t) {
 }
 /* The provider of this format if it is a table format, else NULL. */
 const struct sc_provider *sc_table_format_of(const struct sc_session *s, struct sc_str format);
+/* Does e say that there is no table of some table format at a path? */
+bool sc_error_is_no_table(const struct sc_error *e);
 /* For sc_scope.open; `run` is the statement. */
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret);
 

@@ -1,8 +1,5 @@
 /* ALTER, COMMENT ON and MSCK REPAIR: a table changes by a new description of it in the place of the old one. */
-#include "base/names/name.h"
 #include "roles/common/plan/table_formats.h"
-#include "roles/common/value/datetime/zone.h"
-#include "roles/common/formats/scan/folders.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
 
@@ -14,130 +11,13 @@ struct alter {
 };
 
 static struct sc_error *store(struct sc_run *x, const struct sc_table *t) {
-    return sc_run_store(x, t, true, false);
+    return sc_run_put_view(x, t, SC_IF_EXISTS_CHANGE);
 }
 
 static const char *quoted(struct sc_arena *a, struct sc_str name) { return sc_arena_printf(a, "`" SC_STR_FMT "`", SC_STR_ARG(name)); }
 
 static struct sc_error *cannot(const struct alter *c, const char *operation) {
     return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(c->x->a, c->old)}, {"operation", operation});
-}
-
-/* ---- columns ---- */
-
-/* The columns, to be written, with room for more; of files that nobody declared as they are now. */
-static struct sc_error *own_columns(struct alter *c, uint32_t more) {
-    const struct sc_table_column *v;
-    uint32_t n;
-    SC_TRY(sc_run_table_columns(c->x, c->old, &v, &n));
-    SC_TRY_ALLOC(c->t.columns = SC_NEW_N(c->x->a, struct sc_table_column, (size_t)n + more));
-    if (n) memcpy(c->t.columns, v, n * sizeof *v);
-    c->t.n_columns = n;
-    return NULL;
-}
-
-static struct sc_error *find_column(struct alter *c, const struct sc_ast_name *name, struct sc_table_column **ret) {
-    const char *all = "";
-    for (uint32_t i = 0; i < c->t.n_columns; i++) {
-        *ret = &c->t.columns[i];
-        if (name->n == 1 && sc_names_match(SC_NAMES(c->t.columns, c->t.n_columns, name), i, name->parts[0])) return NULL;
-        SC_TRY_ALLOC(all = sc_arena_printf(c->x->a, "%s%s`" SC_STR_FMT "`", all, i ? ", " : "", SC_STR_ARG((*ret)->name)));
-    }
-    return sc_error_at(SC_ERR(COLUMN_NOT_FOUND, {"objectName", quoted(c->x->a, name->n ? name->parts[name->n - 1] : SC_STR(""))}, {"proposal", all}), name->at);
-}
-
-/* What rows have that are there already: the default's value of today. */
-static struct sc_error *value_before(struct alter *c, const struct sc_ast_column *from, struct sc_str *ret) {
-    const struct sc_zone *zone;
-    uint64_t room[2];
-    SC_TRY(sc_zone_load(c->x->a, sc_str_c(c->x->env.time_zone), &zone));
-    SC_TRY(sc_run_value_text(c->x, from->default_value, from->type, ret));
-    return !ret->p || sc_folder_value(from->type, *ret, zone, room) ? NULL : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "ADD COLUMN with a default of this type"});
-}
-
-/* Behind those that stand in files, before those that stand in the names of folders. */
-static struct sc_error *add_columns(struct alter *c) {
-    const struct sc_ast_alter *s = c->s;
-    struct sc_table_column *outer;
-    SC_TRY(own_columns(c, s->n_columns));
-    for (uint32_t i = 0; i < s->n_columns; i++) {
-        if (!s->columns[i].parent.n) continue;
-        SC_TRY(find_column(c, &s->columns[i].parent, &outer));
-        return cannot(c, "ADD COLUMN with a qualified name");
-    }
-    for (uint32_t i = 0; i < s->n_columns; i++) {
-        const struct sc_ast_column *from = &s->columns[i];
-        uint32_t at = c->t.n_columns - c->t.n_partition;
-        for (uint32_t k = 0; k < c->t.n_columns; k++)
-            if (sc_name_lower_eq(c->t.columns[k].name, from->name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", quoted(c->x->a, from->name)}), from->at);
-        if (from->not_null) return sc_error_at(SC_ERR(NOT_NULL_ADDED), from->at);
-        if (sc_ast_column_beyond(from)) return cannot(c, sc_ast_column_beyond(from));
-        memmove(&c->t.columns[at + 1], &c->t.columns[at], c->t.n_partition * sizeof *c->t.columns);
-        c->t.columns[at] = (struct sc_table_column){from->name, from->type, true, from->comment};
-        SC_TRY(sc_run_collate(c->x->a, c->old->collation, &c->t.columns[at].type));
-        if (from->default_value) {
-            SC_TRY(sc_run_default(c->x, "ALTER TABLE ADD COLUMNS", from->name, from->type, from->default_value, &c->t.columns[at].default_sql));
-            SC_TRY(value_before(c, from, &c->t.columns[at].missing));
-        }
-        c->t.n_columns++;
-    }
-    SC_TRY(sc_run_check_types(c->x, &c->t));
-    return store(c->x, &c->t);
-}
-
-static struct sc_error *change_column(struct alter *c, const struct sc_ast_statement *st) {
-    const struct sc_ast_change *to = c->s->changes;
-    const bool moves = to->position.first || to->position.after.p;
-    struct sc_table_column *col = NULL;
-    if (to->sync_identity) return cannot(c, "SYNC IDENTITY");
-    if (!to->type && !to->comment.p && !to->set_not_null && !to->drop_not_null && !moves && !to->drop_default && !to->default_value)
-        return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", "ALTER TABLE … CHANGE COLUMN must specify TYPE, SET, DROP, COMMENT, FIRST or AFTER"}), st->at);
-    SC_TRY(own_columns(c, 0));
-    SC_TRY(find_column(c, &c->s->column_names[0], &col));
-    if (c->s->n_column_names > 1) return cannot(c, "ALTER COLUMN of several columns");
-    if (moves) return cannot(c, "ALTER COLUMN ... FIRST | AFTER");
-    if (to->set_not_null || to->drop_not_null) return cannot(c, to->set_not_null ? "ALTER COLUMN ... SET NOT NULL" : "ALTER COLUMN ... DROP NOT NULL");
-    if (col >= c->t.columns + c->t.n_columns - c->t.n_partition)
-        return sc_error_at(SC_ERR(ALTER_PARTITION_COLUMN, {"tableName", sc_table_name(c->x->a, c->old)}, {"columnName", quoted(c->x->a, col->name)}), st->at);
-    bool renamed = to->new_name.n && !sc_name_lower_eq(to->new_name, col->name);
-    bool text = to->type && to->type->id == SC_T_STRING && col->type->id == SC_T_STRING; /* another collation changes nothing in the files */
-    if (text && !renamed) col->type = to->type;
-    if (renamed || (to->type && !sc_type_eq(to->type, col->type))) {
-        const char *was = sc_type_sql(c->x->a, col->type), *is = sc_type_sql(c->x->a, to->type);
-        return sc_error_at(SC_ERR(CHANGE_COLUMN, {"table", sc_table_name(c->x->a, c->old)}, {"originName", quoted(c->x->a, col->name)}, {"originType", SC_F("\"%s\"", was ? was : "")},
-                                  {"newName", quoted(c->x->a, renamed ? to->new_name : col->name)}, {"newType", SC_F("\"%s\"", is ? is : "")}), st->at);
-    }
-    if (to->comment.p) col->comment = to->comment;
-    if (to->drop_default) col->default_sql = (struct sc_str){0};
-    if (to->default_value) SC_TRY(sc_run_default(c->x, "ALTER TABLE ALTER COLUMN", col->name, col->type, to->default_value, &col->default_sql));
-    return store(c->x, &c->t);
-}
-
-/* DROP COLUMN and RENAME COLUMN: a mistyped name is told first. */
-static struct sc_error *keeps_columns(struct alter *c, const char *operation) {
-    struct sc_table_column *col;
-    SC_TRY(own_columns(c, 0));
-    for (uint32_t i = 0; i < c->s->n_column_names && !c->s->if_exists; i++) SC_TRY(find_column(c, &c->s->column_names[i], &col));
-    return cannot(c, operation);
-}
-
-/* SET SERDEPROPERTIES changes the options that the files are read with. */
-static struct sc_error *set_options(struct alter *c) {
-    uint32_t n = c->old->n_options;
-    if (c->s->text.p && c->old->hive)
-        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(c->x->a, c->old)},
-                      {"operation", "SET SERDE; create a table with that SerDe over the same files"});
-    if (c->s->text.p) return SC_ERR(ALTER_SERDE, {"tableName", sc_table_name(c->x->a, c->old)});
-    SC_TRY_ALLOC(c->t.options = SC_NEW_N(c->x->a, struct sc_option, (size_t)n + c->s->n_options));
-    if (n) memcpy(c->t.options, c->old->options, n * sizeof *c->t.options);
-    for (uint32_t i = 0; i < c->s->n_options; i++) {
-        uint32_t k = 0;
-        while (k < n && !sc_str_eq(c->t.options[k].key, c->s->options[i].key)) k++;
-        c->t.options[k] = c->s->options[i];
-        if (k == n) n++;
-    }
-    c->t.n_options = n;
-    return store(c->x, &c->t);
 }
 
 /* ---- names and properties ---- */
@@ -148,7 +28,7 @@ static struct sc_error *rename_in_catalog(struct alter *c) {
     struct sc_namespace from;
     SC_TRY(sc_run_namespace_of(c->x, c->old, &from));
     struct sc_namespace to = from;
-    if (c->old->catalog.n && name->n > 1) {
+    if (!sc_namespace_has(&from, SC_CATALOG_FLAT) && name->n > 1) {
         const uint32_t first = sc_str_eq(name->parts[0], c->old->catalog);
         to.name = (struct sc_name_parts){name->parts + first, name->n - 1 - first};
     }
@@ -159,7 +39,7 @@ static struct sc_error *rename_table(struct alter *c) {
     const struct sc_ast_name *to = &c->s->to;
     const char *new = SC_F(SC_STR_FMT, SC_STR_ARG(sc_str_sub(c->x->text, to->at.start, to->at.stop)));
     const struct sc_str schema = to->n > 1 ? to->parts[to->n - 2] : c->old->schema;
-    if (c->old->catalog.n) return rename_in_catalog(c);
+    if (!sc_table_catalog_has(c->old, SC_CATALOG_FLAT)) return rename_in_catalog(c);
     if (to->n > 2 && !sc_str_ieqc(to->parts[0], SC_CATALOG_NAME)) return sc_error_at(SC_ERR(NAME_TOO_LONG, {"identifier", new}, {"limit", "2"}), to->at);
     if (to->n > 3) SC_TRY(sc_run_split(c->x, to, &(struct sc_str){0}, &c->t.name)); /* the error for it */
     c->t.name = to->parts[to->n - 1];
@@ -175,27 +55,6 @@ static struct sc_error *rename_table(struct alter *c) {
         return rename_in_catalog(c);
     SC_TRY(sc_catalog_put(c->x->s->env.catalog, &c->t, false, false));
     return sc_catalog_remove(c->x->s->env.catalog, c->old->schema, c->old->name, NULL);
-}
-
-static bool is_comment(struct sc_str key) { return sc_str_eqc(key, "comment"); }
-
-static struct sc_error *properties(struct sc_run *x, const struct sc_ast_alter *s, struct sc_str *comment, struct sc_option **v, uint32_t *n) {
-    struct sc_option *out = SC_NEW_N(x->a, struct sc_option, (size_t)*n + s->n_options);
-    uint32_t m = 0;
-    SC_TRY_ALLOC(out);
-    for (uint32_t i = 0; i < *n; i++) { /* those that are neither set anew nor taken away */
-        bool named = false;
-        for (uint32_t k = 0; k < s->n_options && !named; k++) named = sc_str_eq((*v)[i].key, s->options[k].key);
-        if (!named) out[m++] = (*v)[i];
-    }
-    for (uint32_t i = 0; i < s->n_options; i++) {
-        bool sets = s->action == SC_ALTER_SET_PROPERTIES;
-        if (is_comment(s->options[i].key)) *comment = sets ? s->options[i].value : (struct sc_str){0};
-        else if (sets) out[m++] = s->options[i];
-    }
-    *v = out;
-    *n = m;
-    return NULL;
 }
 
 static struct sc_error *new_view_query(struct alter *c) {
@@ -229,35 +88,7 @@ static const char *operation(const struct sc_ast_alter *s) {
     return names[s->action];
 }
 
-/* As in Spark, registered partitions stay where they are. */
-static struct sc_error *set_location(struct alter *c) {
-    struct sc_lock *lock;
-    SC_TRY(sc_directory_lock_to_write(&c->x->txn.locker, c->old->path, sc_table_recovery(c->old), &lock));
-    c->x->reader.storage->unlock(c->x->reader.storage->self, lock);
-    c->t.path = c->s->text;
-    if (!c->t.path.n)
-        return SC_ERR(EMPTY_LOCATION, {"location", ""});
-    SC_TRY(sc_run_locate(c->x, &c->t.path));
-    c->t.partitions = SC_NEW_N(c->x->a, struct sc_partition, c->t.n_partitions);
-    SC_TRY_ALLOC(c->t.partitions);
-    for (uint32_t i = 0; i < c->t.n_partitions; i++) {
-        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->old->partitions[i]);
-        SC_TRY_ALLOC(directory.p);
-        c->t.partitions[i] = sc_partition_at(&c->t, c->old->partitions[i].name, directory);
-    }
-    return store(c->x, &c->t);
-}
-
 /* ---- all ---- */
-
-struct sc_error *sc_run_alter_schema_info(struct sc_run *x, const struct sc_ast_alter *s, struct sc_schema_info *info) {
-    if (s->action == SC_ALTER_COLLATION) info->collation = s->collation;
-    else if (s->action == SC_ALTER_COMMENT) info->comment = s->text.p ? s->text : SC_STR("");
-    else if (s->action == SC_ALTER_SET_LOCATION) SC_TRY((info->location = s->text, sc_run_locate(x, &info->location)));
-    else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES) SC_TRY(properties(x, s, &info->comment, &info->properties, &info->n_properties));
-    else return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "this form of ALTER SCHEMA"});
-    return NULL;
-}
 
 static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter *s) {
     struct sc_namespace ns;
@@ -280,48 +111,35 @@ static struct sc_error *check_kind(const struct alter *c) {
     return sc_error_at(same ? SC_ERR(USE_ALTER_VIEW, {"operation", operation(s)}, {"viewName", name}) : SC_ERR(NOT_A_TABLE, {"operation", operation(s)}, {"viewName", name}), s->name.at);
 }
 
+static struct sc_error *alter_view(struct alter *c) {
+    const struct sc_ast_alter *s = c->s;
+    switch (s->action) {
+    case SC_ALTER_QUERY: return new_view_query(c);
+    case SC_ALTER_VIEW_MODE: c->t.view_mode = s->view_mode; break;
+    case SC_ALTER_COMMENT: c->t.comment = s->text; break;
+    case SC_ALTER_COLLATION: c->t.collation = s->collation; break;
+    case SC_ALTER_SET_PROPERTIES:
+    case SC_ALTER_UNSET_PROPERTIES:
+        if (c->old->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", operation(s)}, {"viewName", sc_table_name(c->x->a, c->old)}), s->name.at);
+        SC_TRY(sc_run_alter_properties(c->x, s, &c->t.comment, &c->t.properties, &c->t.n_properties));
+        break;
+    default: return cannot(c, operation(s));
+    }
+    return store(c->x, &c->t);
+}
+
 struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *st) {
     const struct sc_ast_alter *s = &st->alter;
     struct alter c = {.x = x, .s = s};
+    struct sc_namespace ns;
     if (s->what == SC_O_SCHEMA) return alter_schema(x, s);
     SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
     SC_TRY(check_kind(&c));
     SC_TRY(sc_run_require_whole(x, c.old, "ALTER TABLE"));
-    SC_TRY(sc_run_check_alterable(x, s, c.old, operation(s)));
-    if (!c.old->temporary && sc_table_format_of(x->s, c.old->format) && (s->action != SC_ALTER_RENAME || sc_names_table_path(s->name.parts, s->name.n)))
-        return sc_run_alter_in_format(x, s, c.old);
+    if (sc_names_table_path(s->name.parts, s->name.n)) return sc_run_alter_in_format(x, s, c.old);
     c.t = sc_table_borrow(c.old);
-    if (sc_ast_alter_is_extension(s->action)) return cannot(&c, operation(s));
-    switch (s->action) {
-    case SC_ALTER_RENAME: return rename_table(&c);
-    case SC_ALTER_ADD_COLUMNS: return add_columns(&c);
-    case SC_ALTER_COLUMN: return change_column(&c, st);
-    case SC_ALTER_DROP_COLUMNS: return keeps_columns(&c, "DROP COLUMN");
-    case SC_ALTER_RENAME_COLUMN: return keeps_columns(&c, "RENAME COLUMN");
-    case SC_ALTER_SERDE: return set_options(&c);
-    case SC_ALTER_REPLACE_COLUMNS: return cannot(&c, "REPLACE COLUMNS");
-    case SC_ALTER_QUERY: return new_view_query(&c);
-    case SC_ALTER_VIEW_MODE:
-        c.t.view_mode = s->view_mode;
-        return store(x, &c.t);
-    case SC_ALTER_COMMENT: c.t.comment = s->text; return store(x, &c.t);
-    case SC_ALTER_SET_PROPERTIES:
-    case SC_ALTER_UNSET_PROPERTIES:
-        if (c.old->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", operation(s)}, {"viewName", sc_table_name(x->a, c.old)}), s->name.at);
-        SC_TRY(properties(x, s, &c.t.comment, &c.t.properties, &c.t.n_properties));
-        return store(x, &c.t);
-    case SC_ALTER_SET_LOCATION:
-        if (sc_table_is_provided(c.old))
-            return cannot(&c, "SET LOCATION");
-        return s->n_parts ? sc_run_alter_partitions(x, s, c.old, operation(s)) : set_location(&c);
-    case SC_ALTER_COLLATION: /* of columns to come */
-        c.t.collation = s->collation;
-        return store(x, &c.t);
-    case SC_ALTER_CLUSTER:
-        SC_TRY(sc_run_cluster_by(x, s->column_names, s->n_column_names, s->name.at, &c.t));
-        return store(x, &c.t);
-    case SC_ALTER_ADD_CONSTRAINT:
-    case SC_ALTER_DROP_CONSTRAINT: return cannot(&c, operation(s));
-    default: return sc_run_alter_partitions(x, s, c.old, operation(s));
-    }
+    if (s->action == SC_ALTER_RENAME) return rename_table(&c);
+    if (c.old->is_view || c.old->temporary) return alter_view(&c);
+    SC_TRY(sc_run_namespace_of(x, c.old, &ns));
+    return ns.catalog->ops->alter_table(x, &ns, c.old, st, operation(s));
 }

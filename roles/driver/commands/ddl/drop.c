@@ -7,11 +7,8 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_ast_sta
     struct sc_namespace ns;
     struct sc_str name;
     SC_TRY(sc_run_namespace(x, n, &ns));
-    if (!sc_namespace_is_named(&ns)) {
+    if (sc_namespace_has(&ns, SC_CATALOG_FLAT))
         SC_TRY(sc_run_schema_name(x, n, SC_E_DATABASE_NAME, &name));
-        if (sc_str_ieqc(name, "default"))
-            return SC_ERR(DROP_DEFAULT_SCHEMA, {"database", "`" SC_CATALOG_NAME "`.`default`"});
-    }
     struct sc_error *e = ns.catalog->ops->drop_namespace(x, &ns, s->drop.cascade);
     if (!e || e->cls != SC_E_SCHEMA_NOT_FOUND || !s->drop.if_exists)
         return e;
@@ -26,10 +23,13 @@ struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s)
     struct sc_str schema, name;
     if (s->drop.what == SC_O_SCHEMA)
         return sc_error_at(drop_namespace(x, s), n->at);
-    if (!sc_names_session(n->parts, n->n) && !sc_run_is_named_table(x, n))
+    bool is_flat = false;
+    if (n->n > 1 && !sc_names_session(n->parts, n->n))
+        SC_TRY(sc_run_catalog_has(x, n, SC_CATALOG_FLAT, &is_flat));
+    if (is_flat)
         SC_TRY(sc_run_split(x, n, &schema, &name));
     SC_TRY(sc_run_lookup(x, &x->scope, n->parts, n->n, &t));
-    if (t && !t->temporary && !t->catalog.n) {
+    if (t && !t->temporary && sc_table_catalog_has(t, SC_CATALOG_LOCKS)) {
         SC_TRY(sc_txn_lock(&x->txn));
         SC_TRY(sc_run_lookup(x, &x->scope, n->parts, n->n, &t));
     }

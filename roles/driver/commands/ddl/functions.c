@@ -2,7 +2,7 @@
 #include "base/names/name.h"
 #include "roles/common/conf/catalogs.h"
 #include "roles/driver/compiler/python.h"
-#include "roles/driver/commands/commands.h"
+#include "roles/driver/commands/shared.h"
 #include "roles/common/expr/function.h"
 #include "roles/driver/session/java.h"
 

@@ -1,7 +1,7 @@
 /* CREATE VIEW … WITH METRICS. Its YAML becomes one query, SELECT dimensions, measures FROM source WHERE filter GROUP BY dimensions: analysed as it
  * is, it tells the columns and what is wrong with them; the analyzer takes it apart where the view is read (analyzer/metrics.c). */
 #include "metric_text.h"
-#include "roles/driver/commands/commands.h"
+#include "roles/driver/commands/shared.h"
 
 static void put(struct sc_buf *b, const char *s) { sc_put_bytes(b, s, strlen(s)); }
 

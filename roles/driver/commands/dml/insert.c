@@ -15,17 +15,6 @@ static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *nam
     return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", what}, {"viewName", sc_table_name(x->a, *ret)}), name->at);
 }
 
-/* The table's option comes before the session's setting. A Hive-format table always keeps the partitions that are not written. */
-struct sc_error *sc_run_overwrites_dynamically(struct sc_run *x, const struct sc_output *o, bool *ret) {
-    const struct sc_option *own = sc_option_find(o->options, o->n_options, "partitionOverwriteMode");
-    struct sc_str mode = own ? own->value : sc_str_c(sc_conf_get(&x->s->conf, "spark.sql.sources.partitionOverwriteMode"));
-    *ret = o->table->hive || sc_str_ieqc(mode, "dynamic");
-    if (!mode.p || sc_str_ieqc(mode, "dynamic") || sc_str_ieqc(mode, "static"))
-        return NULL;
-    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("partitionOverwriteMode '" SC_STR_FMT "'", SC_STR_ARG(mode))},
-                  {"reason", "it must be STATIC or DYNAMIC"});
-}
-
 static struct sc_error *choose_partitions(struct sc_run *x, const struct sc_ast_insert *s, const struct sc_target *to, struct sc_output *o) {
     const struct sc_table *t = o->table;
     uint32_t n_static = 0;
@@ -49,9 +38,9 @@ static struct sc_error *choose_partitions(struct sc_run *x, const struct sc_ast_
     return NULL;
 }
 
-/* A view over files is partitioned as its directories are now. So is a lent table without partition columns. */
+/* A view over files is partitioned as its directories are now. So is a table whose catalog records no partitions. */
 static struct sc_error *as_written(struct sc_run *x, const struct sc_table **t) {
-    if (!(*t)->temporary && !sc_table_is_lent(*t))
+    if (!(*t)->temporary && sc_table_catalog_has(*t, SC_CATALOG_PARTITIONS))
         return NULL;
     struct sc_table *copy = SC_NEW(x->a, struct sc_table);
     SC_TRY_ALLOC(copy);
@@ -61,15 +50,6 @@ static struct sc_error *as_written(struct sc_run *x, const struct sc_table **t) 
         return SC_ERR(INVALID_ARGUMENT, {"what", sc_table_name(x->a, copy)}, {"reason", "INSERT requires a view with the option path"});
     SC_TRY(sc_run_absolute(x, &copy->path));
     return copy->n_partition ? NULL : sc_run_discover_partitioning(x, copy);
-}
-
-/* Spark refuses to replace what it reads. */
-struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t) {
-    const char *name = sc_table_name(x->a, t);
-    SC_TRY_ALLOC(name);
-    for (size_t i = 0; i < x->facts.n; i++)
-        if (x->facts.v[i].kind == SC_FACT_RELATION && sc_str_eqc(x->facts.v[i].relation->name, name)) return SC_ERR(OVERWRITE_READ, {"table", name});
-    return NULL;
 }
 
 /* INSERT OVERWRITE DIRECTORY */
@@ -164,7 +144,7 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
         return sc_error_at(SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)}), in->name.at);
     if (!sc_format_is_files(x, t->format))
         return insert_provided(x, s, sc_table_borrow(t));
-    SC_TRY(sc_run_borrow(x, SC_ACCESS_WRITE, &t));
+    SC_TRY(sc_run_vend(x, SC_ACCESS_WRITE, &t));
     size_t reads = x->txn.reads.n;
     SC_TRY(as_written(x, &t));
     SC_TRY(sc_run_target(x, t, &to));
@@ -222,12 +202,12 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     struct sc_part *there = NULL;
     uint32_t n = 0;
     SC_TRY(sc_run_require_values(s->truncate.partition, s->truncate.n_partition));
-    if (!sc_run_is_named_table(x, &s->truncate.name) || s->truncate.name.n == 1) SC_TRY(sc_txn_lock(&x->txn));
+    bool locks = s->truncate.name.n == 1;
+    if (!locks) SC_TRY(sc_run_catalog_has(x, &s->truncate.name, SC_CATALOG_LOCKS, &locks));
+    if (locks) SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(writable(x, &s->truncate.name, "TRUNCATE TABLE", &t));
-    if (s->truncate.n_partition && sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
-        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "TRUNCATE of a partition; use DELETE"});
     if (sc_table_format_of(x->s, t->format))
-        return s->truncate.n_partition ? SC_ERR(DELTA_TRUNCATE_PARTITION, {"path", sc_table_name(x->a, t)}) : sc_run_change(x, (struct sc_table_change){SC_CHANGE_TRUNCATE, t});
+        return s->truncate.n_partition ? sc_run_refuse(x, t, SC_FAULT_TRUNCATE_PARTITION) : sc_run_change(x, (struct sc_table_change){SC_CHANGE_TRUNCATE, t});
     if (t->external) return sc_error_at(SC_ERR(TRUNCATE_EXTERNAL, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (s->truncate.n_partition && !t->n_partition) return sc_error_at(SC_ERR(TRUNCATE_NOT_PARTITIONED, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (t->n_partition) SC_TRY(sc_run_partitions(x, t, s->truncate.partition, s->truncate.n_partition, &there, &n));

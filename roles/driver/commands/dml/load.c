@@ -92,7 +92,7 @@ static struct sc_error *stage(struct load *l) {
     struct sc_arena *a = l->x->a;
     struct sc_table listed = sc_table_borrow(l->output.table);
     const struct sc_table *t = &listed;
-    SC_TRY(sc_external_list_named(l->x->txn.external, &l->output.under, 1, &listed));
+    SC_TRY(sc_run_list_partitions(l->x, &l->output.under, 1, &listed));
     const struct sc_partition *known = sc_partition_find(t->partitions, t->n_partitions, l->output.under);
     struct sc_str location = sc_partition_location(a, t->path, l->output.under);
     SC_TRY_ALLOC(location.p);

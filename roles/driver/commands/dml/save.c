@@ -346,7 +346,7 @@ static struct sc_error *write_by_name(struct sc_run *x, const struct sc_save *ho
     const struct sc_ast_insert rows = rows_of(how, c);
     const bool is_dynamic = how->method == SC_SAVE_WRITE_TO && rows.overwrite && !how->condition;
     if (c->n_bucket_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
-        return SC_ERR(DELTA_BUCKETS, {"path", sc_table_name(x->a, t)});
+        return sc_run_refuse(x, t, SC_FAULT_BUCKETS);
     SC_TRY(check_files(x, &(struct sc_ast_create){.format = c->format}, t));
     SC_TRY(sc_run_check_location(x, t, c->location));
     return sc_run_change(x,
@@ -378,15 +378,15 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, 
 static struct sc_error *save_as_table(struct sc_run *x, const struct sc_dataframe *df, const struct sc_save *how,
                                       const struct sc_ast_create *c) {
     const enum sc_save_mode mode = how->mode;
-    struct sc_str parts[3] = {SC_STR(SC_CATALOG_NAME)};
+    struct sc_str parts[3];
     const struct sc_table *t = NULL;
     struct sc_namespace ns;
-    if (mode == SC_SAVE_APPEND && c->name.n > 1 && sc_is_iceberg_selector(c->name.parts[c->name.n - 1]))
+    if (mode == SC_SAVE_APPEND && c->name.n > 1 && sc_is_table_selector(c->name.parts[c->name.n - 1]))
         SC_TRY(sc_run_lookup(x, &x->scope, c->name.parts, c->name.n, &t));
     if (t && sc_table_selector(t).n)
         return write_by_name(x, how, c, t);
     SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
-    parts[0] = sc_namespace_is_named(&ns) ? ns.catalog->name : parts[0];
+    parts[0] = sc_namespace_catalog(&ns);
     parts[1] = ns.name.n ? ns.name.v[0] : SC_STR("");
     parts[2] = c->name.parts[c->name.n - 1];
     if (mode == SC_SAVE_APPEND)
@@ -399,7 +399,7 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
         struct sc_ast_statement s = {.kind = SC_S_CREATE_TABLE, .text = x->text, .create = *c};
         s.create.if_not_exists = mode == SC_SAVE_IGNORE;
         s.create.or_replace = mode == SC_SAVE_OVERWRITE;
-        if (!sc_namespace_is_named(&ns))
+        if (sc_namespace_has(&ns, SC_CATALOG_HIVE_FORMATS))
             SC_TRY(sc_resolve_hive_format(x->a, &x->s->conf, &s.create));
         return sc_run_create(x, &s);
     }
@@ -449,7 +449,9 @@ static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, co
         return save_in_format(x, how, &c);
     if (how->method == SC_SAVE_TO_PATH && how->evolves_schema)
         return SC_ERR(SCHEMA_EVOLUTION, {0});
-    bool is_files = sc_format_is_files(x, c.format) && !sc_run_is_named_table(x, &c.name);
+    bool is_files = sc_format_is_files(x, c.format);
+    if (is_files)
+        SC_TRY(sc_run_catalog_has(x, &c.name, SC_CATALOG_DIRECTORIES, &is_files));
     if (c.location.n && is_files)
         SC_TRY(locate_target(x, &c.location));
     if (how->mode == SC_SAVE_OVERWRITE)

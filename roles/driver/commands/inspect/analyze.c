@@ -242,7 +242,7 @@ static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast
     struct sc_str *names = SC_NEW_N(x->a, struct sc_str, n);
     SC_TRY_ALLOC(names);
     for (uint32_t i = 0; i < n; i++) names[i] = found[i].folder;
-    SC_TRY(sc_external_list_named(x->txn.external, names, n, &t));
+    SC_TRY(sc_run_list_partitions(x, names, n, &t));
     const struct sc_option *known = t.part_facts;
     SC_TRY_ALLOC(t.part_facts = SC_NEW_N(x->a, struct sc_option, (size_t)t.n_part_facts + n));
     if (t.n_part_facts) memcpy(t.part_facts, known, t.n_part_facts * sizeof *t.part_facts);
@@ -264,8 +264,8 @@ struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_stat
         if (t->temporary && s->analyze.n_columns) return sc_error_at(SC_ERR(ANALYZE_TEMP_VIEW, {"viewName", sc_table_name(x->a, t)}), s->analyze.name.at);
         if (t->temporary) return sc_error_at(SC_ERR(PERMANENT_VIEW_WANTED, {"operation", "ANALYZE TABLE"}, {"viewName", sc_table_name(x->a, t)}), s->analyze.name.at);
         if (t->is_view) return sc_error_at(SC_ERR(ANALYZE_OF_VIEW), s->analyze.name.at);
-        SC_TRY(sc_run_refuse_lent(x, t, "ANALYZE TABLE"));
         SC_TRY(sc_run_require_files(x, t, "ANALYZE TABLE"));
+        SC_TRY(sc_run_require_catalog(x, t, SC_CATALOG_STATISTICS, "ANALYZE TABLE"));
         if (sc_table_is_provided(t))
             return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "ANALYZE TABLE"});
         return s->analyze.n_partition ? analyze_partitions(x, s, t) : analyze(x, s, t);

@@ -24,18 +24,6 @@ static void put_quoted(struct sc_buf *b, struct sc_str s) {
     put(b, "'");
 }
 
-static int by_key(const void *a, const void *b) { return sc_str_cmp(((const struct sc_option *)a)->key, ((const struct sc_option *)b)->key); }
-
-struct sc_error *sc_run_sorted(struct sc_run *x, const struct sc_option *v, uint32_t n, struct sc_option **ret) {
-    *ret = SC_NEW_N(x->a, struct sc_option, n);
-    SC_TRY_ALLOC(*ret);
-    if (n) {
-        memcpy(*ret, v, n * sizeof *v);
-        qsort(*ret, n, sizeof *v, by_key);
-    }
-    return NULL;
-}
-
 static struct sc_error *take(struct sc_run *x, struct sc_buf *b, struct sc_str *ret) {
     *ret = b->failed ? (struct sc_str){0} : sc_arena_str(x->a, (struct sc_str){(const char *)b->p, b->n});
     sc_buf_free(b);
@@ -160,12 +148,12 @@ static struct sc_error *details(struct sc_run *x, const struct sc_table *t) {
     struct sc_str path;
     SC_TRY(detail(x, "", SC_STR("")));
     SC_TRY(detail(x, "# Detailed Table Information", SC_STR("")));
-    if (t->catalog.n) return named_details(x, t);
+    if (!sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT)) return named_details(x, t);
     SC_TRY(detail(x, "Catalog", SC_STR(SC_CATALOG_NAME)));
     SC_TRY(detail(x, "Database", t->schema));
     SC_TRY(detail(x, "Table", t->name));
     struct sc_provenance provenance;
-    SC_TRY(sc_external_provenance(x->txn.external, t, &provenance));
+    SC_TRY(sc_run_provenance(x, t, &provenance));
     if (provenance.owner.n) SC_TRY(detail(x, "Owner", provenance.owner));
     if (t->created_us) SC_TRY(created(x, t)); /* not of a table that is named by its path */
     SC_TRY(detail(x, "Last Access", SC_STR("UNKNOWN")));
@@ -230,7 +218,9 @@ static struct sc_error *partition_details(struct sc_run *x, const struct sc_tabl
     SC_TRY(options_detail(x, "Storage Properties", t->options, t->n_options, true));
     SC_TRY(sc_run_partition_parameters(x, t, part, &parameters, &n_parameters));
     SC_TRY(options_detail(x, "Partition Parameters", parameters, n_parameters, false));
-    if (!t->in_metastore) SC_TRY(created(x, t)); /* there a partition has a time of its own */
+    struct sc_provenance provenance;
+    SC_TRY(sc_run_provenance(x, t, &provenance));
+    if (!provenance.dates_partitions) SC_TRY(created(x, t));
     SC_TRY(detail(x, "Last Access", SC_STR("UNKNOWN")));
     struct sc_str statistics = part->statistics;
     if (statistics.n) SC_TRY(detail(x, "Partition Statistics", statistics));
@@ -330,9 +320,9 @@ static struct sc_error *describe_table(struct sc_run *x, const struct sc_ast_sta
         return SC_ERR(PARTITION_OF_VIEW, {"statement", "DESC PARTITION"}, {"objectType", t->temporary ? "TEMPORARY VIEW" : "VIEW"},
                       {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->name))});
     struct sc_part *part = NULL;
-    if (s->describe.n_partition && (t->n_partition_names || sc_table_is_lent(t))) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESC PARTITION"});
+    if (s->describe.n_partition && (t->n_partition_names || !sc_table_catalog_has(t, SC_CATALOG_PARTITIONS))) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESC PARTITION"});
     if (s->describe.n_partition && !t->n_partition) return SC_ERR(PARTITIONS_UNKNOWN, {"action", "DESC PARTITION"}, {"tableName", sc_table_name(x->a, t)});
-    if (s->describe.as_json && t->catalog.n) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESCRIBE AS JSON"});
+    if (s->describe.as_json && !sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT)) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESCRIBE AS JSON"});
     if (s->describe.as_json) {
         if (s->describe.n_partition) SC_TRY(find_partition(x, s->describe.partition, s->describe.n_partition, s->at, t, &part));
         return sc_run_describe_json(x, t, v, n, part);
@@ -377,22 +367,22 @@ static struct sc_error *describe_schema(struct sc_run *x, const struct sc_ast_st
     struct sc_schema_info info;
     struct sc_namespace ns;
     SC_TRY(sc_run_find_namespace(x, &s->describe.name, &ns));
-    const bool is_named = sc_namespace_is_named(&ns);
+    const bool is_v1 = sc_namespace_has(&ns, SC_CATALOG_V1_OUTPUT);
     static const char *const old_names[] = {"database_description_item", "database_description_value", NULL};
     SC_TRY(sc_run_columns(x, sc_run_setting(x, "spark.sql.legacy.keepCommandOutputSchema", false) ? old_names : name_info));
     SC_TRY(ns.catalog->ops->describe_namespace(x, &ns, &info));
-    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Catalog Name"), is_named ? ns.catalog->name : SC_STR(SC_CATALOG_NAME)}));
+    SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Catalog Name"), sc_namespace_catalog(&ns)}));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Namespace Name"), info.name}));
-    if (!is_named || info.comment.n) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Comment"), info.comment.p ? info.comment : SC_STR("")}));
+    if (is_v1 || info.comment.n) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Comment"), info.comment.p ? info.comment : SC_STR("")}));
     struct sc_str where;
     if (info.collation) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Collation"), sc_str_c(sc_collation_name(x->a, info.collation))}));
-    if (!is_named || info.location.n) {
+    if (is_v1 || info.location.n) {
         SC_TRY(sc_run_location(x, info.location, &where));
         SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Location"), where}));
     }
-    struct sc_str owner = x->s->env.user;
-    if (!is_named && x->txn.external) SC_TRY(sc_external_schema_owner(x->txn.external, info.name, &owner));
-    if (!is_named) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Owner"), owner}));
+    struct sc_provenance provenance;
+    if (is_v1) SC_TRY(ns.catalog->ops->provenance(x, &ns, NULL, &provenance));
+    if (is_v1) SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("Owner"), provenance.owner}));
     if (!s->describe.extended) return NULL;
     struct sc_buf b = {0};
     struct sc_str text;
@@ -408,14 +398,15 @@ static struct sc_error *describe_schema(struct sc_run *x, const struct sc_ast_st
 }
 
 struct sc_error *sc_run_describe(struct sc_run *x, const struct sc_ast_statement *s) {
-    bool is_done = false;
+    bool is_done = false, is_v1;
     if (s->describe.aspect) SC_TRY(sc_run_describe_aspect(x, s, &is_done));
     if (is_done) return NULL;
     switch (s->describe.what) {
     case SC_O_SCHEMA: return describe_schema(x, s);
     case SC_O_FUNCTION: return sc_run_describe_function(x, s);
     case SC_O_PROCEDURE:
-        if (sc_run_is_named_table(x, &s->describe.name)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "DESCRIBE PROCEDURE in a named catalog"});
+        SC_TRY(sc_run_catalog_has(x, &s->describe.name, SC_CATALOG_V1_OUTPUT, &is_v1));
+        if (!is_v1) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "DESCRIBE PROCEDURE in a named catalog"});
         if (s->describe.name.n > 1 && sc_str_ieqc(s->describe.name.parts[0], SC_CATALOG_NAME)) return SC_ERR(NO_PROCEDURES, {"plugin", SC_CATALOG_NAME});
         return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(sc_ast_text(s, s->describe.name.at)))},
                                   {"searchPath", SC_F("[`%s`.`" SC_STR_FMT "`]", SC_CATALOG_NAME, SC_STR_ARG(x->scope.schema))}), s->describe.name.at);
@@ -489,7 +480,7 @@ static struct sc_error *named_information(struct sc_run *x, const struct sc_tabl
 }
 
 struct sc_error *sc_run_table_information(struct sc_run *x, const struct sc_table *t, struct sc_str *ret) {
-    if (t->catalog.n) return named_information(x, t, ret);
+    if (!sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT)) return named_information(x, t, ret);
     const struct sc_table_column *v;
     const uint32_t columns = x->r->schema.n;
     size_t from = x->r->cells.n;
@@ -553,7 +544,7 @@ static struct sc_error *create_columns(struct sc_run *x, struct sc_buf *b, const
         sc_run_put_name(b, v[i].name);
         if (!t->is_view) put(b, " ");
         if (!t->is_view) SC_TRY(put_type(x, b, v[i].type));
-        if (!v[i].nullable && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) put(b, " NOT NULL");
+        if (!v[i].nullable && sc_is_table_format(t->format)) put(b, " NOT NULL");
         if (v[i].default_sql.p) sc_put_fmt(b, " DEFAULT " SC_STR_FMT, SC_STR_ARG(v[i].default_sql));
         if (v[i].comment.n) put(b, " COMMENT ");
         if (v[i].comment.n) put_quoted(b, v[i].comment);
@@ -596,7 +587,7 @@ static void create_spread(struct sc_buf *b, const struct sc_table *t) {
 static struct sc_error *create_text(struct sc_run *x, struct sc_buf *b, const struct sc_table *t) {
     struct sc_str path, name;
     SC_TRY(joined_name(x, t, &name));
-    if (t->catalog.n) sc_put_fmt(b, "CREATE TABLE " SC_STR_FMT, SC_STR_ARG(name));
+    if (!sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT)) sc_put_fmt(b, "CREATE TABLE " SC_STR_FMT, SC_STR_ARG(name));
     else sc_put_fmt(b, "CREATE %s%s" SC_STR_FMT "." SC_STR_FMT, t->is_view ? "VIEW " : "TABLE ", t->is_view ? "" : SC_CATALOG_NAME ".", SC_STR_ARG(t->schema), SC_STR_ARG(t->name));
     SC_TRY(create_columns(x, b, t));
     if (!t->is_view) {
@@ -624,7 +615,7 @@ struct sc_error *sc_run_show_create(struct sc_run *x, const struct sc_table *t) 
     struct sc_buf b = {0};
     struct sc_str text;
     struct sc_table shown = sc_table_borrow(t);
-    SC_TRY(sc_table_remove_loan(x->a, &shown));
+    SC_TRY(sc_table_remove_vended(x->a, &shown));
     struct sc_error *e = create_text(x, &b, &shown);
     if (e) {
         sc_buf_free(&b);

@@ -203,7 +203,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_buf *b, const struct sc_
     else if (!t->is_view) SC_TRY(place(x, b, t->path));
     if (!part) SC_TRY(options(x, b, "storage_properties", t->options, t->n_options, true));
     struct sc_provenance provenance;
-    SC_TRY(sc_external_provenance(x->txn.external, t, &provenance));
+    SC_TRY(sc_run_provenance(x, t, &provenance));
     made(b, t, &provenance, part ? part->statistics : SC_STR(""));
     if (part) buckets(b, t);
     if (t->comment.n) text(b, "comment", t->comment);

@@ -21,16 +21,15 @@ static bool matches(const struct sc_metadata_request *what, struct sc_str name) 
 /* ---- schemas ---- */
 
 static struct sc_error *schema_row(struct sc_run *x, const struct sc_namespace *ns) {
-    const bool is_named = sc_namespace_is_named(ns);
+    const bool is_v1 = sc_namespace_has(ns, SC_CATALOG_V1_OUTPUT);
     struct sc_schema_info info;
     struct sc_str location;
     SC_TRY(ns->catalog->ops->describe_namespace(x, ns, &info));
-    struct sc_str description = info.comment.n ? info.comment : is_named ? NONE : SC_STR("");
-    if (!is_named && !description.n && sc_str_eqc(info.name, "default"))
+    struct sc_str description = info.comment.n ? info.comment : is_v1 ? SC_STR("") : NONE;
+    if (is_v1 && !description.n && sc_str_eqc(info.name, "default"))
         description = SC_STR("default database");
     SC_TRY(sc_run_location(x, info.location, &location));
-    return sc_run_row(
-        x, (struct sc_str[]){info.name, is_named ? ns->catalog->name : SC_STR(SC_CATALOG_NAME), description, location});
+    return sc_run_row(x, (struct sc_str[]){info.name, sc_namespace_catalog(ns), description, location});
 }
 
 static struct sc_error *schemas(struct sc_run *x, const struct sc_metadata_request *what) {
@@ -58,7 +57,7 @@ static struct sc_error *schemas(struct sc_run *x, const struct sc_metadata_reque
 
 static struct sc_error *table_row(struct sc_run *x, const struct sc_table *t) {
     const struct sc_provider *format =
-        t->catalog.n && !sc_table_is_lent(t) ? sc_table_format_of(x->s, t->format) : NULL;
+        sc_table_catalog_has(t, SC_CATALOG_DESCRIBES) ? NULL : sc_table_format_of(x->s, t->format);
     struct sc_table described = {.comment = t->comment};
     if (format)
         SC_TRY(format->describe(x, t, &described));
@@ -78,8 +77,7 @@ static struct sc_error *tables(struct sc_run *x, const struct sc_metadata_reques
     if (what->kind == SC_METADATA_TABLE) {
         const bool is_path = sc_names_table_path(what->name.parts, what->name.n); /* only its log tells if it exists */
         struct sc_error *e = (is_path ? sc_run_find_described : sc_run_find)(x, &what->name, &t);
-        if (e && (e->cls == SC_E_PATH_NOT_FOUND || e->cls == SC_E_DELTA_TABLE_NOT_FOUND ||
-                  e->cls == SC_E_ICEBERG_TABLE_NOT_FOUND))
+        if (e && (e->cls == SC_E_PATH_NOT_FOUND || sc_error_is_no_table(e)))
             return sc_error_because(sc_run_not_found(x, &what->name), e);
         return e ? e : table_row(x, t);
     }
@@ -163,7 +161,9 @@ static struct sc_error *functions(struct sc_run *x, const struct sc_metadata_req
     const struct sc_str prefix = SC_STR(SC_CATALOG_NAME ".");
     struct sc_str schema = NONE;
     if (what->kind == SC_METADATA_FUNCTIONS) {
-        if (!sc_run_is_named_namespace(x, &what->name))
+        struct sc_namespace ns;
+        SC_TRY(sc_run_namespace(x, &what->name, &ns));
+        if (sc_namespace_has(&ns, SC_CATALOG_FUNCTIONS))
             SC_TRY(sc_run_schema(x, &what->name, &schema));
         SC_TRY(sc_run_show(x, &show));
     }

@@ -35,7 +35,7 @@ static struct sc_error *describe_listed(struct sc_run *x, const struct sc_table 
     if (!e) *t = described;
     if (!e || e->cls == SC_E_OUT_OF_MEMORY) return e;
     sc_error_message(e, reason, sizeof reason);
-    if (e->cls == SC_E_TABLE_NOT_FOUND || e->cls == SC_E_ICEBERG_TABLE_NOT_FOUND) *t = NULL;
+    if (e->cls == SC_E_TABLE_NOT_FOUND || (sc_error_is_no_table(e) && !sc_table_catalog_has(*t, SC_CATALOG_DESCRIBES))) *t = NULL;
     sc_error_free(e);
     SC_TRY(sc_cancel_check(x->r->cancel));
     if (*t) sc_warn(x->reader.warner, "The table " SC_STR_FMT " is listed without its definition. %s", SC_STR_ARG((*t)->name), reason);
@@ -58,7 +58,7 @@ static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statem
         const struct sc_table *t = i < n ? v[i] : x->s->temporary.v[i - n];
         if (!wanted(s, t->name) || (views && !t->is_view && !t->temporary)) continue;
         struct sc_str information = {0};
-        if (s->show.extended && t->catalog.n) SC_TRY(describe_listed(x, &t));
+        if (s->show.extended && !sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT)) SC_TRY(describe_listed(x, &t));
         if (!t) continue;
         if (s->show.extended) SC_TRY(sc_run_table_information(x, t, &information));
         SC_TRY(sc_run_row(x, (struct sc_str[]){sc_table_namespace(t), t->name, t->temporary ? SC_STR("true") : SC_STR("false"), information}));
@@ -79,7 +79,7 @@ static struct sc_error *show_schemas(struct sc_run *x, const struct sc_ast_state
     for (uint32_t i = 0; i < children.n; i++) {
         struct sc_name_parts whole = parent.name;
         SC_TRY(sc_name_append(x->a, &whole, (struct sc_name_parts){&children.v[i], 1}));
-        const struct sc_str name = sc_namespace_is_named(&parent) ? sc_name_join(x->a, whole, false) : children.v[i];
+        const struct sc_str name = sc_namespace_has(&parent, SC_CATALOG_FLAT) ? children.v[i] : sc_name_join(x->a, whole, false);
         SC_TRY_ALLOC(name.p);
         if (wanted(s, name)) SC_TRY(sc_run_row(x, &name));
     }
@@ -111,12 +111,7 @@ static struct sc_error *show_columns(struct sc_run *x, const struct sc_ast_state
     if (in->n && name.n > 1 && !sc_str_ieq(name.parts[name.n - 2], in->parts[in->n - 1]))
         return sc_error_at(SC_ERR(SHOW_COLUMNS_CONFLICT, {"namespaceA", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(in->parts[in->n - 1]))},
                                   {"namespaceB", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name.parts[name.n - 2]))}), in->at);
-    if (in->n && name.n) {
-        const uint32_t first = sc_is_marked(x->scope.schema) || sc_run_is_named_namespace(x, in) ? 0 : in->n - 1;
-        struct sc_name_parts whole = {in->parts + first, in->n - first};
-        SC_TRY(sc_name_append(x->a, &whole, (struct sc_name_parts){&name.parts[name.n - 1], 1}));
-        if (!sc_run_is_named_table(x, &name) || name.n <= whole.n) name = (struct sc_ast_name){.n = whole.n, .parts = whole.v, .at = name.at};
-    }
+    if (in->n && name.n) SC_TRY(sc_run_name_in(x, in, &name));
     SC_TRY(sc_run_find(x, &name, &t));
     SC_TRY(sc_run_table_columns(x, t, &v, &n));
     SC_TRY(sc_run_columns(x, (const char *const[]){"col_name", NULL}));
@@ -159,7 +154,7 @@ static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_sta
     name_list names = {0};
     struct sc_namespace ns;
     SC_TRY(sc_run_find_namespace(x, &s->show.schema, &ns));
-    const struct sc_str schema = sc_namespace_is_named(&ns) ? SC_STR(SC_NAMESPACE_MARK) : ns.name.v[0]; /* which has none */
+    const struct sc_str schema = sc_namespace_has(&ns, SC_CATALOG_FUNCTIONS) ? ns.name.v[0] : SC_STR(SC_NAMESPACE_MARK); /* which has none */
     SC_TRY(sc_run_columns(x, (const char *const[]){"function", NULL}));
     for (unsigned f = 0; f < SC_FN_TOTAL && s->show.functions != SC_SHOW_USER; f++) {
         const char *name = sc_fn_info((enum sc_fn)f)->name;
@@ -228,6 +223,7 @@ static struct sc_error *show_collations(struct sc_run *x, const struct sc_ast_st
 
 struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_table *t;
+    struct sc_namespace ns;
     switch (s->show.what) {
     case SC_O_TABLE:
     case SC_O_VIEW: return show_tables(x, s);
@@ -248,7 +244,8 @@ struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s)
         return sc_run_show_create(x, t);
     case SC_O_COLLATION: return show_collations(x, s);
     case SC_O_PROCEDURE:
-        if (sc_run_is_named_namespace(x, &s->show.schema)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "SHOW PROCEDURES in a named catalog"});
+        SC_TRY(sc_run_namespace(x, &s->show.schema, &ns));
+        if (!sc_namespace_has(&ns, SC_CATALOG_V1_OUTPUT)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "SHOW PROCEDURES in a named catalog"});
         return SC_ERR(NO_PROCEDURES, {"plugin", SC_CATALOG_NAME});
     case SC_O_CURRENT_SCHEMA: return show_current(x);
     default: return show_catalogs(x, s);

@@ -13,6 +13,7 @@ struct sc_error *sc_run_find_described(struct sc_run *x, const struct sc_ast_nam
     SC_TRY_ALLOC(described);
     SC_TRY(format->describe(x, *ret, described));
     described->catalog = (*ret)->catalog;
+    described->catalog_lacks = (*ret)->catalog_lacks;
     *ret = described;
     return NULL;
 }

@@ -1,6 +1,6 @@
 #include "modify.h"
 #include "roles/driver/commands/commands.h"
-#include "roles/driver/session/loans.h"
+#include "roles/driver/session/vended.h"
 
 /* Attempts whose rows executors hold. Each starts from nothing, so none of them is progress. */
 #define ATTEMPTS_MAX 4u
@@ -39,7 +39,7 @@ static struct sc_error *attempt(struct sc_modify *m) {
     if (!format || !(m->operations = format->row_operations))
         return refuse(m);
     sc_txn_unlock(&m->x->txn);
-    SC_TRY(sc_run_borrow(m->x, SC_ACCESS_WRITE, &table));
+    SC_TRY(sc_run_vend(m->x, SC_ACCESS_WRITE, &table));
     SC_TRY(m->operations->begin(m->x, table, m->s, &m->change));
     return m->change ? m->operations->end(m->change, change_rows(m)) : NULL;
 }

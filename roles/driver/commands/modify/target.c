@@ -51,7 +51,7 @@ static struct sc_error *find_named(const struct sc_modify *m, struct sc_ast_name
 /* `view` may be NULL. */
 static struct sc_error *refuse_view(const struct sc_modify *m, const struct sc_table *view) {
     const struct sc_provider *format = view ? format_behind(m->target) : NULL;
-    if (format && sc_table_format_has(sc_str_c(format->name), SC_TABLE_SPARK_RULES))
+    if (format && !sc_table_format_has(sc_str_c(format->name), SC_TABLE_OWN_CLASSES))
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(m->a, view)},
                       {"operation", SC_F("%s through this view; name the table itself", sc_modify_operation(m->s))});
     return SC_ERR(MODIFY_TARGET, {"name", sc_modify_operation(m->s)});

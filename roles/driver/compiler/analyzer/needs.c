@@ -51,7 +51,7 @@ struct sc_error *sc_an_request(struct sc_an *an, const struct sc_around *around,
     *ret = (struct sc_fact_request){.schema = around->schema, .lasting = around->lasting, .n_options = r->table.n_options, .options = r->table.options};
     ret->is_path = (name.n == 2 && sc_format_find(name.v[0]) != NULL) || sc_names_table_path(name.v, name.n);
     if (!ret->is_path) SC_TRY(name_catalog(an, &name, ret));
-    if (name.n > 3 && !ret->is_of_named_catalog && !(name.n == 4 && sc_is_iceberg_selector(name.v[3])))
+    if (name.n > 3 && !ret->is_of_named_catalog && !(name.n == 4 && sc_is_table_selector(name.v[3])))
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name.v, name.n - 1)}), r->table.name.at);
     if (name.n > 3) SC_TRY(sc_name_append(an->a, &ret->longer, name));
     ret->n_parts = SC_MIN(name.n, 3u);
@@ -76,7 +76,7 @@ bool sc_an_same_request(const struct sc_fact_request *x, const struct sc_fact_re
     if (x->is_of_named_catalog != y->is_of_named_catalog || x->longer.n != y->longer.n) return false;
     const struct sc_name_parts of_x = sc_request_name(x), of_y = sc_request_name(y);
     for (uint32_t i = 0; i < of_x.n; i++) { /* case matters in the names of branches and tags too */
-        bool is_exact = x->is_of_named_catalog || (i && i == of_x.n - 1 && sc_is_iceberg_selector(of_x.v[i]));
+        bool is_exact = x->is_of_named_catalog || (i && i == of_x.n - 1 && sc_is_table_selector(of_x.v[i]));
         if (!(is_exact ? sc_str_eq : sc_str_ieq)(of_x.v[i], of_y.v[i])) return false;
     }
     return !x->is_of_named_catalog || (x->n_parts > 1 && !sc_names_session(of_x.v, of_x.n)) || sc_str_eq(x->schema, y->schema);

@@ -80,6 +80,27 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     return !r->schema.n ? SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p}) : check_columns(&d, t, &r->schema);
 }
 
+static struct sc_error *refuse(enum sc_table_fault fault, const char *table, const char *detail) {
+    switch (fault) {
+    case SC_FAULT_OTHER_LOCATION:
+        return SC_ERR(DELTA_LOCATION_MISMATCH, {"path", table}, {"name", detail});
+    case SC_FAULT_OTHER_SCHEMA:
+        return SC_ERR(DELTA_OTHER_SCHEMA, {"path", table}, {"existing", detail});
+    case SC_FAULT_OTHER_PARTITIONING:
+        return SC_ERR(DELTA_OTHER_PARTITIONING, {"path", table});
+    case SC_FAULT_OTHER_CLUSTERING:
+        return SC_ERR(DELTA_CLUSTER_MISMATCH, {"path", table});
+    case SC_FAULT_OTHER_PROPERTY:
+        return SC_ERR(DELTA_OTHER_PROPERTY, {"path", table}, {"key", detail});
+    case SC_FAULT_BUCKETS:
+        return SC_ERR(DELTA_BUCKETS, {"path", table});
+    case SC_FAULT_TRUNCATE_PARTITION:
+        return SC_ERR(DELTA_TRUNCATE_PARTITION, {"path", table});
+    default:
+        return SC_ERR(DELTA_NON_EMPTY_LOCATION, {"path", table});
+    }
+}
+
 const struct sc_provider sc_provider_delta = {
     .name = "delta",
     .open = open_table,
@@ -87,6 +108,9 @@ const struct sc_provider sc_provider_delta = {
     .describe = sc_delta_describe,
     .inspect = sc_delta_inspect,
     .change = sc_delta_change,
+    .refuse = refuse,
+    .not_found = SC_E_DELTA_TABLE_NOT_FOUND,
+    .not_empty = SC_E_DELTA_NON_EMPTY_LOCATION,
     .row_operations = &sc_delta_row_operations,
     .estimate = sc_file_set_estimate,
     .list_deferred = sc_file_set_list,

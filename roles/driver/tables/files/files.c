@@ -7,7 +7,7 @@
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/session/loans.h"
+#include "roles/driver/session/vended.h"
 
 /* "hive" stands for the format that a table's options select. */
 static bool has_format(const struct sc_session *s, struct sc_str format) {
@@ -28,7 +28,7 @@ static struct sc_error *list_deferred(struct sc_run *x, struct sc_hold *hold, co
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
     if (sc_table_is_provided(t)) /* by a provider that this session lacks */
         return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))});
-    if (!sc_table_is_lent(t) || !t->n_columns || t->n_partition)
+    if (!sc_table_is_vended(t) || !t->n_columns || t->n_partition)
         return list(x, &x->r->hold, t, ret);
     struct sc_table found = sc_table_borrow(t); /* its catalog may not say which columns the files lack */
     SC_TRY(sc_run_discover_partitioning(x, &found));

@@ -72,7 +72,7 @@ struct sc_error *sc_run_uses_exponents(struct sc_run *x, const struct sc_table *
     if (!matters || t->n_partition > SC_PARTITION_COLUMNS_MAX)
         return NULL;
     struct sc_table listed = sc_table_borrow(t);
-    SC_TRY(sc_external_list_partitions(x->txn.external, NULL, &listed));
+    SC_TRY(sc_run_list_partitions(x, NULL, 0, &listed));
     SC_TRY(sc_partitions_of(x->a, &x->reader, &listed, &v, &n));
     for (uint32_t i = 0; i < n; i++) {
         SC_TRY(sc_partition_values(x->a, t, v[i].name, values));

@@ -372,7 +372,7 @@ static struct sc_error *supersede(struct plan *p) {
     if (p->o->replace == SC_REPLACE_PARTITIONS)
         SC_TRY(sc_partitions_discover(x->a, &x->reader, t, &t->partitions, &t->n_partitions));
     struct sc_table listed = owns_files ? sc_table_borrow(old) : (struct sc_table){0};
-    SC_TRY(sc_external_list_partitions(x->txn.external, NULL, &listed));
+    SC_TRY(sc_run_list_partitions(x, NULL, 0, &listed));
     for (size_t i = 0; owns_files && i <= listed.n_partitions; i++) {
         struct sc_str path = i ? listed.partitions[i - 1].location : old->path;
         if (sc_path_is_absolute(path) && !sc_path_is_within(t->path, path, NULL) &&
@@ -456,10 +456,10 @@ static struct sc_error *list_affected(struct sc_run *x, const struct sc_output *
     *listed = sc_table_borrow(*t);
     *t = listed;
     if (o->replace == SC_REPLACE_ALL || o->replace == SC_REPLACE_REMOVALS || o->is_static || o->if_not_exists)
-        return sc_external_list_named(x->txn.external, &o->under, 1, listed);
+        return sc_run_list_partitions(x, &o->under, 1, listed);
     for (size_t i = 0; i < c->files.n; i++)
         SC_TRY_ALLOC(sc_vec_push(x->a, &names, c->files.v[i].partition));
-    return sc_external_list_named(x->txn.external, names.v, names.n, listed);
+    return sc_run_list_partitions(x, names.v, names.n, listed);
 }
 
 /* For the metastore's statistics: the partitions that TRUNCATE empties count as written. */

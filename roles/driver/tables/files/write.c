@@ -165,7 +165,7 @@ static struct sc_error *buckets_of(struct sc_run *x, const struct sc_logical *pl
 static struct sc_error *describe_uploads(struct sc_run *x, struct files_write *w) {
     struct sc_table listed = sc_table_borrow(w->output.table);
     const struct sc_table *t = &listed;
-    SC_TRY(sc_external_list_named(x->txn.external, &w->output.under, 1, &listed));
+    SC_TRY(sc_run_list_partitions(x, &w->output.under, 1, &listed));
     struct sc_option *options = SC_NEW_N(x->a, struct sc_option, (size_t)w->files.n_options + t->n_partitions);
     SC_TRY_ALLOC(options);
     for (uint32_t i = 0; i < w->files.n_options; i++)

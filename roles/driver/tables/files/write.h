@@ -4,6 +4,7 @@
 
 #include "partitions.h"
 #include "roles/driver/commit/commit.h"
+#include "roles/driver/session/catalogs.h"
 #include "roles/driver/tables/provider.h"
 
 /* Commits a write's staged files in place of sc_run_write_commit. */

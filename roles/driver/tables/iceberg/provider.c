@@ -2,6 +2,7 @@
 #include "changes/changes.h"
 #include "define/define.h"
 #include "inspect/inspect.h"
+#include "procedures/procedures.h"
 #include "read_options.h"
 #include "roles/common/formats/options/options.h"
 #include "stream/stream.h"
@@ -63,6 +64,46 @@ static struct sc_error *inspect(struct sc_run *x, const struct sc_table *t, enum
                                     : "DESCRIBE DETAIL; query its metadata tables files and partitions instead"});
 }
 
+static struct sc_error *cannot(const char *operation, const char *table, const char *reason) {
+    return SC_ERR(ICEBERG_OPERATION, {"operation", operation}, {"tableName", table}, {"reason", reason});
+}
+
+static struct sc_error *refuse(enum sc_table_fault fault, const char *table, const char *detail) {
+    switch (fault) {
+    case SC_FAULT_OTHER_LOCATION:
+        return cannot("write", table, "the statement gives it another location");
+    case SC_FAULT_NOT_EMPTY:
+        return cannot("create", table, "its directory is not empty");
+    case SC_FAULT_HOLDS_TABLE:
+        return cannot("create", table,
+                      SC_F("its location %s already holds a table. Choose another one, leave out the query to use "
+                           "that table, or use CREATE OR REPLACE",
+                           detail));
+    case SC_FAULT_TRUNCATE_PARTITION:
+        return SC_ERR(TABLE_OPERATION, {"tableName", table}, {"operation", "TRUNCATE of a partition; use DELETE"});
+    case SC_FAULT_SHARED_FILES:
+        return cannot("purge", table,
+                      "gc.enabled is false, so its files may belong to other tables. Drop it without PURGE");
+    default:
+        return cannot("register", table, "it exists, so leave out the columns, partitioning and properties");
+    }
+}
+
+/* gc.enabled=false says that other tables may use the files. */
+static struct sc_error *shares_files(struct sc_run *x, const struct sc_table *t, bool *ret) {
+    struct sc_table described;
+    *ret = false;
+    struct sc_error *e = sc_iceberg_describe(x, t, &described);
+    if (e && e->cls != SC_E_ICEBERG_TABLE_NOT_FOUND && e->cls != SC_E_ICEBERG_METADATA &&
+        e->cls != SC_E_ICEBERG_UNSUPPORTED)
+        return e;
+    for (uint32_t i = 0; !e && i < described.n_properties; i++)
+        *ret |= sc_str_eqc(described.properties[i].key, "gc.enabled") &&
+                !sc_str_ieqc(described.properties[i].value, "true");
+    sc_error_free(e);
+    return NULL;
+}
+
 const struct sc_provider sc_provider_iceberg = {
     .name = "iceberg",
     .open = open_table,
@@ -70,6 +111,11 @@ const struct sc_provider sc_provider_iceberg = {
     .describe = sc_iceberg_describe,
     .inspect = inspect,
     .change = sc_iceberg_change,
+    .refuse = refuse,
+    .not_found = SC_E_ICEBERG_TABLE_NOT_FOUND,
+    .not_empty = SC_E_ICEBERG_OPERATION,
+    .shares_files = shares_files,
+    .purge = sc_iceberg_purge,
     .row_operations = &sc_iceberg_row_operations,
     .estimate = sc_iceberg_estimate,
     .list_deferred = sc_iceberg_list,

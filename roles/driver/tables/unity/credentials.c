@@ -11,14 +11,14 @@ struct grant {
     const struct sc_unity *u;
     const char *action;
     const struct sc_json_tree *json;
-    struct sc_loan *loan;
+    struct sc_vended *vended;
 };
 
 /* An empty value hides the session's. */
 static struct sc_error *put(const struct grant *g, const char *key, struct sc_str value) {
     if (value.n && memmem(value.p, value.n, "${", 2))
         return sc_unity_failure(g->u, g->action, SC_F("the value for %s refers to a variable", key));
-    return sc_options_append(g->u->x->a, &g->loan->options, &g->loan->n_options, sc_str_c(key),
+    return sc_options_append(g->u->x->a, &g->vended->options, &g->vended->n_options, sc_str_c(key),
                              value.n ? value : SC_STR(""));
 }
 
@@ -66,19 +66,19 @@ static struct sc_error *use(const struct grant *g, const char *location) {
 
 /* Also for a location that needs no keys, since this is where the server checks the user's privileges. */
 static struct sc_error *request(const struct sc_unity *u, const char *purpose, const char *resource,
-                                struct sc_buf *body, struct sc_str location, struct sc_loan *ret) {
+                                struct sc_buf *body, struct sc_str location, struct sc_vended *ret) {
     const char *action =
         sc_arena_printf(u->x->a, "get credentials to %s " SC_STR_FMT " from", purpose, SC_STR_ARG(location));
     struct sc_unity_reply reply;
     body->failed |= !action;
     SC_TRY(sc_unity_send(u, (struct sc_web_service_request){action, "POST", resource}, body, &reply));
     SC_TRY(sc_unity_require_done(u, action, &reply));
-    *ret = (struct sc_loan){.expiry_ms = sc_json_get_integer(reply.json, "expiration_time", 0)};
+    *ret = (struct sc_vended){.expiry_ms = sc_json_get_integer(reply.json, "expiration_time", 0)};
     return use(&(struct grant){u, action, reply.json, ret}, sc_arena_str(u->x->a, location).p);
 }
 
 struct sc_error *sc_unity_table_credentials(const struct sc_unity *u, struct sc_str id, struct sc_str location,
-                                            enum sc_access access, struct sc_loan *ret) {
+                                            enum sc_access access, struct sc_vended *ret) {
     const bool writes = access == SC_ACCESS_WRITE;
     struct sc_buf b = {0};
     sc_json_open(&b, NULL, '{');
@@ -88,7 +88,7 @@ struct sc_error *sc_unity_table_credentials(const struct sc_unity *u, struct sc_
     return request(u, writes ? "write" : "read", "/temporary-table-credentials", &b, location, ret);
 }
 
-struct sc_error *sc_unity_path_credentials(const struct sc_unity *u, struct sc_str location, struct sc_loan *ret) {
+struct sc_error *sc_unity_path_credentials(const struct sc_unity *u, struct sc_str location, struct sc_vended *ret) {
     const struct sc_str url = sc_unity_url(u->x->a, location);
     struct sc_buf b = {0};
     SC_TRY_ALLOC(url.p);

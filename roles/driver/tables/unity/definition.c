@@ -51,7 +51,7 @@ struct sc_error *sc_unity_read_summary(struct sc_run *x, const struct sc_namespa
     SC_TRY(sc_table_name_parts(x->a, ret, &name));
     const struct sc_str whole = sc_name_join(x->a, name, true);
     SC_TRY_ALLOC(whole.p);
-    return sc_options_append(x->a, &ret->options, &ret->n_options, SC_STR(SC_LOAN_TABLE), whole);
+    return sc_options_append(x->a, &ret->options, &ret->n_options, SC_STR(SC_VENDED_TABLE), whole);
 }
 
 /* The files of such a table have more than the user may see, or less than the table has. */
@@ -178,11 +178,11 @@ static struct sc_error *find_directory(const struct sc_unity *u, struct sc_str i
     if (!is_encoded)
         return NULL;
     const struct sc_storage *storage = NULL;
-    struct sc_loan loan = {0};
+    struct sc_vended vended = {0};
     struct sc_listing files = {0};
-    struct sc_error *e = sc_unity_table_credentials(u, id, *path, SC_ACCESS_READ, &loan);
-    if (!e &&
-        !(e = sc_storage_with_options(x->a, x->reader.storage, loan.options, loan.n_options, x->r->cancel, &storage)))
+    struct sc_error *e = sc_unity_table_credentials(u, id, *path, SC_ACCESS_READ, &vended);
+    if (!e && !(e = sc_storage_with_options(x->a, x->reader.storage, vended.options, vended.n_options, x->r->cancel,
+                                            &storage)))
         e = sc_list_if_exists(x->a, storage, *path, &files.v, &files.n);
     if (e && e->cls != SC_E_STORAGE_DENIED) /* the credentials may be for the decoded path alone */
         return e;

@@ -5,9 +5,9 @@
 #include "base/json_writer.h"
 #include "net/store/web_service.h"
 #include "roles/common/serde/json/tree.h"
-#include "roles/driver/session/loans.h"
+#include "roles/driver/session/vended.h"
 
-#define SC_UNITY_ID_OPTION "fs.sparkc.loan.id" /* a table's table_id */
+#define SC_UNITY_ID_OPTION "fs.sparkc.vended.id" /* a table's table_id */
 
 /* ---- client.c ---- */
 
@@ -83,12 +83,26 @@ struct sc_error *sc_unity_write_table(struct sc_run *x, const struct sc_namespac
 
 /* These send one request, and turn the answer into options for the location's bucket or container. */
 struct sc_error *sc_unity_table_credentials(const struct sc_unity *u, struct sc_str id, struct sc_str location,
-                                            enum sc_access access, struct sc_loan *ret);
-struct sc_error *sc_unity_path_credentials(const struct sc_unity *u, struct sc_str location, struct sc_loan *ret);
+                                            enum sc_access access, struct sc_vended *ret);
+struct sc_error *sc_unity_path_credentials(const struct sc_unity *u, struct sc_str location, struct sc_vended *ret);
 
 /* ---- tables.c ---- */
 
 /* An absolute path as a URI for the catalog. NUL-terminated; .p NULL: out of memory. */
 struct sc_str sc_unity_url(struct sc_arena *a, struct sc_str path);
+
+/* ---- tables.c ---- */
+
+/* For a table that is to be created, with its name, format and absolute path. An error if `ns` cannot take it. */
+struct sc_error *sc_unity_vend_location(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                        struct sc_vended *ret);
+/* Records that table, whose files are complete, with its columns and partitioning. TABLE_EXISTS. */
+struct sc_error *sc_unity_register_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t);
+
+/* ---- create.c: those of sc_catalog_ops ---- */
+
+struct sc_error *sc_unity_create_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_create *c);
+struct sc_error *sc_unity_alter_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                      const struct sc_ast_statement *st, const char *operation);
 
 #endif

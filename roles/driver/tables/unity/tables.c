@@ -1,4 +1,4 @@
-/* Finding, lending, registering and dropping tables, and the catalog's methods. */
+/* Finding, registering and dropping tables, their credentials, and the catalog's methods. */
 #include "base/uri.h"
 #include "private.h"
 #include "roles/common/serde/forms.h"
@@ -66,14 +66,14 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *
     return NULL;
 }
 
-/* ---- lending ---- */
+/* ---- credentials ---- */
 
 static struct sc_str option_of(const struct sc_table *t, const char *key) {
     const struct sc_option *o = sc_option_find(t->options, t->n_options, key);
     return o ? o->value : SC_STR("");
 }
 
-/* What has been lent before may since have been dropped, or have got a row filter. */
+/* A table that had credentials may since have been dropped, or have got a row filter. */
 static struct sc_error *find_again(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
                                    const struct sc_table **t) {
     const struct sc_table *held = *t, *named;
@@ -87,12 +87,12 @@ static struct sc_error *find_again(struct sc_run *x, const struct sc_namespace *
                   {"reason", "the table was dropped or replaced; read it again"});
 }
 
-static struct sc_error *lend(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
-                             const struct sc_table *held, enum sc_access access, struct sc_loan *ret) {
+static struct sc_error *vend(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                             const struct sc_table *held, enum sc_access access, struct sc_vended *ret) {
     const struct sc_table *t = held;
     struct sc_unity u;
     SC_TRY(sc_unity_open(x, ns->catalog, &u));
-    if (!t->catalog.n || option_of(t, SC_LOAN_ACCESS).n || !option_of(t, SC_UNITY_ID_OPTION).n)
+    if (!t->catalog.n || option_of(t, SC_VENDED_ACCESS).n || !option_of(t, SC_UNITY_ID_OPTION).n)
         SC_TRY(find_again(x, ns, name, &t));
     if (access == SC_ACCESS_WRITE && !t->external)
         return cannot(x, t, "writing to a managed table of Unity Catalog; only external tables can be changed");
@@ -100,8 +100,8 @@ static struct sc_error *lend(struct sc_run *x, const struct sc_namespace *ns, st
                                       access, ret);
 }
 
-static struct sc_error *lend_location(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                                      struct sc_loan *ret) {
+struct sc_error *sc_unity_vend_location(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                        struct sc_vended *ret) {
     struct sc_schema_info schema;
     struct sc_unity u;
     SC_TRY(sc_unity_open(x, ns->catalog, &u));
@@ -126,7 +126,7 @@ static struct sc_error *lend_location(struct sc_run *x, const struct sc_namespac
 
 /* ---- changing ---- */
 
-static struct sc_error *register_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t) {
+struct sc_error *sc_unity_register_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t) {
     struct sc_web_service_request request = {NULL, "POST", "/tables", .is_change = true};
     struct sc_unity_reply reply;
     struct sc_buf b = {0};
@@ -169,6 +169,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
 
 void sc_unity_catalog_open(struct sc_open_catalog *catalog) {
     static const struct sc_catalog_ops ops = {
+        .capabilities = SC_CATALOG_DESCRIBES,
         .list_namespaces = sc_unity_list_schemas,
         .describe_namespace = sc_unity_describe_schema,
         .create_namespace = sc_unity_create_schema,
@@ -176,10 +177,11 @@ void sc_unity_catalog_open(struct sc_open_catalog *catalog) {
         .drop_namespace = sc_unity_drop_schema,
         .list_tables = list_tables,
         .find_table = find_table,
+        .create_table = sc_unity_create_table,
+        .alter_table = sc_unity_alter_table,
         .drop_table = drop_table,
         .rename_table = rename_table,
+        .vend = vend,
     };
-    static const struct sc_lender lender = {lend, lend_location, register_table};
     catalog->ops = &ops;
-    catalog->lender = &lender;
 }

@@ -212,7 +212,7 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
                               (is_metadata || !sc_relation_is_metadata_column(now, columns[i]));
         if (is_metadata)
             columns[i] += now->first_metadata_column;
-        if (!is_found && was->latest && !sc_table_format_has(was->latest->parts[1], SC_TABLE_SPARK_RULES))
+        if (!is_found && was->latest && sc_table_format_has(was->latest->parts[1], SC_TABLE_OWN_CLASSES))
             return SC_ERR(DELTA_SCHEMA_CHANGED, {"column", sc_an_quote(an, &field->name, 1)}, {"tableName", name});
         if (was->is_versioned && !is_found)
             return SC_ERR(TABLE_COLUMNS_CHANGED, {"column", sc_an_quote(an, &field->name, 1)}, {"tableName", name});

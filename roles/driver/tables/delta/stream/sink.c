@@ -1,7 +1,7 @@
 /* Each batch is an idempotent write, whose application is the query and whose version is the batch. */
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/session/loans.h"
+#include "roles/driver/session/vended.h"
 #include "roles/driver/tables/delta/write/transaction.h"
 #include "roles/driver/tables/snapshot/table_sink.h"
 #include "stream.h"
@@ -66,7 +66,7 @@ static struct sc_error *locate(struct sc_table_sink *s, struct sc_run *x, const 
     const struct sc_table *target = t;
     struct sc_delta_table d, given;
     (void)s;
-    SC_TRY(sc_run_borrow(x, SC_ACCESS_WRITE, &target));
+    SC_TRY(sc_run_vend(x, SC_ACCESS_WRITE, &target));
     SC_TRY(sc_delta_table_locate(x, target, &d));
     SC_TRY(sc_delta_table_locate(x, c->location.n ? &by_path : target, &given));
     if (!sc_str_eq(given.path, d.path))

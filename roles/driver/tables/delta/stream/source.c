@@ -2,7 +2,7 @@
 #include "base/remote.h"
 #include "base/uuid.h"
 #include "private.h"
-#include "roles/driver/session/loans.h"
+#include "roles/driver/session/vended.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/value/string/regex.h"
 #include "start.h"

@@ -1,5 +1,6 @@
 /* The options and the schema of a stream of files, which a path or a table names. */
 #include "base/remote.h"
+#include "roles/driver/session/catalogs.h"
 #include "base/uri.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/names.h"
@@ -229,7 +230,7 @@ static struct sc_error *describe_path(struct sc_run *x, struct sc_stream_input *
 static struct sc_error *check_table(struct sc_run *x, const struct sc_table *found) {
     struct sc_table listed = sc_table_borrow(found);
     const struct sc_table *t = &listed;
-    SC_TRY(sc_external_list_partitions(x->txn.external, NULL, &listed));
+    SC_TRY(sc_run_list_partitions(x, NULL, 0, &listed));
     if (!t->path.n)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming from a table that does not consist of files"});
     for (uint32_t i = 0; i < t->n_partitions; i++) {

@@ -310,6 +310,7 @@ static struct sc_error *swap_file(struct sc_run *x, const struct sc_namespace *n
 }
 
 static const struct sc_catalog_ops ops = {
+    .capabilities = SC_CATALOG_ALTERS,
     .list_namespaces = list_namespaces,
     .describe_namespace = describe_namespace,
     .create_namespace = create_namespace,
@@ -317,6 +318,8 @@ static const struct sc_catalog_ops ops = {
     .drop_namespace = drop_namespace,
     .list_tables = list_tables,
     .find_table = find_table,
+    .create_table = sc_iceberg_create_table,
+    .alter_table = sc_iceberg_alter_table,
     .drop_table = drop_table,
     .rename_table = rename_table,
 };

@@ -20,6 +20,12 @@ struct sc_iceberg_catalog_kind {
                                    struct sc_open_catalog *ret);
 };
 
+/* For sc_catalog_ops (tables.c). */
+struct sc_error *sc_iceberg_create_table(struct sc_run *x, const struct sc_namespace *ns,
+                                         const struct sc_ast_create *c);
+struct sc_error *sc_iceberg_alter_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                        const struct sc_ast_statement *s, const char *operation);
+
 /* For `swap` (pointer.c): the base without its snapshots' summaries, in swap->a. That of a new table has no document.
  */
 struct sc_error *sc_iceberg_swap_base(const struct sc_iceberg_swap *swap, struct sc_iceberg_metadata *ret);

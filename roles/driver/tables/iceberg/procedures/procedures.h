@@ -8,7 +8,7 @@
 /* For sc_open_catalog.call. */
 struct sc_error *sc_iceberg_call(struct sc_run *x, const struct sc_namespace *ns,
                                  const struct sc_ast_procedure_call *call);
-/* For sc_open_catalog.purge. */
-struct sc_error *sc_iceberg_purge(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *table);
+/* For sc_provider.purge. */
+struct sc_error *sc_iceberg_purge(struct sc_run *x, const struct sc_table *table);
 
 #endif

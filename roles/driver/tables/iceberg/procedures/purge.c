@@ -15,15 +15,17 @@ static struct sc_error *list_metadata_files(const struct sc_iceberg_table *t, st
     return sc_vec_push(t->a, ret, t->version.path) ? NULL : sc_error_no_memory();
 }
 
-struct sc_error *sc_iceberg_purge(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *table) {
+struct sc_error *sc_iceberg_purge(struct sc_run *x, const struct sc_table *table) {
     struct sc_iceberg_reached reached = {0};
     struct sc_texts metadata_files = {0};
     struct sc_iceberg_table t;
+    struct sc_namespace ns;
+    SC_TRY(sc_run_namespace_of(x, table, &ns));
     SC_TRY(sc_iceberg_table_open(x, table, &t));
     SC_TRY(sc_iceberg_check_collectable(&t, "purge"));
     SC_TRY(sc_iceberg_reach(&t, &reached));
     SC_TRY(list_metadata_files(&t, &metadata_files));
-    SC_TRY(ns->catalog->ops->drop_table(x, ns, table, false));
+    SC_TRY(ns.catalog->ops->drop_table(x, &ns, table, false));
     for (size_t i = 0; i < SC_REACHED_KINDS; i++)
         SC_TRY(sc_iceberg_delete_files(&t, reached.paths[i]));
     return sc_iceberg_delete_files(&t, metadata_files);

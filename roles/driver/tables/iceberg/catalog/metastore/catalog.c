@@ -207,7 +207,7 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     const struct sc_metastore_table *stored = NULL;
     struct sc_iceberg_database d;
     if (purge)
-        return ns->catalog->purge(x, ns, t);
+        return sc_provider_iceberg.purge(x, t);
     SC_TRY(find_again(x, ns, t, &d, &stored));
     sc_run_forget_table(x, stored->storage.location);
     return sc_metastore_drop_table(d.metastore, stored, false, &x->txn.outcome);
@@ -229,6 +229,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
 }
 
 static const struct sc_catalog_ops ops = {
+    .capabilities = SC_CATALOG_ALTERS,
     .list_namespaces = list_namespaces,
     .describe_namespace = describe_namespace,
     .create_namespace = create_namespace,
@@ -236,6 +237,8 @@ static const struct sc_catalog_ops ops = {
     .drop_namespace = drop_namespace,
     .list_tables = list_tables,
     .find_table = find_table,
+    .create_table = sc_iceberg_create_table,
+    .alter_table = sc_iceberg_alter_table,
     .drop_table = drop_table,
     .rename_table = rename_table,
 };

@@ -99,7 +99,7 @@ static struct sc_error *ask_for_table(struct sc_run *x, struct sc_arena *scratch
         return sc_namespace_table(x, ns, name, ret);
     SC_TRY(send_to(&r, ns, TABLES, name, (struct sc_web_service_request){LOAD_ACTION, "GET"}, &reply));
     /* db.t.files is first tried as a table of db.t, which a server without nested namespaces calls a bad request. */
-    if (reply.response.status == 400 && ns->name.n > 1 && sc_is_iceberg_selector(name))
+    if (reply.response.status == 400 && ns->name.n > 1 && sc_is_table_selector(name))
         return NULL;
     SC_TRY(take_table(&r, &reply, &found));
     return found ? sc_namespace_table(x, ns, name, ret) : refuse_view(&r, ns, name);
@@ -205,6 +205,7 @@ static struct sc_error *configured(struct sc_run *x, const struct sc_open_catalo
 }
 
 static const struct sc_catalog_ops ops = {
+    .capabilities = SC_CATALOG_ALTERS,
     .list_namespaces = sc_iceberg_rest_list_namespaces,
     .describe_namespace = sc_iceberg_rest_describe_namespace,
     .create_namespace = sc_iceberg_rest_create_namespace,
@@ -212,6 +213,8 @@ static const struct sc_catalog_ops ops = {
     .drop_namespace = sc_iceberg_rest_drop_namespace,
     .list_tables = list_tables,
     .find_table = find_table,
+    .create_table = sc_iceberg_create_table,
+    .alter_table = sc_iceberg_alter_table,
     .drop_table = drop_table,
     .rename_table = rename_table,
 };

@@ -3,11 +3,10 @@
  * where they are its own. */
 #include "base/map.h"
 #include "base/remote.h"
-#include "partitions.h"
 #include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/shared.h"
+#include "private.h"
 
 struct alter {
     struct sc_run *x;
@@ -187,7 +186,7 @@ static struct sc_error *drop_partitions(struct alter *c) {
 
 static struct sc_error *move_directory(void *arg, enum sc_commit_outcome *ret) {
     const struct alter *c = arg;
-    SC_TRY(sc_run_move_directory(c->x, c->move_from, c->move_to));
+    SC_TRY(sc_warehouse_move(c->x, c->move_from, c->move_to));
     *ret = SC_COMMITTED;
     return NULL;
 }
@@ -215,7 +214,7 @@ static struct sc_error *rename_partition(struct alter *c) {
         return sc_error_no_memory();
     if (c->old->external || sc_map_get(&in_use, c->move_from) || sc_str_eq(c->move_from, c->move_to))
         return add(c, sc_partition_at(c->old, name, c->move_from));
-    SC_TRY(sc_run_vacate(c->x, c->move_to, &occupied));
+    SC_TRY(sc_warehouse_vacate(c->x, c->move_to, &occupied));
     if (occupied || sc_map_get(&in_use, c->move_to))
         return bad_location(c, name, c->move_to, "it is in use");
     c->change.decide = move_directory;
@@ -329,12 +328,12 @@ static struct sc_error *list_pending(struct alter *c) {
     for (uint32_t i = 0; i < c->s->n_parts; i++)
         needs_all |= c->s->parts[i].n != c->old->n_partition;
     if (needs_all || !c->old->partitions_pending)
-        return sc_external_list_partitions(c->x->txn.external, NULL, c->old);
+        return sc_run_list_partitions(c->x, NULL, 0, c->old);
     struct sc_str *names = SC_NEW_N(c->x->a, struct sc_str, c->s->n_parts);
     SC_TRY_ALLOC(names);
     for (uint32_t i = 0; i < c->s->n_parts; i++)
         SC_TRY(resolve(c, &c->s->parts[i], &names[i], &(const struct sc_partition *){NULL}));
-    return sc_external_list_named(c->x->txn.external, names, c->s->n_parts, c->old);
+    return sc_run_list_partitions(c->x, names, c->s->n_parts, c->old);
 }
 
 static struct sc_error *alter(struct alter *c) {
@@ -359,8 +358,8 @@ static struct sc_error *alter(struct alter *c) {
     return commit(c);
 }
 
-struct sc_error *sc_run_alter_partitions(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t,
-                                         const char *operation) {
+struct sc_error *sc_warehouse_alter_partitions(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t,
+                                               const char *operation) {
     struct sc_table old = sc_table_borrow(t);
     struct alter c = {.x = x, .s = s, .operation = operation, .old = &old};
     struct sc_lock *lock;

@@ -1,10 +1,14 @@
 /* CREATE TABLE over the existing table of a table format. The catalog keeps only its path, since others may change the
  * rest. */
 #include "base/name_index.h"
-#include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/commands/shared.h"
+#include "define.h"
 #include "roles/driver/tables/provider.h"
+
+static struct sc_error *differs(struct sc_run *x, const struct sc_table *existing, enum sc_table_fault fault,
+                                const char *detail) {
+    return sc_table_format_of(x->s, existing->format)->refuse(fault, existing->path.p, detail);
+}
 
 static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_create *create, const struct sc_table *t,
                                       const struct sc_table *existing) {
@@ -23,7 +27,7 @@ static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_crea
     const char *type =
         sc_type_name(x->a, &(struct sc_type){SC_T_STRUCT, .n_fields = existing->n_columns, .fields = fields});
     SC_TRY_ALLOC(type);
-    return is_same ? NULL : SC_ERR(DELTA_OTHER_SCHEMA, {"path", existing->path.p}, {"existing", type});
+    return is_same ? NULL : differs(x, existing, SC_FAULT_OTHER_SCHEMA, type);
 }
 
 static bool has_same_partitioning(const struct sc_ast_create *c, const struct sc_table *existing) {
@@ -36,12 +40,12 @@ static bool has_same_partitioning(const struct sc_ast_create *c, const struct sc
     return is_same;
 }
 
-static struct sc_error *check_properties(const struct sc_table *t, const struct sc_table *existing) {
+static struct sc_error *check_properties(struct sc_run *x, const struct sc_table *t, const struct sc_table *existing) {
     for (uint32_t i = 0; i < t->n_properties; i++) {
         const char *key = SC_F(SC_STR_FMT, SC_STR_ARG(t->properties[i].key));
         const struct sc_option *own = sc_option_find(existing->properties, existing->n_properties, key);
         if (!own || !sc_str_eq(own->value, t->properties[i].value))
-            return SC_ERR(DELTA_OTHER_PROPERTY, {"path", existing->path.p}, {"key", key});
+            return differs(x, existing, SC_FAULT_OTHER_PROPERTY, key);
     }
     return NULL;
 }
@@ -54,7 +58,7 @@ static struct sc_error *check_clustering(struct sc_run *x, const struct sc_ast_c
         sc_option_find(existing->properties, existing->n_properties, declared.properties->key.p);
     return own && sc_str_ieq(own->value, declared.properties->value)
                ? NULL
-               : SC_ERR(DELTA_CLUSTER_MISMATCH, {"path", existing->path.p});
+               : differs(x, existing, SC_FAULT_OTHER_CLUSTERING, "");
 }
 
 static struct sc_error *check_declared(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t,
@@ -65,8 +69,8 @@ static struct sc_error *check_declared(struct sc_run *x, const struct sc_ast_cre
         SC_TRY(check_columns(x, c, t, existing));
     if (c->n_bucket_columns ||
         (((t->n_columns && !t->temporary) || c->n_partition) && !has_same_partitioning(c, existing)))
-        return SC_ERR(DELTA_OTHER_PARTITIONING, {"path", existing->path.p});
-    return check_properties(t, existing);
+        return differs(x, existing, SC_FAULT_OTHER_PARTITIONING, "");
+    return check_properties(x, t, existing);
 }
 
 struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
@@ -74,13 +78,7 @@ struct sc_error *sc_run_adopt_table(struct sc_run *x, const struct sc_ast_create
     if (t->path.n)
         SC_TRY(sc_run_point_at(x, t, t->path));
     SC_TRY(sc_table_format_of(x->s, t->format)->describe(x, t, &existing));
-    struct sc_error *e = check_declared(x, c, t, &existing);
-    if (e && !e->fixed && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) {
-        sc_error_free(e);
-        return SC_ERR(ICEBERG_OPERATION, {"operation", "register"}, {"tableName", existing.path.p},
-                      {"reason", "it exists, so leave out the columns, partitioning and properties"});
-    }
-    SC_TRY(e);
+    SC_TRY(check_declared(x, c, t, &existing));
     t->n_columns = t->n_partition = t->n_properties = 0;
     return NULL;
 }

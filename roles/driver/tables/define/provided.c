@@ -1,7 +1,7 @@
 /* Tables and views whose rows a provider other than files keeps. The catalog has their columns and options and no
  * location, so that no command takes their path for a directory of its own. */
 #include "roles/common/formats/options/options.h"
-#include "roles/driver/commands/shared.h"
+#include "define.h"
 #include "roles/driver/tables/provider.h"
 
 static struct sc_error *infer_columns(struct sc_run *x, struct sc_table *t) {

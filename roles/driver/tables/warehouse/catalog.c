@@ -2,8 +2,9 @@
  * managed tables, which alone are removed or moved with them. */
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/shared.h"
-#include "roles/driver/tables/provider.h"
+#include "private.h"
+#include "roles/driver/catalog/external/external.h"
+#include "warehouse.h"
 
 /* ---- schemas ---- */
 
@@ -30,6 +31,9 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_names
     struct sc_schema_info info = *given;
     struct sc_schema_info existing;
     info.name = ns->name.v[0];
+    SC_TRY(sc_run_check_name(info.name, (struct sc_error_place){0}));
+    if (sc_str_ieqc(info.name, SC_GLOBAL_TEMP))
+        return SC_ERR(RESERVED_SCHEMA, {"database", SC_GLOBAL_TEMP});
     SC_TRY(sc_txn_lock(&x->txn));
     struct sc_error *e = sc_txn_schema(&x->txn, info.name, &existing);
     if (!e)
@@ -45,43 +49,39 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_names
     return sc_txn_commit(&x->txn, &(struct sc_change){{&entry, 1}, .creates_schema = true});
 }
 
+static struct sc_error *alter_info(struct sc_run *x, const struct sc_ast_alter *s, struct sc_schema_info *info) {
+    if (s->action == SC_ALTER_COLLATION)
+        info->collation = s->collation;
+    else if (s->action == SC_ALTER_COMMENT)
+        info->comment = s->text.p ? s->text : SC_STR("");
+    else if (s->action == SC_ALTER_SET_LOCATION)
+        SC_TRY((info->location = s->text, sc_run_locate(x, &info->location)));
+    else if (s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES)
+        SC_TRY(sc_run_alter_properties(x, s, &info->comment, &info->properties, &info->n_properties));
+    else
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "this form of ALTER SCHEMA"});
+    return NULL;
+}
+
 static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namespace *ns,
                                         const struct sc_ast_alter *how) {
     struct sc_schema_info info;
     SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(sc_txn_schema(&x->txn, ns->name.v[0], &info));
-    SC_TRY(sc_run_alter_schema_info(x, how, &info));
+    SC_TRY(alter_info(x, how, &info));
     return sc_txn_put(&x->txn, sc_entry_of_schema(&info));
 }
 
-/* Iceberg's gc.enabled=false says that other tables may use the files. A table whose metadata is missing, damaged or
- * too new can still be dropped. */
-static struct sc_error *shares_files(struct sc_run *x, const struct sc_table *t, bool *ret) {
-    struct sc_table described;
-    *ret = false;
-    if (t->in_metastore || !sc_table_format_has(t->format, SC_TABLE_SPARK_RULES))
-        return NULL;
-    struct sc_error *e = sc_table_format_of(x->s, t->format)->describe(x, t, &described);
-    if (e && e->cls != SC_E_ICEBERG_TABLE_NOT_FOUND && e->cls != SC_E_ICEBERG_METADATA &&
-        e->cls != SC_E_ICEBERG_UNSUPPORTED)
-        return e;
-    for (uint32_t i = 0; !e && i < described.n_properties; i++)
-        *ret |= sc_str_eqc(described.properties[i].key, "gc.enabled") &&
-                !sc_str_ieqc(described.properties[i].value, "true");
-    sc_error_free(e);
-    return NULL;
-}
-
 static struct sc_error *add_dropped(struct sc_run *x, const struct sc_table *t, struct sc_change *change) {
-    bool is_shared;
+    const struct sc_provider *format = sc_table_format_of(x->s, t->format);
+    bool is_shared = false;
     SC_TRY_ALLOC(sc_vec_push(x->a, &change->entries, ((struct sc_entry){SC_ENTRY_TABLE, t->schema, t->name})));
     if (t->is_view || t->external)
         return NULL;
-    SC_TRY(shares_files(x, t, &is_shared));
+    if (format && format->shares_files && !t->in_metastore)
+        SC_TRY(format->shares_files(x, t, &is_shared));
     if (is_shared && change->purges)
-        return SC_ERR(
-            ICEBERG_OPERATION, {"operation", "purge"}, {"tableName", sc_table_name(x->a, t)},
-            {"reason", "gc.enabled is false, so its files may belong to other tables. Drop it without PURGE"});
+        return sc_run_refuse(x, t, SC_FAULT_SHARED_FILES);
     if (is_shared) {
         sc_warn(x->reader.warner, "The files in " SC_STR_FMT " stay, since the table has gc.enabled=false.",
                 SC_STR_ARG(t->path));
@@ -89,7 +89,7 @@ static struct sc_error *add_dropped(struct sc_run *x, const struct sc_table *t, 
     }
     SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, t->path));
     struct sc_table listed = sc_table_borrow(t);
-    SC_TRY(sc_external_list_partitions(x->txn.external, NULL, &listed));
+    SC_TRY(sc_run_list_partitions(x, NULL, 0, &listed));
     for (uint32_t i = 0; i < listed.n_partitions; i++)
         if (sc_path_is_absolute(listed.partitions[i].location))
             SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, listed.partitions[i].location));
@@ -104,6 +104,8 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespa
     const struct sc_table **tables;
     struct sc_str *functions;
     uint32_t n_tables, n_functions;
+    if (sc_str_ieqc(name, "default"))
+        return SC_ERR(DROP_DEFAULT_SCHEMA, {"database", "`" SC_CATALOG_NAME "`.`default`"});
     SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(sc_txn_schema(&x->txn, name, &info));
     SC_TRY(sc_txn_tables(&x->txn, &x->r->hold, name, &tables, &n_tables));
@@ -139,10 +141,11 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *
 static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                    bool purge) {
     struct sc_change change = {.purges = purge};
-    if (purge && t->in_metastore && sc_table_format_has(t->format, SC_TABLE_SPARK_RULES))
-        return ns->catalog->purge(x, ns, t);
-    if (purge && t->external &&
-        sc_table_format_has(t->format, SC_TABLE_SPARK_RULES)) /* Iceberg would remove its files */
+    const struct sc_provider *format = purge ? sc_table_format_of(x->s, t->format) : NULL;
+    (void)ns;
+    if (format && format->purge && t->in_metastore)
+        return format->purge(x, t);
+    if (format && format->purge && t->external) /* in Spark that would remove its files */
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
                       {"operation", "PURGE, since it is external"});
     SC_TRY(add_dropped(x, t, &change));
@@ -156,7 +159,7 @@ struct move {
 
 static struct sc_error *move_table(void *arg, enum sc_commit_outcome *ret) {
     const struct move *m = arg;
-    SC_TRY(sc_run_move_directory(m->x, m->from, m->to));
+    SC_TRY(sc_warehouse_move(m->x, m->from, m->to));
     *ret = SC_COMMITTED;
     return NULL;
 }
@@ -177,11 +180,10 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     SC_TRY(sc_run_current(x, &t, &other));
     if (other)
         return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, other)});
-    if (old->is_view || old->external ||
-        sc_table_format_has(old->format, SC_TABLE_FIXED_LOCATION)) /* Iceberg's metadata has absolute paths */
+    if (old->is_view || old->external || sc_table_format_has(old->format, SC_TABLE_FIXED_LOCATION))
         return sc_txn_commit(&x->txn, &change);
     SC_TRY(sc_run_managed_path(x, old->schema, t.name, &t.path));
-    SC_TRY(sc_run_vacate(x, t.path, &occupied));
+    SC_TRY(sc_warehouse_vacate(x, t.path, &occupied));
     if (occupied) {
         SC_TRY(sc_run_check_empty(x, &t));
         return SC_ERR(WRITE_CONFLICT, {"table", sc_table_name(x->a, old)},
@@ -196,7 +198,33 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     return e;
 }
 
+/* ---- views, partitions and owners ---- */
+
+static struct sc_error *put_view(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *view,
+                                 enum sc_if_exists if_exists) {
+    (void)ns;
+    return sc_run_store(x, view, if_exists == SC_IF_EXISTS_CHANGE, if_exists == SC_IF_EXISTS_SKIP);
+}
+
+static struct sc_error *list_partitions(struct sc_run *x, const struct sc_str *names, size_t n, struct sc_table *t) {
+    return names ? sc_external_list_named(x->txn.external, names, n, t)
+                 : sc_external_list_partitions(x->txn.external, NULL, t);
+}
+
+static struct sc_error *provenance(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                   struct sc_provenance *ret) {
+    *ret = (struct sc_provenance){t ? SC_STR("") : x->s->env.user, .dates_partitions = t && t->in_metastore};
+    if (!t && x->txn.external)
+        SC_TRY(sc_external_schema_owner(x->txn.external, ns->name.v[0], &ret->owner));
+    if (t && t->in_metastore)
+        SC_TRY(sc_external_provenance(x->txn.external, t, &ret->owner, &ret->creator));
+    if (!ret->creator.n)
+        ret->creator = SC_STR("sparkc " SC_VERSION);
+    return NULL;
+}
+
 const struct sc_catalog_ops sc_warehouse_ops = {
+    .capabilities = ~0u,
     .list_namespaces = list_namespaces,
     .describe_namespace = describe_namespace,
     .create_namespace = create_namespace,
@@ -204,6 +232,11 @@ const struct sc_catalog_ops sc_warehouse_ops = {
     .drop_namespace = drop_namespace,
     .list_tables = list_tables,
     .find_table = find_table,
+    .create_table = sc_warehouse_create_table,
+    .alter_table = sc_warehouse_alter_table,
     .drop_table = drop_table,
     .rename_table = rename_table,
+    .put_view = put_view,
+    .list_partitions = list_partitions,
+    .provenance = provenance,
 };

@@ -1,5 +1,4 @@
 /* Partitions in statements: PARTITION (a = 1, b = 'x') and the folders that hold them. */
-#include "partitions.h"
 
 #include "base/buf_arena.h"
 #include "base/names/name.h"
@@ -7,7 +6,7 @@
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/shared.h"
+#include "define.h"
 
 /* With `as_text`, a value is read as its text would be: 3.5, true and a timestamp are no INT. */
 static struct sc_error *value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type,
@@ -134,7 +133,7 @@ static struct sc_error *list_pending(struct sc_run *x, const bool *said, const s
         sc_partition_put(&b, column->name, wanted[c]);
     }
     SC_TRY(sc_buf_finish(&b, x->a, &levels));
-    return sc_external_list_named(x->txn.external, &levels, 1, t);
+    return sc_run_list_partitions(x, &levels, 1, t);
 }
 
 struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, const struct sc_ast_partition *v, uint32_t n, struct sc_part **ret, uint32_t *ret_n) {

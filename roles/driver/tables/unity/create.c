@@ -1,11 +1,12 @@
-/* CREATE and ALTER in a catalog that only records external tables (session/loans.h). It cannot commit together with the
- * files, so a table is registered after its files are complete. */
+/* CREATE and ALTER. The catalog cannot commit together with the files, so a table is registered after its files are
+ * complete. */
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
-#include "roles/driver/commands/shared.h"
+#include "private.h"
+#include "roles/driver/tables/define/define.h"
 
 static struct sc_error *cannot(struct sc_run *x, const struct sc_table *t, const char *operation) {
     return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", operation});
@@ -15,7 +16,7 @@ static struct sc_error *cannot(struct sc_run *x, const struct sc_table *t, const
 static const char *unrecorded(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
     for (uint32_t i = 0; i < t->n_options; i++)
         if (sc_is_file_system_key(t->options[i].key))
-            return "options of storage; its catalog lends the credentials, and the session has the other settings";
+            return "options of storage; its catalog vends the credentials, and the session has the other settings";
     if (c->stored_as.n)
         return "STORED AS; specify the format with USING";
     if (c->clone)
@@ -32,11 +33,27 @@ static const char *unrecorded(struct sc_run *x, const struct sc_ast_create *c, c
 
 /* ---- a new table ---- */
 
+/* Creates or adopts the table at t->path, and describes it. */
+static struct sc_error *create_unregistered(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t,
+                                            struct sc_table *ret) {
+    struct sc_table entry;
+    bool exists;
+    SC_TRY(sc_run_check_clauses(x, c, NULL, t));
+    SC_TRY(sc_run_make_entry(x, t, &entry));
+    SC_TRY(sc_run_location(x, t->path, &t->path));
+    SC_TRY(sc_run_point_at(x, &entry, t->path));
+    SC_TRY(sc_run_is_table(x, &entry, &exists));
+    if (!exists && !(c->or_replace && c->query))
+        SC_TRY(sc_run_check_no_files(x, &entry));
+    SC_TRY(!exists || c->query || c->like.n ? sc_run_define(x, c, &entry, false) : sc_run_adopt_table(x, c, t));
+    return sc_table_format_of(x->s, t->format)->describe(x, &entry, ret);
+}
+
 /* `files` is t with credentials. Completes t. */
 static struct sc_error *create_in_format(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *files,
                                          struct sc_table *t) {
     struct sc_table described;
-    SC_TRY(sc_run_create_unregistered(x, c, files, &described));
+    SC_TRY(create_unregistered(x, c, files, &described));
     t->columns = described.columns;
     t->n_columns = described.n_columns;
     t->partition_names = described.partition_names;
@@ -73,17 +90,18 @@ static struct sc_error *create_of_files(struct sc_run *x, const struct sc_ast_cr
 static struct sc_error *create_new(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns,
                                    struct sc_table *t) {
     const bool has_log = sc_table_format_of(x->s, t->format) != NULL;
-    struct sc_loan loan = {0};
+    struct sc_vended vended = {0};
     if (!t->path.n)
         return cannot(x, t, "creating a managed table; specify a LOCATION, or the option path");
     if (sc_glob_has(t->path))
         return cannot(x, t, "a pattern as its location");
-    SC_TRY(ns->catalog->lender->lend_location(x, ns, t, &loan));
+    SC_TRY(sc_unity_vend_location(x, ns, t, &vended));
     struct sc_table files = sc_table_borrow(t);
-    for (uint32_t i = 0; i < loan.n_options; i++)
-        SC_TRY(sc_options_append(x->a, &files.options, &files.n_options, loan.options[i].key, loan.options[i].value));
+    for (uint32_t i = 0; i < vended.n_options; i++)
+        SC_TRY(
+            sc_options_append(x->a, &files.options, &files.n_options, vended.options[i].key, vended.options[i].value));
     SC_TRY((has_log ? create_in_format : create_of_files)(x, c, &files, t));
-    struct sc_error *e = ns->catalog->lender->register_table(x, ns, t);
+    struct sc_error *e = sc_unity_register_table(x, ns, t);
     if (!e || e->cls != SC_E_TABLE_EXISTS || !c->if_not_exists)
         return e;
     sc_error_free(e);
@@ -127,21 +145,21 @@ static struct sc_error *overwrite_files(struct sc_run *x, const struct sc_ast_cr
 static struct sc_error *overwrite(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *old,
                                   struct sc_table *t) {
     if (c->redefines)
-        return sc_run_refuse_lent(x, old, "REPLACE TABLE");
+        return sc_run_require_catalog(x, old, SC_CATALOG_ALTERS, "REPLACE TABLE");
     if (sc_option_is_on(c->options, c->n_options, "overwriteSchema"))
-        return sc_run_refuse_lent(x, old, "the option overwriteSchema");
-    SC_TRY(sc_run_borrow(x, SC_ACCESS_WRITE, &old));
+        return sc_run_require_catalog(x, old, SC_CATALOG_ALTERS, "the option overwriteSchema");
+    SC_TRY(sc_run_vend(x, SC_ACCESS_WRITE, &old));
     if (!c->format.n)
         t->format = old->format;
     if (!sc_table_format_of(x->s, old->format))
         return overwrite_files(x, c, old, t);
     SC_TRY(sc_run_location(x, t->path, &t->path));
-    return sc_run_create_in_format(x, c, old, t);
+    return sc_run_replace_in_format(x, c, old, t);
 }
 
 /* ---- statements ---- */
 
-struct sc_error *sc_run_create_lent(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns) {
+struct sc_error *sc_unity_create_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_create *c) {
     const struct sc_str name = c->name.parts[c->name.n - 1];
     const struct sc_table *named, *old;
     SC_TRY(ns->catalog->ops->find_table(x, ns, name, &old));
@@ -162,10 +180,14 @@ struct sc_error *sc_run_create_lent(struct sc_run *x, const struct sc_ast_create
     return old ? overwrite(x, c, old, &t) : create_new(x, c, ns, &t);
 }
 
-struct sc_error *sc_run_check_alterable(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t,
-                                        const char *operation) {
+struct sc_error *sc_unity_alter_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                      const struct sc_ast_statement *st, const char *operation) {
+    const struct sc_ast_alter *s = &st->alter;
     const bool changes_only_log = s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES ||
                                   s->action == SC_ALTER_ADD_CONSTRAINT || s->action == SC_ALTER_DROP_CONSTRAINT ||
                                   s->action == SC_ALTER_CLUSTER;
-    return changes_only_log && sc_table_format_of(x->s, t->format) ? NULL : sc_run_refuse_lent(x, t, operation);
+    (void)ns;
+    return changes_only_log && sc_table_format_of(x->s, t->format)
+               ? sc_run_alter_in_format(x, s, t)
+               : sc_run_require_catalog(x, t, SC_CATALOG_ALTERS, operation);
 }

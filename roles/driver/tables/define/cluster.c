@@ -2,7 +2,7 @@
 #include "base/json.h"
 #include "base/names/name.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/commands/shared.h"
+#include "define.h"
 
 #define PROPERTY "clusteringColumns" /* [["a"],["s","x"]] */
 

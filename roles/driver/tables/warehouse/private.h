@@ -1,0 +1,35 @@
+/* Private to the directory. Threading and memory are those of session/run.h. */
+#ifndef SC_WAREHOUSE_PRIVATE_H
+#define SC_WAREHOUSE_PRIVATE_H
+
+#include "roles/driver/tables/define/define.h"
+
+/* ---- those of sc_catalog_ops ---- */
+
+struct sc_error *sc_warehouse_create_table(struct sc_run *x, const struct sc_namespace *ns,
+                                           const struct sc_ast_create *c);
+struct sc_error *sc_warehouse_alter_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                          const struct sc_ast_statement *st, const char *operation);
+
+/* ---- directories.c ---- */
+
+/* Removes what a crash has left of a table that was being dropped, or that never came to be. */
+struct sc_error *sc_warehouse_remove_leftovers(struct sc_run *x, struct sc_str directory);
+/* Removes the directory if it holds nothing but that; *ret_occupied if it stays. */
+struct sc_error *sc_warehouse_vacate(struct sc_run *x, struct sc_str directory, bool *ret_occupied);
+/* Durably; `to` does not exist, and `from` need not. */
+struct sc_error *sc_warehouse_move(struct sc_run *x, struct sc_str from, struct sc_str to);
+
+/* ---- formats.c ---- */
+
+/* t has the statement's name, format, path and options. The catalog had no table of that name. */
+struct sc_error *sc_warehouse_create_in_format(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
+struct sc_error *sc_warehouse_relocate_in_format(struct sc_run *x, const struct sc_table *t, struct sc_str location);
+
+/* ---- partitions.c ---- */
+
+/* ADD, DROP, RENAME, SET LOCATION and RECOVER, with the catalog locked. */
+struct sc_error *sc_warehouse_alter_partitions(struct sc_run *x, const struct sc_ast_alter *s, const struct sc_table *t,
+                                               const char *operation);
+
+#endif
