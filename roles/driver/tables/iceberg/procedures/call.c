@@ -30,6 +30,11 @@ const struct sc_value *sc_iceberg_argument(const struct sc_iceberg_invocation *c
     return i < c->parameters->n_fields ? &c->arguments[i] : &absent;
 }
 
+bool sc_iceberg_flag(const struct sc_iceberg_invocation *c, const char *name, bool otherwise) {
+    const struct sc_value *v = sc_iceberg_argument(c, name);
+    return v->null ? otherwise : v->i != 0;
+}
+
 struct sc_error *sc_iceberg_add_result(struct sc_iceberg_invocation *c, const struct sc_value *values) {
     struct sc_value *row = SC_NEW_N(c->t.a, struct sc_value, c->columns->n_fields);
     SC_TRY_ALLOC(row);
@@ -117,13 +122,22 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_open_catalo
 }
 
 static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
-    static const char *const missing[] = {
-        "add_files", "compute_partition_stats", "compute_table_stats", "create_changelog_view",
-        "migrate",   "register_table",          "rewrite_table_path",  "snapshot"};
+    static const struct {
+        const char *name, *alternative;
+    } missing[] = {
+        {"compute_partition_stats", "query the metadata table `partitions` instead"},
+        {"compute_table_stats",
+         "plans use the counts and bounds in the manifests; for distinct values, query approx_count_distinct"},
+        {"migrate", "create an Iceberg table and call add_files, or copy the rows with CREATE TABLE … AS SELECT"},
+        {"register_table", "read the table as iceberg.`PATH` of its metadata file"},
+        {"rewrite_table_path", "copy the rows with CREATE TABLE … LOCATION … AS SELECT"},
+        {"snapshot", "create an Iceberg table and call add_files"},
+    };
     const struct sc_str name = call->name.parts[call->name.n - 1];
     for (size_t i = 0; i < SC_COUNTOF(missing); i++)
-        if (sc_str_ieqc(name, missing[i]))
-            return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("Iceberg's procedure %s", missing[i])});
+        if (sc_str_ieqc(name, missing[i].name))
+            return SC_ERR(UNSUPPORTED_FEATURE,
+                          {"feature", SC_F("Iceberg's procedure %s; %s", missing[i].name, missing[i].alternative)});
     return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))},
                               {"searchPath", "[`system`]"}),
                        call->name.at);

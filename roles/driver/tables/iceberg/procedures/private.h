@@ -15,10 +15,17 @@ struct sc_iceberg_invocation {
 
 /* Null if it was not given. */
 const struct sc_value *sc_iceberg_argument(const struct sc_iceberg_invocation *c, const char *name);
+bool sc_iceberg_flag(const struct sc_iceberg_invocation *c, const char *name, bool otherwise);
 /* Appends a copy of a value for each column. */
 struct sc_error *sc_iceberg_add_result(struct sc_iceberg_invocation *c, const struct sc_value *values);
 
 #define SC_ICEBERG_REFUSE(c, reason) SC_ICEBERG_ERR(&(c)->t.table, SC_F("call %s for", (c)->name), (reason))
+/* For a reason that may be longer than SC_F allows. */
+#define SC_ICEBERG_REFUSEF(c, ...) sc_iceberg_refuse((c), sc_arena_printf((c)->t.a, __VA_ARGS__))
+
+static inline struct sc_error *sc_iceberg_refuse(const struct sc_iceberg_invocation *c, const char *reason) {
+    return reason ? SC_ICEBERG_REFUSE(c, reason) : sc_error_no_memory();
+}
 
 #define SC_PROCEDURE(name, parameters, columns) struct sc_error *sc_iceberg_##name(struct sc_iceberg_invocation *c);
 #include "procedures.def"
