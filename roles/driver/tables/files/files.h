@@ -38,6 +38,8 @@ struct sc_error *sc_files_estimate_sampled(struct sc_run *x, const struct sc_sca
                                            const struct sc_relation **relation);
 /* If the relation is sampled, replaces it by one that has the row counts and statistics of all its files. */
 struct sc_error *sc_files_read_all_footers(struct sc_run *x, const struct sc_relation **relation);
+/* Likewise, but of any relation of files, and with only those that are chosen, by their positions. NULL: all. */
+struct sc_error *sc_files_read_footers(struct sc_run *x, const bool *is_chosen, const struct sc_relation **relation);
 
 struct sc_zone;
 /* The statistics of one row with this value (.p NULL: null), borrowing from it; unknown if it is invalid. */

@@ -8,6 +8,7 @@
 #include "roles/driver/query/query.h"
 #include "roles/driver/tables/columns.h"
 #include "roles/driver/tables/files/files.h"
+#include "roles/driver/tables/files/takeover.h"
 #include "statistics.h"
 
 /* ---- from Delta ---- */
@@ -106,16 +107,11 @@ struct sc_error *sc_delta_define_like(struct sc_delta_transaction *t) {
 /* With every footer read. */
 static struct sc_error *open_parquet(struct sc_delta_transaction *t, const struct sc_relation **ret) {
     struct sc_table source = sc_table_borrow(t->change->source);
-    const struct sc_relation *listed = NULL;
-    for (uint32_t i = 0; i < source.n_columns; i++)
-        if (source.columns[i].missing.p || source.columns[i].default_sql.p)
-            return SC_DELTA_ERR(t, NOT_ALLOWED,
-                                "taking over the files of a table with DEFAULT values; copy it with AS SELECT");
+    if (sc_files_have_defaults(&source))
+        return SC_DELTA_ERR(t, NOT_ALLOWED,
+                            "taking over the files of a table with DEFAULT values; copy it with AS SELECT");
     SC_TRY(sc_options_append(t->a, &source.options, &source.n_options, SC_STR("mergeSchema"), SC_STR("true")));
-    SC_TRY(sc_provider_open(t->x, &source, ret));
-    if ((*ret)->deferred)
-        SC_TRY((*ret)->provider->list_deferred(t->x, &t->x->r->hold, *ret, &listed));
-    *ret = listed ? listed : *ret;
+    SC_TRY(sc_files_list_all(t->x, &source, ret));
     return sc_files_read_all_footers(t->x, ret);
 }
 

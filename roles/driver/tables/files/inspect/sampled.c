@@ -95,14 +95,21 @@ struct sc_error *sc_files_estimate_sampled(struct sc_run *x, const struct sc_sca
     return is_exact || !r->n_files ? NULL : estimate_from_sample(&c, r);
 }
 
-struct sc_error *sc_files_read_all_footers(struct sc_run *x, const struct sc_relation **relation) {
-    if ((*relation)->provider != &sc_provider_sampled_files)
-        return NULL;
+struct sc_error *sc_files_read_footers(struct sc_run *x, const bool *is_chosen, const struct sc_relation **relation) {
     struct choice c = {x, *relation, inspection_of(*relation)};
     struct sc_relation *r;
     for (uint32_t i = 0; i < c.all->n_files; i++)
-        SC_TRY_ALLOC(sc_vec_push(x->a, &c.numbers, i));
+        if (!is_chosen || is_chosen[i])
+            SC_TRY_ALLOC(sc_vec_push(x->a, &c.numbers, i));
     SC_TRY(new_relation(&c, &r));
     *relation = r;
-    return read_footers(&c, c.numbers.v, r->n_files, r->files);
+    if (c.all->provider == &sc_provider_sampled_files)
+        return read_footers(&c, c.numbers.v, r->n_files, r->files);
+    for (size_t i = 0; i < c.numbers.n; i++)
+        r->files[i] = c.all->files[c.numbers.v[i]];
+    return NULL;
+}
+
+struct sc_error *sc_files_read_all_footers(struct sc_run *x, const struct sc_relation **relation) {
+    return (*relation)->provider == &sc_provider_sampled_files ? sc_files_read_footers(x, NULL, relation) : NULL;
 }

@@ -10,6 +10,7 @@
 #define SC_ICEBERG_VERSION_MAX 3
 #define SC_ICEBERG_NONE INT64_MIN /* a number that is absent */
 #define SC_ICEBERG_MAIN "main"
+#define SC_ICEBERG_NAME_MAPPING "schema.name-mapping.default"
 #define SC_ICEBERG_FIRST_PARTITION_ID 1000
 
 struct sc_iceberg_partition_field {
@@ -110,6 +111,8 @@ struct sc_error *sc_iceberg_set_schema(struct sc_arena *a, struct sc_iceberg_met
 /* Likewise for the default partition spec and the default sort order. `fields` is their JSON array, and is freed. */
 struct sc_error *sc_iceberg_set_spec(struct sc_arena *a, struct sc_iceberg_metadata *m, struct sc_buf *fields);
 struct sc_error *sc_iceberg_set_sort_order(struct sc_arena *a, struct sc_iceberg_metadata *m, struct sc_buf *fields);
+/* Gives a table without a name mapping that of its current schema, by which files without field IDs are read. */
+struct sc_error *sc_iceberg_ensure_name_mapping(struct sc_arena *a, struct sc_iceberg_metadata *m);
 /* Points a ref, which keeps its kind and retention or else is a new branch, at a snapshot. For the main branch it also
  * sets the current snapshot and extends the snapshot log. */
 struct sc_error *sc_iceberg_set_head(struct sc_arena *a, struct sc_iceberg_metadata *m, struct sc_str ref,

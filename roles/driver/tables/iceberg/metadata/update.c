@@ -1,8 +1,6 @@
 /* Changes of the metadata that keep its counters and logs consistent. */
 #include "metadata.h"
 
-#define NAME_MAPPING "schema.name-mapping.default"
-
 struct list { /* of the document, one of whose items is the table's current one */
     const char *key, *id_key, *current_key;
     int64_t first_id;
@@ -82,7 +80,7 @@ static struct sc_error *map_names(struct sc_arena *a, const struct sc_iceberg_fi
 
 static struct sc_error *update_name_mapping(struct sc_arena *a, const struct sc_iceberg_metadata *m,
                                             const struct sc_iceberg_schema *s) {
-    struct sc_str text = sc_json_get_text(m->properties, NAME_MAPPING);
+    struct sc_str text = sc_json_get_text(m->properties, SC_ICEBERG_NAME_MAPPING);
     const struct sc_json_tree *names = NULL;
     struct sc_json_tree root = {JK_OBJECT};
     if (text.p)
@@ -92,7 +90,17 @@ static struct sc_error *update_name_mapping(struct sc_arena *a, const struct sc_
     SC_TRY(sc_json_put_copy(a, &root, "fields", names));
     SC_TRY(map_names(a, &s->root, &root));
     SC_TRY(sc_json_tree_text(a, root.first, &text));
-    return sc_json_put_text(a, sc_json_editable(m->properties), NAME_MAPPING, text);
+    return sc_json_put_text(a, sc_json_editable(m->properties), SC_ICEBERG_NAME_MAPPING, text);
+}
+
+struct sc_error *sc_iceberg_ensure_name_mapping(struct sc_arena *a, struct sc_iceberg_metadata *m) {
+    struct sc_json_tree *properties;
+    if (sc_json_get_text(m->properties, SC_ICEBERG_NAME_MAPPING).p)
+        return NULL;
+    SC_TRY(sc_json_container(a, m->document, "properties", JK_OBJECT, &properties));
+    SC_TRY(sc_json_put_text(a, properties, SC_ICEBERG_NAME_MAPPING, SC_STR("[]")));
+    SC_TRY(sc_iceberg_metadata_index(a, m));
+    return update_name_mapping(a, m, m->schema);
 }
 
 struct sc_error *sc_iceberg_set_schema(struct sc_arena *a, struct sc_iceberg_metadata *m, struct sc_iceberg_schema *s) {

@@ -137,7 +137,7 @@ static void add_totals(const struct sc_iceberg_source *source, const struct sc_i
 static struct sc_error *make_source(const struct sc_iceberg_table *t, struct sc_iceberg_rows rows,
                                     struct sc_iceberg_source *ret) {
     static const char *const lenient[] = {"ignoreMissingFiles", "ignoreCorruptFiles"};
-    const struct sc_str names = sc_iceberg_property(&t->metadata, "schema.name-mapping.default", "[]");
+    const struct sc_str names = sc_iceberg_property(&t->metadata, SC_ICEBERG_NAME_MAPPING, "[]");
     const struct sc_iceberg_field *lacking = rows.schema->unsupported;
     *ret = (struct sc_iceberg_source){*t, rows.schema};
     ret->table.table = NULL;

@@ -15,6 +15,7 @@ enum map { SIZES, VALUES, NULLS, NANS, LOWER, UPPER, MAPS };
 struct collector {
     const struct sc_iceberg_table *t;
     struct sc_reader reported;
+    const struct sc_col_stats *columns; /* in place of `reported`; may be NULL */
     int64_t rows, n_inferred_left;
     struct sc_buf maps[MAPS], bound;
     int64_t counts[MAPS]; /* of their items */
@@ -110,19 +111,22 @@ static void add_count(struct collector *c, enum map which, const struct sc_icebe
     c->counts[which]++;
 }
 
-static void collect(struct collector *c, const struct sc_iceberg_field *f) {
+/* `known` has the statistics of f if it is a column of an existing file. */
+static void collect(struct collector *c, const struct sc_iceberg_field *f, struct sc_col_stats known) {
     for (size_t i = 0; f->type->id == SC_T_STRUCT && i < f->children.n; i++)
-        collect(c, f->children.v[i]);
+        collect(c, f->children.v[i], c->columns && !f->parent ? c->columns[i] : (struct sc_col_stats){0});
     if (f->type->id == SC_T_STRUCT)
         return;
-    const struct sc_field_metrics m = sc_data_file_get_metrics(&c->reported, f->type);
+    const struct sc_field_metrics m =
+        c->columns ? (struct sc_field_metrics){known} : sc_data_file_get_metrics(&c->reported, f->type);
     const int64_t length = length_of(c, f);
     if (length < 0 || f->children.n || !m.stats.has_nulls || f->type->id == SC_T_VOID)
         return;
-    add_count(c, SIZES, f, m.bytes);
+    if (!c->columns)
+        add_count(c, SIZES, f, m.bytes);
     add_count(c, VALUES, f, (uint64_t)c->rows);
     add_count(c, NULLS, f, m.stats.nulls);
-    if (f->type->id == SC_T_FLOAT || f->type->id == SC_T_DOUBLE)
+    if (!c->columns && (f->type->id == SC_T_FLOAT || f->type->id == SC_T_DOUBLE))
         add_count(c, NANS, f, m.nans);
     if (length && m.stats.has_minmax) {
         put_bound(c, LOWER, f, m.stats.min, length);
@@ -130,15 +134,15 @@ static void collect(struct collector *c, const struct sc_iceberg_field *f) {
     }
 }
 
-struct sc_error *sc_iceberg_take_metrics(const struct sc_iceberg_table *t, struct sc_str reported,
-                                         struct sc_iceberg_entry *e) {
+static struct sc_error *take(const struct sc_iceberg_table *t, struct sc_str reported,
+                             const struct sc_col_stats *columns, struct sc_iceberg_entry *e) {
     struct sc_str *const members[MAPS] = {&e->column_sizes, &e->value_counts, &e->null_counts,
                                           &e->nan_counts,   &e->lower_bounds, &e->upper_bounds};
-    struct collector c = {t, sc_reader(reported.p, reported.n), e->file.rows,
+    struct collector c = {t, sc_reader(reported.p, reported.n), columns, e->file.rows,
                           sc_json_get_integer(t->metadata.properties,
                                               "write.metadata.metrics.max-inferred-column-defaults", INFERRED_COLUMNS)};
     struct sc_error *error = NULL;
-    collect(&c, &t->metadata.schema->root);
+    collect(&c, &t->metadata.schema->root, (struct sc_col_stats){0});
     for (enum map i = 0; i < MAPS; i++) {
         struct sc_buf b = {.failed = c.maps[i].failed || c.bound.failed};
         if (c.counts[i])
@@ -152,4 +156,14 @@ struct sc_error *sc_iceberg_take_metrics(const struct sc_iceberg_table *t, struc
     sc_buf_free(&c.bound);
     return error || !c.reported.failed ? error
                                        : SC_ERR(INTERNAL_ERROR, {"message", "A task reported invalid metrics."});
+}
+
+struct sc_error *sc_iceberg_take_metrics(const struct sc_iceberg_table *t, struct sc_str reported,
+                                         struct sc_iceberg_entry *e) {
+    return take(t, reported, NULL, e);
+}
+
+struct sc_error *sc_iceberg_take_statistics(const struct sc_iceberg_table *t, const struct sc_col_stats *columns,
+                                            struct sc_iceberg_entry *e) {
+    return take(t, SC_STR(""), columns, e);
 }

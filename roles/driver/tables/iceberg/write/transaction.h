@@ -113,6 +113,13 @@ struct sc_error *sc_iceberg_check_row_count(const struct sc_iceberg_transaction 
 
 sc_sql sc_iceberg_value_of(struct sc_arena *a, const struct sc_iceberg_field *f); /* which is in no collection */
 
+/* ---- metrics.c ---- */
+
+/* Sets the counts and bounds of an existing file, whose rows e has, from the statistics of the current schema's
+ * columns. */
+struct sc_error *sc_iceberg_take_statistics(const struct sc_iceberg_table *t, const struct sc_col_stats *columns,
+                                            struct sc_iceberg_entry *e);
+
 /* ---- insert.c ---- */
 
 /* Writes change->insert, and defines the table if it is new or replaced. It takes `prepare` for an overwrite. */

@@ -1,0 +1,81 @@
+/* The procedures that make the files of a plain table those of an Iceberg table. */
+#include "import.h"
+#include "private.h"
+#include "roles/driver/tables/files/files.h"
+
+/* A table of the session's catalog, or FORMAT.`PATH`. */
+static struct sc_error *find_source(struct sc_run *x, struct sc_str text, const struct sc_table **ret) {
+    struct sc_ast_name name;
+    SC_TRY(sc_parse_name(x->a, &x->s->conf, text, &name));
+    if (name.n != 2 || !sc_format_has(name.parts[0], SC_FORMAT_SELF_DESCRIBING))
+        return sc_run_find(x, &name, ret);
+    struct sc_table *files = SC_NEW(x->a, struct sc_table);
+    SC_TRY_ALLOC(*ret = files);
+    return sc_run_table_of_files(x, &(struct sc_file_source){name.parts[0], .n_paths = 1, .paths = &name.parts[1]},
+                                 files);
+}
+
+/* A null value has .p NULL. */
+static struct sc_error *read_map(const struct sc_iceberg_invocation *c, const char *name, const struct sc_option **ret,
+                                 uint32_t *ret_n) {
+    const struct sc_value *map = sc_iceberg_argument(c, name);
+    struct sc_option *v = SC_NEW_N(c->t.a, struct sc_option, *ret_n = map->null ? 0 : map->n_items / 2);
+    SC_TRY_ALLOC(*ret = v);
+    for (size_t i = 0; i < *ret_n; i++)
+        v[i] = (struct sc_option){map->items[2 * i].s,
+                                  map->items[2 * i + 1].null ? (struct sc_str){0} : map->items[2 * i + 1].s};
+    return NULL;
+}
+
+/* Footers are read as for any query, so the number only has to be valid. */
+static struct sc_error *check_parallelism(const struct sc_iceberg_invocation *c) {
+    const struct sc_value *n = sc_iceberg_argument(c, "parallelism");
+    return n->null || n->i > 0 ? NULL : SC_ICEBERG_REFUSE(c, "parallelism must be positive");
+}
+
+/* ---- add_files ---- */
+
+static struct sc_error *refuse_duplicates(const struct sc_iceberg_invocation *c) {
+    const struct sc_iceberg_transaction *t = &c->t;
+    struct sc_iceberg_files live;
+    struct sc_map added = {0};
+    SC_TRY(sc_iceberg_live_files(&t->table, sc_iceberg_branch_head(t), &live));
+    for (size_t i = 0; live.data.n && i < t->added.n; i++)
+        if (!sc_map_put(t->a, &added, t->added.v[i]->file.path, &added))
+            return sc_error_no_memory();
+    for (size_t i = 0; i < live.data.n; i++)
+        if (sc_map_get(&added, live.data.v[i]->file.path))
+            return SC_ICEBERG_REFUSEF(c,
+                                      "it already has the file " SC_STR_FMT
+                                      ". Select other files with partition_filter, or set check_duplicate_files to "
+                                      "false to have its rows twice",
+                                      SC_STR_ARG(live.data.v[i]->path));
+    return NULL;
+}
+
+/* For each attempt, since another writer may have added the same files, or renamed a column that they have. */
+static struct sc_error *prepare_addition(struct sc_iceberg_transaction *t) {
+    const struct sc_iceberg_invocation *c = (const struct sc_iceberg_invocation *)t;
+    if (t->table.metadata.schema->id != *(const int32_t *)t->arg)
+        return SC_ERR(WRITE_CONFLICT, {"table", t->table.name}, {"reason", "its schema was changed"});
+    if (sc_iceberg_flag(c, "check_duplicate_files", true))
+        SC_TRY(refuse_duplicates(c));
+    return sc_iceberg_ensure_name_mapping(t->a, &t->table.metadata);
+}
+
+struct sc_error *sc_iceberg_add_files(struct sc_iceberg_invocation *c) {
+    struct sc_iceberg_transaction *t = &c->t;
+    struct sc_iceberg_import import = {"call add_files for"};
+    int32_t schema_id = t->table.metadata.schema->id;
+    SC_TRY(check_parallelism(c));
+    SC_TRY(read_map(c, "partition_filter", &import.filter, &import.n_filter));
+    SC_TRY(find_source(t->table.x, sc_iceberg_argument(c, "source_table")->s, &import.source));
+    SC_TRY(sc_iceberg_ensure_name_mapping(t->a, &t->table.metadata));
+    SC_TRY(sc_iceberg_import(t, &import));
+    t->operation = SC_ICEBERG_APPEND;
+    t->is_void = !t->added.n;
+    t->prepare = prepare_addition;
+    t->arg = &schema_id;
+    SC_TRY(sc_iceberg_end(t, NULL));
+    return sc_iceberg_add_result(c, (struct sc_value[]){{.i = (int64_t)t->added.n}, {.i = import.n_partitions}});
+}

@@ -1,0 +1,91 @@
+"""The procedures that take over the files of plain tables. check_iceberg.py compares them with Spark's."""
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+import pytest
+from pyspark.errors import PySparkException
+from test_iceberg import ice  # noqa: F401
+from test_iceberg_procedures import IDS, T
+from test_iceberg_procedures import call as call
+
+ROWS = """SELECT id, repeat('x', 20) || id AS s, id / 2 AS d, array('01', 'a/b %', NULL)[int(id % 3)] AS p
+    FROM range(0, 6, 1, 1)"""
+TABLE = f"CREATE TABLE {T} (id BIGINT, s STRING, d DOUBLE, p STRING) PARTITIONED BY (p)"
+
+
+def write(path, schema=None, **columns):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    pq.write_table(pa.table(columns, schema=schema), path)
+
+
+@pytest.mark.parametrize("kind", ["parquet", "orc"])
+def test_partitioned_files(call, spark, tmp_path, kind):
+    spark.sql(ROWS).write.partitionBy("p").format(kind).save(str(tmp_path / "a b"))
+    source = f"'{kind}.`{tmp_path}/a b`'"
+    call.sql(TABLE)
+    assert call("add_files", source, "map('P', 'a/b %')") == [(1, 1)]
+    assert call.sql(IDS) == [1, 4]
+    with pytest.raises(PySparkException, match="already has the file"):
+        call("add_files", source)
+    call.sql(f"TRUNCATE TABLE {T}")
+    assert call("add_files", source, "parallelism => 4") == [(3, 3)]
+    assert spark.table(T).orderBy("id").collect() == spark.sql(ROWS).collect()
+    assert call.sql(f"SELECT record_count FROM {T}.files") == [2, 2, 2]
+    call.sql(f"ALTER TABLE {T} RENAME COLUMN s TO text")
+    assert call.sql(f"SELECT id FROM {T} WHERE text = repeat('x', 20) || 5 AND d > 2") == [5]
+    assert call("add_files", source, "map('p', '__HIVE_DEFAULT_PARTITION__')", "false") == [(1, 1)]
+    assert call.sql(f"SELECT count(*) FROM {T} WHERE p IS NULL") == [4]
+
+
+def test_many_files_get_their_bounds(call, tmp_path):
+    for n in range(300):  # more than are inspected without sampling
+        write(tmp_path / f"plain/p={n % 2}/{n}.parquet", id=pa.array([n, None, -n], pa.int32()))
+    call.sql(f"CREATE TABLE {T} (id BIGINT, missing DATE, p INT) PARTITIONED BY (p)")
+    assert call("add_files", f"'parquet.`{tmp_path}/plain`'", "map('p', '1')") == [(150, 1)]
+    metrics = "readable_metrics.id.lower_bound, readable_metrics.id.upper_bound, readable_metrics.id.null_value_count"
+    found = call.sql(f"SELECT array({metrics}) FROM {T}.files")
+    assert sorted(found, reverse=True) == [[-n, n, 1] for n in range(1, 300, 2)]
+
+
+def test_nan_is_found_outside_the_bounds(call, tmp_path):
+    write(tmp_path / "plain/a.parquet", d=[1.0, float("nan")])
+    call.sql(f"CREATE TABLE {T} (d DOUBLE)")
+    call("add_files", f"'parquet.`{tmp_path}/plain`'")
+    assert call.sql(f"SELECT count(*) FROM {T} WHERE d > 5") == [1]
+
+
+def test_a_table_of_the_catalog(call, tmp_path):
+    call.sql(f"CREATE TABLE to_add USING parquet PARTITIONED BY (p) LOCATION '{tmp_path}/plain' AS {ROWS}")
+    write(tmp_path / "elsewhere/a.parquet", id=[9])
+    call.sql(f"ALTER TABLE to_add ADD PARTITION (p = 'z') LOCATION '{tmp_path}/elsewhere'")
+    call.sql(TABLE)
+    assert call("add_files", "'to_add'", "map('p', 'none')") == [(0, 0)]
+    assert call("add_files", "'to_add'") == [(4, 4)]
+    assert call.sql(f"SELECT id FROM {T} WHERE p IN ('z', '01') ORDER BY id") == [0, 3, 9]
+    call.sql("DROP TABLE to_add")
+
+
+def test_files_that_would_be_misread_are_refused(call, tmp_path):
+    call.sql(f"CREATE TABLE {T} (id INT NOT NULL, p INT) PARTITIONED BY (p)")
+    one = pa.array([1], pa.int32())
+    with_id = pa.schema([pa.field("id", pa.int32(), metadata={"PARQUET:field_id": "7"})])
+    for n, (directory, columns, message) in enumerate(
+        [
+            ("p=1", {"id": [1]}, "is INT, but BIGINT"),
+            ("p=1", {"ID": one}, "name mapping"),
+            ("p=1", {"id": one, "schema": with_id}, "another field ID"),
+            ("p=1", {"id": pa.array([None], pa.int32())}, "NOT NULL"),
+            ("p=1", {"other": one}, "NOT NULL"),
+            ("p=x", {"id": one}, "not a value of the partition column p"),
+            ("q=1", {"id": one}, r"partitioned by \(q\)"),
+        ]
+    ):
+        write(tmp_path / f"{n}/{directory}/a.parquet", **columns)
+        with pytest.raises(PySparkException, match=message):
+            call("add_files", f"'parquet.`{tmp_path}/{n}`'")
+    for arguments, message in ("map('id', '1')", "not a partition column"), ("map('p', '2')", "no partition"):
+        with pytest.raises(PySparkException, match=message):
+            call("add_files", f"'parquet.`{tmp_path}/0`'", arguments)
+    with pytest.raises(PySparkException, match="not a table of Parquet"):
+        call("add_files", f"'{T}'")
+    assert len(call.sql(f"TABLE {T}.metadata_log_entries")) == 1
