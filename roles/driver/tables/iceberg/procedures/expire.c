@@ -91,6 +91,80 @@ static bool filter(struct sc_iceberg_metadata *m, const char *key, const struct 
     return is_changed;
 }
 
+/* ---- clean_expired_metadata ---- */
+
+static struct sc_error *keep_id(struct sc_arena *a, int64_t id, struct sc_map *kept) {
+    return sc_map_put(a, kept, sc_map_key_u64((const uint64_t *)&id), kept) ? NULL : sc_error_no_memory();
+}
+
+/* Returns whether any item went. */
+static bool keep_only(struct sc_iceberg_metadata *m, const char *key, const char *id_key, const struct sc_map *kept) {
+    struct sc_json_tree *list = sc_json_editable(sc_json_get(m->document, key));
+    bool is_changed = false;
+    for (struct sc_json_tree **link = list ? &list->first : NULL; link && *link;) {
+        const uint64_t id = (uint64_t)sc_json_get_integer(*link, id_key, 0);
+        if (sc_map_get(kept, sc_map_key_u64(&id))) {
+            link = &(*link)->next;
+        } else {
+            *link = (*link)->next;
+            is_changed = true;
+        }
+    }
+    return is_changed;
+}
+
+/* Partition fields and equality deletes may outlive a column, whose type only an old schema has then. */
+static struct sc_error *keep_schema_of(const struct sc_iceberg_table *t, const struct sc_iceberg_field *column,
+                                       struct sc_map *schemas) {
+    const struct sc_iceberg_metadata *m = &t->metadata;
+    for (size_t i = 0; column && i < m->schemas.n; i++)
+        if (sc_iceberg_field_by_id(m->schemas.v[i], column->id) == column)
+            SC_TRY(keep_id(t->a, m->schemas.v[i]->id, schemas));
+    return NULL;
+}
+
+static struct sc_error *keep_equality_columns(const struct sc_iceberg_table *t, const struct sc_iceberg_manifest *m,
+                                              struct sc_map *schemas) {
+    struct sc_iceberg_entries entries;
+    SC_TRY(sc_iceberg_any_entries_of(t, m, &entries));
+    for (size_t i = 0; i < entries.n; i++) {
+        struct sc_iceberg_cursor ids = sc_iceberg_cursor(entries.v[i]->equality_ids);
+        for (int64_t id; entries.v[i]->content == SC_ICEBERG_EQUALITY_DELETES && sc_iceberg_next_number(&ids, &id);)
+            SC_TRY(keep_schema_of(t, sc_iceberg_any_field(&t->metadata, id), schemas));
+    }
+    return NULL;
+}
+
+/* Removes the specs and schemas that are neither current nor used by a snapshot. */
+static struct sc_error *clean_metadata(struct sc_iceberg_transaction *t) {
+    struct sc_iceberg_metadata *m = &t->table.metadata;
+    struct sc_map specs = {0}, schemas = {0};
+    SC_TRY(keep_id(t->a, m->spec->id, &specs));
+    SC_TRY(keep_id(t->a, m->schema->id, &schemas));
+    SC_TRY(sc_iceberg_fetch_snapshots(&t->table, m->snapshots.v, m->snapshots.n, NULL, NULL));
+    for (size_t i = 0; i < m->snapshots.n; i++) {
+        struct sc_iceberg_manifests manifests;
+        SC_TRY(keep_id(t->a, m->snapshots.v[i]->schema_id, &schemas));
+        SC_TRY(sc_iceberg_manifests_of(&t->table, m->snapshots.v[i], &manifests));
+        for (size_t k = 0; k < manifests.n; k++) {
+            SC_TRY(keep_id(t->a, manifests.v[k].spec_id, &specs));
+            if (manifests.v[k].content)
+                SC_TRY(keep_equality_columns(&t->table, &manifests.v[k], &schemas));
+        }
+    }
+    for (size_t i = 0; i < m->specs.n; i++) {
+        const struct sc_iceberg_spec *spec = m->specs.v[i];
+        const uint64_t id = (uint64_t)spec->id;
+        for (size_t k = 0; k < spec->fields.n && sc_map_get(&specs, sc_map_key_u64(&id)); k++)
+            SC_TRY(keep_schema_of(&t->table, spec->fields.v[k].source, &schemas));
+    }
+    t->is_void &= !keep_only(m, "partition-specs", "spec-id", &specs);
+    t->is_void &= !keep_only(m, "schemas", "schema-id", &schemas);
+    return sc_iceberg_metadata_index(t->a, m);
+}
+
+/* ---- the procedure ---- */
+
 /* The default in place of a value such as '30 days' would expire what the table is meant to keep. */
 static struct sc_error *check_retention(const struct sc_iceberg_invocation *c) {
     static const char *const keys[] = {"history.expire.max-snapshot-age-ms", "history.expire.max-ref-age-ms",
@@ -123,7 +197,8 @@ static struct sc_error *expire(struct sc_iceberg_transaction *t) {
     filter(m, "snapshot-log", &p, true);
     filter(m, "statistics", &p, false);
     filter(m, "partition-statistics", &p, false);
-    return sc_iceberg_metadata_index(t->a, m);
+    SC_TRY(sc_iceberg_metadata_index(t->a, m));
+    return sc_iceberg_flag(c, "clean_expired_metadata", false) ? clean_metadata(t) : NULL;
 }
 
 struct sc_error *sc_iceberg_expire_snapshots(struct sc_iceberg_invocation *c) {

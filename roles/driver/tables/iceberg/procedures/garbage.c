@@ -1,13 +1,9 @@
 #include "garbage.h"
 
-#include "base/calendar.h"
 #include "base/remote.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/catalog/places.h"
 #include "roles/driver/tables/snapshot/walk.h"
-
-#define ORPHAN_AGE_MS (3 * SC_DAY_US / 1000)
-#define ORPHAN_AGE_MIN_MS (SC_DAY_US / 1000)
 
 /* A path has several spellings, but they end alike: with the directories of the partition, and the file's name. */
 static struct sc_str key_of(struct sc_str path) {
@@ -17,10 +13,14 @@ static struct sc_str key_of(struct sc_str path) {
     return sc_str_sub(path, above.n + (above.n > 0), path.n);
 }
 
+bool sc_iceberg_is_reached(const struct sc_iceberg_reached *reached, struct sc_str path) {
+    return sc_map_get(&reached->names, key_of(path));
+}
+
 static struct sc_error *add(const struct sc_iceberg_table *t, struct sc_str written, int64_t kind,
                             struct sc_iceberg_reached *to) {
     struct sc_str path;
-    if (!written.n || sc_map_get(&to->names, key_of(written)))
+    if (!written.n || sc_iceberg_is_reached(to, written))
         return NULL;
     SC_TRY(sc_iceberg_resolve(t, t->a, written, &path));
     return sc_map_put(t->a, &to->names, key_of(written), to) && sc_vec_push(t->a, &to->paths[kind], path)
@@ -148,71 +148,4 @@ struct sc_error *sc_iceberg_check_collectable(const struct sc_iceberg_table *t, 
     if (!sc_iceberg_is_on(&t->metadata, "gc.enabled", true))
         return SC_ICEBERG_ERR(t, operation, "its property gc.enabled is false, so other tables may use its files");
     return sc_iceberg_check_location(t, operation);
-}
-
-/* ---- orphans ---- */
-
-/* A directory that a property names, or a link leads to, may be shared with other tables, so it is searched only on
- * request. */
-static struct sc_error *choose_directories(const struct sc_iceberg_invocation *c, struct sc_texts *ret) {
-    static const char *const kinds[] = {"data", "metadata"};
-    const struct sc_iceberg_table *t = &c->t.table;
-    const struct sc_value *location = sc_iceberg_argument(c, "location");
-    struct sc_str wanted = t->root;
-    if (!location->null && !location->s.n)
-        return SC_ICEBERG_REFUSE(c, "the location is empty; leave it out to search the whole table");
-    if (!location->null)
-        SC_TRY(sc_iceberg_resolve(t, t->a, location->s, &wanted));
-    SC_TRY(sc_path_normalize(t->a, &wanted));
-    for (size_t i = 0; i < SC_COUNTOF(kinds); i++) {
-        struct sc_iceberg_path own;
-        SC_TRY(sc_iceberg_place(&c->t, kinds[i], SC_STR(""), &own));
-        const bool is_inside = !location->null && sc_path_is_within(wanted, own.resolved, NULL);
-        bool is_own;
-        SC_TRY(sc_place_is_within(t->a, t->version.storage, own.resolved, t->root, &is_own, NULL));
-        if (!sc_str_eq(own.resolved, t->root) && (is_inside || sc_path_is_within(own.resolved, wanted, NULL)) &&
-            (is_inside || is_own))
-            SC_TRY_ALLOC(sc_vec_push(t->a, ret, is_inside ? wanted : own.resolved));
-    }
-    return ret->n ? NULL : SC_ICEBERG_REFUSE(c, "the location is not in its directory for data or for metadata");
-}
-
-/* Old metadata files are for write.metadata.delete-after-commit.enabled: a writer may still look for its successor. */
-static bool is_orphan(const struct sc_iceberg_reached *reached, const struct sc_file_info *f, int64_t before_us) {
-    const struct sc_str name = sc_path_base(f->path);
-    return !f->is_dir && f->mtime_us < before_us && !sc_map_get(&reached->names, key_of(f->path)) &&
-           !sc_str_eqc(name, "version-hint.text") &&
-           !memmem(name.p, name.n, ".metadata.json", strlen(".metadata.json"));
-}
-
-struct sc_error *sc_iceberg_remove_orphan_files(struct sc_iceberg_invocation *c) {
-    const struct sc_iceberg_table *t = &c->t.table;
-    const struct sc_value *older_than = sc_iceberg_argument(c, "older_than"),
-                          *dry_run = sc_iceberg_argument(c, "dry_run");
-    const int64_t now_ms = sc_iceberg_now_ms(t),
-                  before_us = older_than->null ? (now_ms - ORPHAN_AGE_MS) * 1000 : older_than->i;
-    const struct sc_table_walker walker = {t->a, t->version.storage, t->x->r->cancel};
-    struct sc_iceberg_live live = {0};
-    struct sc_table_entries orphans = {0}, all;
-    struct sc_texts directories = {0}, paths = {0};
-    SC_TRY(sc_iceberg_check_collectable(t, SC_F("call %s for", c->name)));
-    if (before_us / 1000 > now_ms - ORPHAN_AGE_MIN_MS)
-        return SC_ICEBERG_REFUSE(c,
-                                 "older_than must be at least 24 hours ago, since writers may yet commit newer files");
-    SC_TRY(choose_directories(c, &directories));
-    SC_TRY(sc_iceberg_reach(t, &live.reached));
-    for (size_t i = 0; i < directories.n; i++) {
-        SC_TRY(sc_table_walk(&walker, directories.v[i], &all));
-        for (size_t k = 0; k < all.found.n; k++)
-            if (is_orphan(&live.reached, &all.found.v[k], before_us))
-                SC_TRY_ALLOC(sc_vec_push(t->a, &paths, all.found.v[k].path));
-    }
-    SC_TRY(sc_iceberg_spare(t, &live, &paths));
-    for (size_t i = 0; i < paths.n; i++) {
-        struct sc_value shown = {0};
-        SC_TRY_ALLOC(sc_vec_push(t->a, &orphans.found, ((struct sc_file_info){paths.v[i]})));
-        SC_TRY(sc_run_location(t->x, paths.v[i], &shown.s));
-        SC_TRY(sc_iceberg_add_result(c, &shown));
-    }
-    return !dry_run->null && dry_run->i ? NULL : sc_table_delete_entries(t->a, walker.storage, &orphans);
 }

@@ -14,6 +14,8 @@ struct sc_iceberg_reached {                  /* zeroed: none */
 
 /* Adds the files of t's snapshots and statistics whose names are not there yet. */
 struct sc_error *sc_iceberg_reach(const struct sc_iceberg_table *t, struct sc_iceberg_reached *to);
+/* By the end of the path, so it may also be true for another file. */
+bool sc_iceberg_is_reached(const struct sc_iceberg_reached *reached, struct sc_str path);
 /* Those of these resolved paths that are files. */
 struct sc_error *sc_iceberg_delete_files(const struct sc_iceberg_table *t, struct sc_texts paths);
 

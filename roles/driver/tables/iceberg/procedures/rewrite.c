@@ -17,6 +17,7 @@ enum option {
     INPUTS,
     DELETE_FILES,
     OUTPUT_SPEC,
+    MOST_FILES,
     NUMBERS,
     ALL = NUMBERS,
     RATIO,
@@ -54,10 +55,11 @@ static struct sc_error *scan(const struct sc_compaction *c, struct sc_data_files
 /* ---- options ---- */
 
 static struct sc_error *take_option(struct rewrite *r, struct sc_str key, struct sc_str value) {
-    static const char *const names[OPTIONS] = {
-        "target-file-size-bytes",      "min-file-size-bytes", "max-file-size-bytes", "min-input-files",
-        "delete-file-threshold",       "output-spec-id",      "rewrite-all",         "delete-ratio-threshold",
-        "use-starting-sequence-number"};
+    static const char *const names[OPTIONS] = {"target-file-size-bytes", "min-file-size-bytes",
+                                               "max-file-size-bytes",    "min-input-files",
+                                               "delete-file-threshold",  "output-spec-id",
+                                               "max-files-to-rewrite",   "rewrite-all",
+                                               "delete-ratio-threshold", "use-starting-sequence-number"};
     static const char *const of_scheduling[] = {"max-concurrent-file-group-rewrites", "max-file-group-size-bytes",
                                                 "rewrite-job-order", "remove-dangling-deletes"};
     enum option o = 0;
@@ -71,10 +73,10 @@ static struct sc_error *take_option(struct rewrite *r, struct sc_str key, struct
                 r->c->name);
         return NULL;
     }
-    const bool is_valid = o < NUMBERS ? sc_parse_i64(value, false, &r->numbers[o]) && r->numbers[o] >= (o == TARGET)
-                          : o == RATIO
-                              ? sc_parse_f64(value, &r->delete_ratio)
-                              : o < OPTIONS && sc_parse_bool(value, o == ALL ? &r->takes_all : &r->keeps_sequence);
+    const bool is_valid =
+        o < NUMBERS  ? sc_parse_i64(value, false, &r->numbers[o]) && r->numbers[o] >= (o == TARGET || o == MOST_FILES)
+        : o == RATIO ? sc_parse_f64(value, &r->delete_ratio)
+                     : o < OPTIONS && sc_parse_bool(value, o == ALL ? &r->takes_all : &r->keeps_sequence);
     return is_valid ? NULL
                     : SC_ICEBERG_REFUSE(r->c, SC_F("the option " SC_STR_FMT " %s", SC_STR_ARG(key),
                                                    o < OPTIONS ? "has an invalid value" : "is not supported"));
@@ -85,8 +87,13 @@ static struct sc_error *begin(struct sc_iceberg_invocation *c, struct rewrite *r
     const struct sc_iceberg_metadata *m = &c->t.table.metadata;
     const struct sc_value *options = sc_iceberg_argument(c, "options");
     const int64_t target = sc_json_get_integer(m->properties, "write.target-file-size-bytes", TARGET_BYTES);
-    *r = (struct rewrite){c,    &c->t,        {SC_MAX(target, 1), -1, -1, INPUT_FILES, INT64_MAX, m->spec->id}, false,
-                          true, DELETE_RATIO, {c->t.table.x, sizeof(struct sc_iceberg_task), scan, &c->t}};
+    *r = (struct rewrite){c,
+                          &c->t,
+                          {SC_MAX(target, 1), -1, -1, INPUT_FILES, INT64_MAX, m->spec->id, INT64_MAX},
+                          false,
+                          true,
+                          DELETE_RATIO,
+                          {c->t.table.x, sizeof(struct sc_iceberg_task), scan, &c->t}};
     for (uint32_t i = 0; !options->null && i + 1 < options->n_items; i += 2)
         SC_TRY(take_option(r, options->items[i].s, options->items[i + 1].null ? SC_STR("") : options->items[i + 1].s));
     r->numbers[TARGET] = SC_MIN(r->numbers[TARGET], INT64_MAX / 16);
@@ -187,9 +194,13 @@ static struct sc_error *choose_all(struct rewrite *r) {
         if (r->takes_all || (int64_t)tasks.v[i]->size < r->numbers[LEAST] ||
             (int64_t)tasks.v[i]->size > r->numbers[MOST] || has_too_many_deletes(r, sc_iceberg_task_of(tasks.v[i])))
             SC_TRY(group(t->a, tasks.v[i], t->table.metadata.spec->id, &groups));
-    for (uint32_t i = 0; i < groups.n; i++)
-        if (is_worth_it(r, groups.entries[i].value))
-            SC_TRY(choose(r, groups.entries[i].value));
+    for (uint32_t i = 0; i < groups.n; i++) {
+        struct sc_data_files *files = groups.entries[i].value;
+        if (!is_worth_it(r, files))
+            continue;
+        files->n = SC_MIN(files->n, (size_t)r->numbers[MOST_FILES] - t->touched.n);
+        SC_TRY(choose(r, files));
+    }
     return NULL;
 }
 
@@ -243,11 +254,25 @@ static struct sc_error *choose_strategy(struct rewrite *r, struct sc_iceberg_lay
     return is_plain ? NULL : SC_ICEBERG_LACKS(t, "a sort_order with a transform, or with more than columns or zorder");
 }
 
+static struct sc_error *choose_branch(struct sc_iceberg_invocation *c) {
+    const struct sc_value *branch = sc_iceberg_argument(c, "branch");
+    struct sc_iceberg_transaction *t = &c->t;
+    if (branch->null || sc_str_eqc(branch->s, SC_ICEBERG_MAIN))
+        return NULL;
+    if (!sc_str_ieqc(sc_json_get_text(sc_iceberg_ref(&t->table.metadata, branch->s), "type"), "branch"))
+        return SC_ERR(ICEBERG_SNAPSHOT_NOT_FOUND, {"tableName", t->table.name},
+                      {"snapshot", SC_F("branch " SC_STR_FMT, SC_STR_ARG(branch->s))});
+    SC_TRY_ALLOC((t->branch = sc_arena_str(t->a, branch->s)).p);
+    t->base = sc_iceberg_branch_head(t);
+    return NULL;
+}
+
 /* With the sequence number of the snapshot that was read, later equality deletes still apply to the new files. */
 static struct sc_error *rewrite_data(struct rewrite *r) {
     struct sc_iceberg_transaction *t = r->t;
     struct sc_iceberg_layout layout;
     struct sc_compaction *c = &r->compaction;
+    SC_TRY(choose_branch(r->c));
     SC_TRY(choose_strategy(r, &layout));
     SC_TRY(choose_all(r));
     if ((t->is_void = !c->bins.n))
@@ -300,19 +325,49 @@ static struct sc_error *rewrite_deletes_of(struct sc_iceberg_transaction *t, str
     return sc_removals_are_full(removals) ? mask_again(t, puffin, removals) : NULL;
 }
 
+/* The partitions in which a row meets the condition, even a deleted one. A delete file may serve all their data files,
+ * so they are rewritten whole. */
+static struct sc_error *find_partitions(struct sc_iceberg_transaction *t, struct sc_data_files numbered,
+                                        struct sc_str where, struct sc_map *ret) {
+    struct sc_data_files unmasked = {0}, found;
+    sc_sql condition;
+    SC_TRY(sc_parse_expression(t->a, &t->table.x->s->conf, where, &condition));
+    for (size_t i = 0; i < numbered.n; i++) {
+        const struct sc_iceberg_entry *entry = sc_iceberg_task_of(numbered.v[i])->entry;
+        struct sc_data_files one;
+        if (!numbered.v[i]->position_deletes)
+            continue;
+        SC_TRY(sc_iceberg_make_tasks(&t->table, (struct sc_iceberg_files){{&entry, 1}}, &one));
+        SC_TRY(sc_iceberg_label(t->a, SC_ROW_FILE, sc_str_c(sc_arena_printf(t->a, "%zu", i)), one.v));
+        SC_TRY_ALLOC(sc_vec_push(t->a, &unmasked, one.v[0]));
+    }
+    SC_TRY(sc_iceberg_find_tasks(t, numbered, unmasked, condition, &found));
+    for (size_t i = 0; i < found.n; i++)
+        SC_TRY(group(t->a, found.v[i], -1, ret));
+    return NULL;
+}
+
 /* Each data file of a partition with enough delete files gets one of its own. */
 static struct sc_error *rewrite_deletes(struct rewrite *r, struct sc_iceberg_puffin *puffin,
                                         struct sc_removals *removals) {
     struct sc_iceberg_transaction *t = r->t;
     struct sc_data_files tasks;
-    struct sc_map groups = {0};
+    const struct sc_value *where = sc_iceberg_argument(r->c, "where");
+    struct sc_map groups = {0}, wanted = {0};
+    if (r->numbers[MOST_FILES] < INT64_MAX)
+        return SC_ICEBERG_REFUSE(
+            r->c, "the option max-files-to-rewrite is only for data files; select partitions with `where`");
     SC_TRY(sc_iceberg_numbered_tasks(&t->table, t->base, &tasks));
+    if (!where->null)
+        SC_TRY(find_partitions(t, tasks, where->s, &wanted));
     for (size_t i = 0; i < tasks.n; i++)
         if (tasks.v[i]->position_deletes)
             SC_TRY(group(t->a, tasks.v[i], -1, &groups));
     for (uint32_t i = 0; i < groups.n; i++) {
         const struct sc_data_files *files = groups.entries[i].value;
         size_t n_deletes = 0;
+        if (!where->null && !sc_map_get(&wanted, groups.entries[i].key))
+            continue;
         for (size_t k = 0; k < files->n; k++)
             n_deletes += files->v[k]->position_deletes->n_files;
         for (size_t k = 0;
@@ -343,17 +398,52 @@ struct sc_error *sc_iceberg_rewrite_position_delete_files(struct sc_iceberg_invo
 
 /* ---- manifests ---- */
 
+static struct sc_error *choose_manifest_order(struct sc_iceberg_invocation *c, const struct sc_iceberg_spec *spec) {
+    const struct sc_value *names = sc_iceberg_argument(c, "sort_by");
+    if (!names->null && !names->n_items)
+        return SC_ICEBERG_REFUSE(c, "sort_by is empty; leave it out to sort by all partition fields");
+    for (uint32_t i = 0; !names->null && i < names->n_items; i++) {
+        const struct sc_str name = names->items[i].null ? SC_STR("NULL") : names->items[i].s;
+        size_t k = 0;
+        while (k < spec->fields.n && !sc_str_eq(spec->fields.v[k].name, name))
+            k++;
+        if (k == spec->fields.n)
+            return SC_ICEBERG_REFUSE(c, SC_F("sort_by has " SC_STR_FMT ", which is no field of the partition spec %d",
+                                             SC_STR_ARG(name), spec->id));
+        SC_TRY_ALLOC(sc_vec_push(c->t.a, &c->t.manifest_order, k));
+    }
+    return NULL;
+}
+
+static struct sc_error *count_manifests(const struct sc_iceberg_transaction *t, const struct sc_iceberg_snapshot *s,
+                                        struct sc_value *ret) {
+    struct sc_iceberg_manifests all;
+    SC_TRY(sc_iceberg_manifests_of(&t->table, s, &all));
+    for (size_t i = 0; i < all.n; i++)
+        ret->i += sc_iceberg_rewrites_spec(t, all.v[i].spec_id);
+    return NULL;
+}
+
 struct sc_error *sc_iceberg_rewrite_manifests(struct sc_iceberg_invocation *c) {
     struct sc_iceberg_transaction *t = &c->t;
-    struct sc_iceberg_manifests before, after = {0};
+    const struct sc_value *id = sc_iceberg_argument(c, "spec_id");
+    const struct sc_iceberg_spec *spec =
+        id->null ? t->table.metadata.spec : sc_iceberg_spec_by_id(&t->table.metadata, id->i);
+    struct sc_value counts[2] = {0};
     SC_TRY(sc_iceberg_check_location(&c->t.table, SC_F("call %s for", c->name)));
-    SC_TRY(sc_iceberg_manifests_of(&t->table, t->base, &before));
-    t->is_void = before.n < 2;
+    if (!spec)
+        return SC_ICEBERG_REFUSE(
+            c, SC_F("it has no partition spec %" PRId64 "; its metadata table `manifests` has the IDs", id->i));
+    SC_TRY(choose_manifest_order(c, spec));
     t->operation = SC_ICEBERG_REPLACE;
     t->rewrites_manifests = true;
+    t->rewritten_spec_id = id->null && !t->manifest_order.n ? SC_ICEBERG_NONE : spec->id;
+    SC_TRY(count_manifests(t, t->base, &counts[0]));
+    t->is_void = counts[0].i < 2;
     SC_TRY(sc_iceberg_end(t, NULL));
-    if (!t->is_void)
-        SC_TRY(sc_iceberg_manifests_of(&t->table, sc_iceberg_branch_head(t), &after));
-    return sc_iceberg_add_result(
-        c, (struct sc_value[]){{.i = t->is_void ? 0 : (int64_t)before.n}, {.i = (int64_t)after.n}});
+    if (t->is_void)
+        counts[0].i = 0;
+    else
+        SC_TRY(count_manifests(t, sc_iceberg_branch_head(t), &counts[1]));
+    return sc_iceberg_add_result(c, counts);
 }

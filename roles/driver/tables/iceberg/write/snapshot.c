@@ -123,19 +123,23 @@ static struct bin *bin_of(struct sc_arena *a, struct sc_map *bins, int64_t spec_
 static int by_partition(const void *x, const void *y, void *arg) {
     const struct sc_iceberg_entry *a = *(const struct sc_iceberg_entry *const *)x,
                                   *b = *(const struct sc_iceberg_entry *const *)y;
-    const struct sc_iceberg_spec *spec = sc_iceberg_spec_by_id(arg, a->spec_id);
+    const struct sc_iceberg_transaction *t = arg;
+    const struct sc_iceberg_spec *spec = sc_iceberg_spec_by_id(&t->table.metadata, a->spec_id);
+    const size_t n_chosen = sc_iceberg_rewrites_spec(t, a->spec_id) ? t->manifest_order.n : 0;
     int order = 0;
-    for (size_t i = 0; !order && i < spec->fields.n; i++)
+    for (size_t k = 0; !order && k < n_chosen + spec->fields.n; k++) {
+        const size_t i = k < n_chosen ? t->manifest_order.v[k] : k - n_chosen;
         order = a->partition[i].null || b->partition[i].null
                     ? b->partition[i].null - a->partition[i].null
                     : sc_value_compare(sc_phys_of(spec->fields.v[i].type), &a->partition[i], &b->partition[i]);
+    }
     return order ? order : sc_str_cmp(a->path, b->path);
 }
 
 static struct sc_error *flush(struct producer *p, struct bin *bin) {
     const struct sc_iceberg_entries entries = bin->entries;
     if (entries.n && (p->t->rewrites_manifests || entries.n > MANIFEST_ENTRIES_MAX))
-        qsort_r((void *)entries.v, entries.n, sizeof(void *), by_partition, p->m);
+        qsort_r((void *)entries.v, entries.n, sizeof(void *), by_partition, p->t);
     bin->entries = (struct sc_iceberg_entries){0};
     bin->bytes = 0;
     return write_manifests(p, entries);
@@ -180,10 +184,10 @@ static int64_t merged_bytes(const struct producer *p) {
 }
 
 static bool is_to_merge(const struct producer *p, const struct sc_iceberg_manifest *m, const struct bin *bin) {
-    return p->t->rewrites_manifests ||
-           (sc_iceberg_is_on(p->m, "commit.manifest-merge.enabled", true) && m->length < merged_bytes(p) / 2 &&
-            bin->n_manifests >=
-                sc_json_get_integer(p->m->properties, "commit.manifest.min-count-to-merge", MERGE_COUNT));
+    if (p->t->rewrites_manifests)
+        return sc_iceberg_rewrites_spec(p->t, m->spec_id);
+    return sc_iceberg_is_on(p->m, "commit.manifest-merge.enabled", true) && m->length < merged_bytes(p) / 2 &&
+           bin->n_manifests >= sc_json_get_integer(p->m->properties, "commit.manifest.min-count-to-merge", MERGE_COUNT);
 }
 
 static struct sc_error *carry_over(struct producer *p, const struct sc_iceberg_manifest *m, struct bin *bin) {

@@ -34,7 +34,9 @@ struct sc_iceberg_transaction {
     enum sc_iceberg_operation operation;
     struct sc_iceberg_entries added, removed; /* data and delete files; those whose data files go, go too */
     struct sc_json_tree summary;              /* further members of the snapshot's */
-    bool rewrites_manifests;                  /* all are merged, and ordered by partition */
+    bool rewrites_manifests;                  /* they are merged, and ordered by partition */
+    int64_t rewritten_spec_id;                /* of those; SC_ICEBERG_NONE: any */
+    SC_VEC(size_t) manifest_order;            /* the positions of that spec's fields to order by; empty: all */
 
     /* ---- what must not have changed since `base` ---- */
     struct sc_data_files touched;            /* tasks, which must be live and have the same deletes */
@@ -46,6 +48,10 @@ struct sc_iceberg_transaction {
     int64_t snapshot_id;
     enum sc_commit_outcome outcome;
 };
+
+static inline bool sc_iceberg_rewrites_spec(const struct sc_iceberg_transaction *t, int64_t spec_id) {
+    return t->rewrites_manifests && (t->rewritten_spec_id == SC_ICEBERG_NONE || t->rewritten_spec_id == spec_id);
+}
 
 /* ---- transaction.c ---- */
 
