@@ -8,6 +8,12 @@
 
 #define PROPERTY_PREFIX "snapshot-property."
 
+struct overwrite {
+    bool is_dynamic;
+    sc_sql condition; /* of one that is not; NULL: it replaces all rows */
+    struct sc_iceberg_isolation isolation;
+};
+
 /* ---- what an overwrite removes ---- */
 
 struct sc_error *sc_iceberg_remove_all(struct sc_iceberg_transaction *t) {
@@ -24,31 +30,28 @@ static struct sc_error *partition_key(struct sc_iceberg_transaction *t, const st
     return sc_buf_finish(&b, t->a, ret);
 }
 
-/* As in Iceberg's library, files of other specs stay. */
-static struct sc_error *remove_partitions(struct sc_iceberg_transaction *t) {
+/* Leaves the files in the partitions that get rows. As in Iceberg's library, those of other specs are in none. */
+static struct sc_error *keep_replaced(struct sc_iceberg_transaction *t, struct sc_iceberg_entries *files) {
     struct sc_map partitions = {0};
     struct sc_str key;
     size_t n = 0;
-    t->is_void = !t->added.n;
-    SC_TRY(sc_iceberg_remove_all(t));
-    if (t->is_void || !sc_iceberg_spec_by_id(&t->table.metadata, t->added.v[0]->spec_id)->is_partitioned)
+    if (!t->added.n || !sc_iceberg_spec_by_id(&t->table.metadata, t->added.v[0]->spec_id)->is_partitioned)
         return NULL;
     for (size_t i = 0; i < t->added.n; i++) {
         SC_TRY(partition_key(t, t->added.v[i], &key));
         if (!sc_map_put(t->a, &partitions, key, t))
             return sc_error_no_memory();
     }
-    for (size_t i = 0; i < t->removed.n; i++) {
-        SC_TRY(partition_key(t, t->removed.v[i], &key));
+    for (size_t i = 0; i < files->n; i++) {
+        SC_TRY(partition_key(t, files->v[i], &key));
         if (sc_map_get(&partitions, key))
-            t->removed.v[n++] = t->removed.v[i];
+            files->v[n++] = files->v[i];
     }
-    t->removed.n = n;
+    files->n = n;
     return NULL;
 }
 
-static struct sc_error *remove_matching(struct sc_iceberg_transaction *t) {
-    const sc_sql condition = t->arg;
+static struct sc_error *remove_matching(struct sc_iceberg_transaction *t, sc_sql condition) {
     struct sc_data_files all, found;
     SC_TRY(sc_iceberg_numbered_tasks(&t->table, sc_iceberg_branch_head(t), &all));
     SC_TRY(sc_iceberg_find_tasks(t, all, all, condition, &found));
@@ -60,6 +63,41 @@ static struct sc_error *remove_matching(struct sc_iceberg_transaction *t) {
                ? SC_ICEBERG_ERR(&t->table, "overwrite",
                                 "in one of its files some, but not all, rows meet the condition; use DELETE or MERGE")
                : NULL;
+}
+
+/* By their partitions and bounds, since files that were removed may be gone. */
+static struct sc_error *may_match(struct sc_iceberg_transaction *t, struct sc_iceberg_entries files, sc_sql condition,
+                                  bool *ret) {
+    const struct sc_logical *plan;
+    struct sc_data_files tasks;
+    struct sc_ast_rel from;
+    SC_TRY(sc_iceberg_make_tasks(&t->table, (struct sc_iceberg_files){files}, &tasks));
+    SC_TRY(sc_iceberg_rows_of(t, tasks, (struct sc_schema){0}, &from));
+    SC_TRY(sc_select_from(t->table.x, from, (struct sc_ast_select){.where = condition}, &plan));
+    return sc_file_set_would_read(t->table.x, plan, t->table.root, tasks, ret);
+}
+
+static struct sc_error *check_isolation(struct sc_iceberg_transaction *t, const struct overwrite *o) {
+    struct sc_iceberg_entries changed;
+    SC_TRY(sc_iceberg_changes_since(t, o->isolation, &changed));
+    if (o->is_dynamic)
+        SC_TRY(keep_replaced(t, &changed));
+    bool conflicts = changed.n > 0;
+    if (conflicts && o->condition)
+        SC_TRY(may_match(t, changed, o->condition, &conflicts));
+    return conflicts ? SC_ICEBERG_CONFLICT(t, "rows that it may replace were added or deleted after the snapshot of "
+                                              "validate-from-snapshot-id")
+                     : NULL;
+}
+
+static struct sc_error *prepare_overwrite(struct sc_iceberg_transaction *t) {
+    const struct overwrite *o = t->arg;
+    if ((t->is_void = o->is_dynamic && !t->added.n))
+        return NULL;
+    SC_TRY(o->condition ? remove_matching(t, o->condition) : sc_iceberg_remove_all(t));
+    if (o->is_dynamic)
+        SC_TRY(keep_replaced(t, &t->removed));
+    return o->isolation.is_given ? check_isolation(t, o) : NULL;
 }
 
 /* In Spark the API chooses the plan, and only INSERT OVERWRITE and insertInto look at the session's setting. */
@@ -88,13 +126,13 @@ static struct sc_error *is_dynamic_overwrite(struct sc_iceberg_transaction *t, s
     return NULL;
 }
 
-static struct sc_error *choose_removal(struct sc_iceberg_transaction *t, sc_sql condition) {
-    bool is_dynamic;
-    SC_TRY(is_dynamic_overwrite(t, condition, &is_dynamic));
-    t->operation = is_dynamic ? SC_ICEBERG_OVERWRITE : SC_ICEBERG_CHANGE;
-    t->arg = (void *)(uintptr_t)condition;
-    t->prepare = is_dynamic ? remove_partitions : condition ? remove_matching : sc_iceberg_remove_all;
-    return is_dynamic ? sc_json_put_text(t->a, &t->summary, "replace-partitions", SC_STR("true")) : NULL;
+static struct sc_error *choose_removal(struct sc_iceberg_transaction *t, sc_sql condition, struct overwrite *o) {
+    SC_TRY(is_dynamic_overwrite(t, condition, &o->is_dynamic));
+    o->condition = o->is_dynamic ? NULL : condition;
+    t->operation = o->is_dynamic ? SC_ICEBERG_OVERWRITE : SC_ICEBERG_CHANGE;
+    t->arg = o;
+    t->prepare = prepare_overwrite;
+    return o->is_dynamic ? sc_json_put_text(t->a, &t->summary, "replace-partitions", SC_STR("true")) : NULL;
 }
 
 /* ---- columns ---- */
@@ -229,6 +267,8 @@ static struct sc_error *take_option(struct sc_iceberg_transaction *t, const stru
                                         "mergeSchema",
                                         "merge-schema",
                                         "overwrite-mode",
+                                        "isolation-level",
+                                        "validate-from-snapshot-id",
                                         "distribution-mode",
                                         "compression-codec",
                                         "compression-level",
@@ -243,8 +283,6 @@ static struct sc_error *take_option(struct sc_iceberg_transaction *t, const stru
     if (sc_str_starts(o->key, SC_STR(PROPERTY_PREFIX)))
         return sc_json_set(t->a, &t->summary, sc_str_sub(o->key, strlen(PROPERTY_PREFIX), o->key.n), JK_STRING,
                            o->value);
-    if (sc_str_ieqc(o->key, "isolation-level") || sc_str_ieqc(o->key, "validate-from-snapshot-id"))
-        return SC_ICEBERG_LACKS(&t->table, SC_F("the option " SC_STR_FMT, SC_STR_ARG(o->key)));
     for (size_t i = 0; i < SC_COUNTOF(known); i++)
         if (sc_str_ieqc(o->key, known[i]))
             return NULL;
@@ -273,20 +311,26 @@ struct sc_error *sc_iceberg_insert(struct sc_iceberg_transaction *t) {
     const struct sc_logical *plan;
     struct sc_iceberg_layout layout;
     struct sc_ast_insert matched = *s;
+    struct overwrite *overwrite = SC_NEW(t->a, struct overwrite);
     sc_sql condition = NULL;
+    SC_TRY_ALLOC(overwrite);
     if (s->if_not_exists)
         return SC_ERR(TABLE_OPERATION, {"tableName", t->table.name}, {"operation", "INSERT with IF NOT EXISTS"});
     SC_TRY(defines ? define_columns(t, &matched) : match_columns(t, &matched));
     if (!defines && t->change->create)
         SC_TRY(sc_iceberg_check_layout(&t->table, t->change->create));
     SC_TRY(read_options(t, &layout));
+    SC_TRY(sc_iceberg_read_isolation(t, &overwrite->isolation));
     SC_TRY(plan_rows(t, matched, &plan, &condition));
     t->operation = SC_ICEBERG_APPEND;
     if (s->overwrite && !defines)
-        SC_TRY(choose_removal(t, s->replace_where ? s->replace_where : condition));
+        SC_TRY(choose_removal(t, s->replace_where ? s->replace_where : condition, overwrite));
+    else if (overwrite->isolation.is_given)
+        sc_warn(t->table.x->reader.warner, "The option isolation-level is ignored: the write to %s is no overwrite.",
+                t->table.name);
     SC_TRY(sc_iceberg_write_rows(t, plan, layout));
     /* Whatever it removes, readers of appends must pass over it. */
-    if (s->overwrite && t->prepare != remove_partitions)
+    if (s->overwrite && !overwrite->is_dynamic)
         t->operation = t->added.n ? SC_ICEBERG_OVERWRITE : SC_ICEBERG_CHANGE;
     return NULL;
 }

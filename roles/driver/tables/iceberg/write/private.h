@@ -9,6 +9,20 @@
 /* conflicts.c: WRITE_CONFLICT unless `touched` and `reads` are the same at the branch's head as at the base. */
 struct sc_error *sc_iceberg_check_conflicts(struct sc_iceberg_transaction *t);
 
+/* ---- isolation.c ---- */
+
+struct sc_iceberg_isolation {
+    bool is_given, is_serializable;
+    int64_t start_id; /* SC_ICEBERG_NONE: the table's creation */
+};
+
+/* From the writer's options. */
+struct sc_error *sc_iceberg_read_isolation(const struct sc_iceberg_transaction *t, struct sc_iceberg_isolation *ret);
+/* The data files that the branch has lost since the start and, if it is serializable, gained; compactions do not count.
+ * WRITE_CONFLICT if one of t->removed has got deletes since. */
+struct sc_error *sc_iceberg_changes_since(const struct sc_iceberg_transaction *t, struct sc_iceberg_isolation isolation,
+                                          struct sc_iceberg_entries *ret);
+
 /* errors.c: takes the error of a DELETE, UPDATE or MERGE, which may be NULL, and returns it with Spark's class. */
 struct sc_error *sc_iceberg_modify_error(const char *table, struct sc_error *e);
 
