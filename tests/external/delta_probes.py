@@ -117,7 +117,7 @@ class Probes:
     def travel(self):
         times = ("2024-01-01 02:00:00", "2024-01-01 01:59:59.999", "2023-12-31", "2024-01-01 04:00:01", "never")
         clauses = [f"VERSION AS OF {v}" for v in (0, 3, 5, -1, "'2'", "'x'")]
-        clauses += [f"TIMESTAMP AS OF {t}" for t in (*map(repr, times), "NULL")]
+        clauses += [f"TIMESTAMP AS OF {t}" for t in (*map(repr, times), "NULL", 1704074400)]
         yield from (self.sql(f"SELECT * FROM $plain {clause}") for clause in clauses)
         yield from (self.load("plain", versionAsOf=version) for version in (2, 5, -1, "x"))
         yield from (self.load("plain", timestampAsOf=time) for time in ("2024-01-01T05:00:00+02:00", *times[2:]))

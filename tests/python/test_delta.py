@@ -260,6 +260,7 @@ def test_travel_by_timestamp(spark, tmp_path, in_commit):
     assert ids(spark, t, "TIMESTAMP AS OF '2024-01-01 23:59:59.999'") == [0]
     assert ids(spark, t, "TIMESTAMP AS OF '2024-01-02'") == [0, 1]
     assert ids(spark, t, "TIMESTAMP AS OF '2024-01-03'") == [0, 1, 2]
+    assert ids(spark, t, "TIMESTAMP AS OF 1704196800") == [0, 1]
     refuses(spark, f"{t} TIMESTAMP AS OF '2024-01-04'", "DELTA_TIMESTAMP_GREATER_THAN_COMMIT")
     refuses(spark, f"{t} TIMESTAMP AS OF '2023-12-31'", "DELTA_TIMESTAMP_EARLIER_THAN_COMMIT_RETENTION")
 

@@ -53,7 +53,7 @@ static struct sc_error *time_of(struct sc_frame *f, const struct sc_ast_expr *x,
     SC_TRY(analyze_constant(f, x, &t));
     if (!sc_expr_is_deterministic(t.e))
         return sc_error_at(SC_ERR(TIME_TRAVEL_VOLATILE, {"expr", sc_an_sql(f->an, t.label)}), x->at);
-    if (is_time(t.e->type))
+    if (is_time(t.e->type) || sc_type_is_numeric(t.e->type)) /* seconds since 1970 */
         SC_TRY(evaluate(f, x, SC_T_TIMESTAMP, &v));
     if (v.null)
         return sc_error_at(SC_ERR(TIME_TRAVEL_INPUT, {"expr", sc_an_sql(f->an, t.label)}), x->at);
