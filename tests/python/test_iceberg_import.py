@@ -89,3 +89,32 @@ def test_files_that_would_be_misread_are_refused(call, tmp_path):
     with pytest.raises(PySparkException, match="not a table of Parquet"):
         call("add_files", f"'{T}'")
     assert len(call.sql(f"TABLE {T}.metadata_log_entries")) == 1
+
+
+def test_a_snapshot_leaves_its_source_alone(call, spark, tmp_path):
+    def snapshot(source="to_snapshot", table="db.t", more=""):
+        return call.sql(f"CALL ice.system.snapshot('{source}', '{table}'{more})")
+
+    call.sql(f"""CREATE TABLE to_snapshot USING parquet PARTITIONED BY (p) LOCATION '{tmp_path}/db/plain/data'
+        TBLPROPERTIES ('a' = '1', 'b' = '1') AS {ROWS}""")
+    call.sql("CREATE TEMPORARY VIEW no_files AS SELECT 1 AS n")
+    before = set((tmp_path / "db").rglob("*"))
+    for arguments, message in [
+        ({"table": "db.plain"}, "overlaps"),
+        ({"source": "no_files"}, "not a table of Parquet"),
+        ({"more": ", properties => map('gc.enabled', 'true')"}, "gc.enabled"),
+    ]:
+        with pytest.raises(PySparkException, match=message):
+            snapshot(**arguments)
+    assert set((tmp_path / "db").rglob("*")) == before
+    assert snapshot(more=", properties => map('b', '2')") == [3]
+    assert dict(spark.sql(f"SHOW TBLPROPERTIES {T}").collect()).items() >= {("a", "1"), ("b", "2")}
+    assert call.sql(f"SELECT id FROM {T} WHERE p = '01' ORDER BY id") == [0, 3]
+    with pytest.raises(PySparkException, match="ALREADY_EXISTS"):
+        snapshot()
+    call.sql(f"DELETE FROM {T} WHERE id < 3")
+    with pytest.raises(PySparkException, match="gc.enabled"):
+        call("expire_snapshots")
+    call.sql(f"DROP TABLE {T}")
+    assert call.sql("SELECT count(id) FROM to_snapshot") == [6]
+    call.sql("DROP TABLE to_snapshot")

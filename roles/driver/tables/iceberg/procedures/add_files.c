@@ -1,6 +1,10 @@
 /* The procedures that make the files of a plain table those of an Iceberg table. */
 #include "import.h"
 #include "private.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/driver/catalog/places.h"
+#include "roles/driver/tables/columns.h"
 #include "roles/driver/tables/files/files.h"
 
 /* A table of the session's catalog, or FORMAT.`PATH`. */
@@ -78,4 +82,93 @@ struct sc_error *sc_iceberg_add_files(struct sc_iceberg_invocation *c) {
     t->arg = &schema_id;
     SC_TRY(sc_iceberg_end(t, NULL));
     return sc_iceberg_add_result(c, (struct sc_value[]){{.i = (int64_t)t->added.n}, {.i = import.n_partitions}});
+}
+
+/* ---- snapshot ---- */
+
+/* The source's, then the caller's. Without gc.enabled=false, expiring snapshots would delete the source's files. */
+static struct sc_error *gather_properties(struct sc_iceberg_invocation *c, const struct sc_table *source) {
+    struct sc_option *all = NULL;
+    const struct sc_option *given;
+    uint32_t n = 0, n_given;
+    SC_TRY(read_map(c, "properties", &given, &n_given));
+    for (uint32_t i = 0; i < source->n_properties + n_given; i++) {
+        const bool is_given = i >= source->n_properties;
+        const struct sc_option *p = is_given ? &given[i - source->n_properties] : &source->properties[i];
+        if (is_given && !p->value.p)
+            return SC_ICEBERG_REFUSE(c, SC_F("the property " SC_STR_FMT " is null; leave it out", SC_STR_ARG(p->key)));
+        if (is_given && sc_str_eqc(p->key, "gc.enabled") && !sc_str_ieqc(p->value, "false"))
+            return SC_ICEBERG_REFUSE(c, "gc.enabled must be false, since the source keeps its files; leave it out");
+        if (is_given || !(sc_is_file_system_key(p->key) || sc_str_eqc(p->key, "transient_lastDdlTime")))
+            SC_TRY(sc_options_append(c->t.a, &all, &n, p->key, p->value));
+    }
+    SC_TRY(sc_options_append(c->t.a, &all, &n, SC_STR("gc.enabled"), SC_STR("false")));
+    SC_TRY(sc_options_append(c->t.a, &all, &n, SC_STR("snapshot"), SC_STR("true")));
+    c->create.properties = all;
+    c->create.n_properties = n;
+    return NULL;
+}
+
+static struct sc_error *define_like(struct sc_iceberg_invocation *c, const struct sc_table *source) {
+    const struct sc_value *location = sc_iceberg_argument(c, "location");
+    const struct sc_table_column *columns;
+    struct sc_sql_list partition = {0};
+    uint32_t n;
+    if (!location->null && !location->s.n)
+        return SC_ICEBERG_REFUSE(c, "the location is empty; leave it out to let the catalog choose one");
+    SC_TRY(sc_run_table_columns(c->t.table.x, source, &columns, &n));
+    struct sc_field *fields = SC_NEW_N(c->t.a, struct sc_field, n);
+    SC_TRY_ALLOC(fields);
+    for (uint32_t i = 0; i < n; i++) {
+        fields[i] = (struct sc_field){columns[i].name, columns[i].type, true, columns[i].comment};
+        if (i + source->n_partition >= n)
+            SC_TRY(sc_sql_add(c->t.a, &partition, sc_sql_column(c->t.a, columns[i].name)));
+    }
+    c->create = (struct sc_ast_create){.location = location->null ? (struct sc_str){0} : location->s,
+                                       .comment = source->comment.n ? source->comment : (struct sc_str){0},
+                                       .n_partition = (uint32_t)partition.n,
+                                       .partition = partition.v};
+    SC_TRY(gather_properties(c, source));
+    return sc_iceberg_redefine(&c->t, &(struct sc_type){SC_T_STRUCT, .n_fields = n, .fields = fields});
+}
+
+/* Each table would take the other's files for its own. */
+static struct sc_error *check_apart(const struct sc_iceberg_invocation *c, const struct sc_table *source) {
+    const struct sc_iceberg_table *t = &c->t.table;
+    struct sc_str path = source->path;
+    bool is_inside = false, is_around = false;
+    if (path.n) {
+        SC_TRY(sc_iceberg_resolve(t, t->a, path, &path));
+        SC_TRY(sc_place_is_within(t->a, t->version.storage, t->root, path, &is_inside, NULL));
+        SC_TRY(sc_place_is_within(t->a, t->version.storage, path, t->root, &is_around, NULL));
+    }
+    return is_inside || is_around
+               ? SC_ICEBERG_REFUSEF(c, "its location %s overlaps with the source's, %s; choose another", t->root.p,
+                                    path.p)
+               : NULL;
+}
+
+static struct sc_error *plan_snapshot(struct sc_iceberg_invocation *c, struct sc_iceberg_import *import) {
+    struct sc_iceberg_transaction *t = &c->t;
+    SC_TRY(sc_iceberg_ensure_name_mapping(t->a, &t->table.metadata));
+    SC_TRY(sc_iceberg_import(t, import));
+    t->operation = SC_ICEBERG_APPEND;
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_snapshot(struct sc_iceberg_invocation *c) {
+    struct sc_iceberg_transaction *t = &c->t;
+    struct sc_iceberg_import import = {"call snapshot for",
+                                       .ignores_missing_files = sc_iceberg_flag(c, "ignore_missing_files", false)};
+    struct sc_run *x = t->table.x;
+    struct sc_ast_name name;
+    if (!t->is_new)
+        return SC_ERR(TABLE_EXISTS, {"relationName", t->table.name});
+    SC_TRY(check_parallelism(c));
+    SC_TRY(sc_parse_name(x->a, &x->s->conf, sc_iceberg_argument(c, "source_table")->s, &name));
+    SC_TRY(sc_run_find(x, &name, &import.source));
+    SC_TRY(define_like(c, import.source));
+    SC_TRY(check_apart(c, import.source));
+    SC_TRY(sc_iceberg_end(t, plan_snapshot(c, &import)));
+    return sc_iceberg_add_result(c, &(struct sc_value){.i = (int64_t)t->added.n});
 }

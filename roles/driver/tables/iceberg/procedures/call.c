@@ -10,10 +10,13 @@
 static const struct procedure {
     const char *name, *parameters, *columns;
     struct sc_error *(*run)(struct sc_iceberg_invocation *c);
+    bool creates;
 } procedures[] = {
 #define SC_PROCEDURE(name, parameters, columns) \
     {#name, "`table` STRING NOT NULL" parameters, columns, sc_iceberg_##name},
+#define SC_CREATING_PROCEDURE(name, parameters, columns) {#name, parameters, columns, sc_iceberg_##name, true},
 #include "procedures.def"
+#undef SC_CREATING_PROCEDURE
 #undef SC_PROCEDURE
 };
 
@@ -103,8 +106,8 @@ static struct sc_error *bind(struct sc_run *x, const struct sc_ast_procedure_cal
 }
 
 /* The name is one of the procedure's catalog, and may begin with that. */
-static struct sc_error *find_table(struct sc_run *x, const struct sc_open_catalog *catalog, struct sc_str text,
-                                   const struct sc_table **ret) {
+static struct sc_error *qualify(struct sc_run *x, const struct sc_open_catalog *catalog, struct sc_str text,
+                                struct sc_ast_name *ret) {
     const struct sc_str own = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
     struct sc_name_parts whole = {&own, 1};
     struct sc_namespace current;
@@ -114,11 +117,26 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_open_catalo
     const bool is_whole = name.n > 1 ? sc_str_ieq(name.parts[0], own) || sc_names_table_path(name.parts, name.n)
                                      : sc_str_eq(current.catalog->name, catalog->name);
     SC_TRY(sc_name_append(x->a, &whole, (struct sc_name_parts){name.parts, name.n}));
-    SC_TRY(sc_run_find(x, &(struct sc_ast_name){is_whole ? name.n : whole.n, .parts = is_whole ? name.parts : whole.v},
-                       ret));
+    *ret = (struct sc_ast_name){is_whole ? name.n : whole.n, .parts = is_whole ? name.parts : whole.v};
+    return NULL;
+}
+
+static struct sc_error *find_table(struct sc_run *x, const struct sc_ast_name *name, const struct sc_table **ret) {
+    SC_TRY(sc_run_find(x, name, ret));
     if ((*ret)->is_view || sc_table_format_of(x->s, (*ret)->format) != &sc_provider_iceberg)
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, *ret)}, {"operation", "Iceberg's procedures"});
     return sc_run_require_whole(x, *ret, "CALL");
+}
+
+/* In spark_catalog, only CREATE TABLE can commit a table together with its entry. */
+static struct sc_error *name_new_table(struct sc_run *x, const struct sc_ast_name *name, const struct sc_table **ret) {
+    struct sc_namespace ns;
+    if (!sc_run_is_named_table(x, name))
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", "a procedure that creates a table at a path or in " SC_CATALOG_NAME
+                                  "; create the Iceberg table and call add_files"});
+    SC_TRY(sc_run_namespace_for(x, name, &ns));
+    return sc_namespace_table(x, &ns, name->parts[name->n - 1], ret);
 }
 
 static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
@@ -128,10 +146,9 @@ static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
         {"compute_partition_stats", "query the metadata table `partitions` instead"},
         {"compute_table_stats",
          "plans use the counts and bounds in the manifests; for distinct values, query approx_count_distinct"},
-        {"migrate", "create an Iceberg table and call add_files, or copy the rows with CREATE TABLE … AS SELECT"},
+        {"migrate", "call snapshot or add_files, or copy the rows with CREATE TABLE … AS SELECT"},
         {"register_table", "read the table as iceberg.`PATH` of its metadata file"},
         {"rewrite_table_path", "copy the rows with CREATE TABLE … LOCATION … AS SELECT"},
-        {"snapshot", "create an Iceberg table and call add_files"},
     };
     const struct sc_str name = call->name.parts[call->name.n - 1];
     for (size_t i = 0; i < SC_COUNTOF(missing); i++)
@@ -147,6 +164,7 @@ struct sc_error *sc_iceberg_call(struct sc_run *x, const struct sc_namespace *ns
                                  const struct sc_ast_procedure_call *call) {
     const struct procedure *p = procedures, *end = procedures + SC_COUNTOF(procedures);
     struct sc_table_change change = {SC_CHANGE_MAINTAIN};
+    struct sc_ast_name name;
     while (p < end && !sc_str_ieqc(call->name.parts[call->name.n - 1], p->name))
         p++;
     if (p == end || ns->name.n != 1 || !sc_str_ieqc(ns->name.v[0], "system"))
@@ -155,7 +173,10 @@ struct sc_error *sc_iceberg_call(struct sc_run *x, const struct sc_namespace *ns
     SC_TRY(sc_parse_schema(x->a, NULL, sc_str_c(p->parameters), &c.parameters));
     SC_TRY(sc_parse_schema(x->a, NULL, sc_str_c(p->columns), &c.columns));
     SC_TRY(bind(x, call, &c));
-    SC_TRY(find_table(x, ns->catalog, c.arguments[0].s, &change.table));
+    SC_TRY(qualify(x, ns->catalog, sc_iceberg_argument(&c, "table")->s, &name));
+    if (p->creates)
+        change = (struct sc_table_change){SC_CHANGE_CREATE, .create = &c.create};
+    SC_TRY((p->creates ? name_new_table : find_table)(x, &name, &change.table));
     sc_txn_unlock(&x->txn);
     SC_TRY(sc_iceberg_begin(x, &change, &c.t));
     SC_TRY(p->run(&c));

@@ -39,7 +39,6 @@ static struct sc_error *refuse(const struct importer *im, const char *reason) {
 
 static struct sc_error *list_source(struct importer *im) {
     static const char *const formats[] = {"PARQUET", "ORC", "AVRO"};
-    static const char *const lenient[] = {"ignoreMissingFiles", "ignoreCorruptFiles"};
     struct sc_table *source = SC_NEW(im->t->a, struct sc_table);
     SC_TRY_ALLOC(source);
     *source = sc_table_borrow(im->import->source);
@@ -49,9 +48,10 @@ static struct sc_error *list_source(struct importer *im) {
         return refuse(im, "the source is not a table of Parquet, ORC or Avro files; copy its rows with a query");
     if (sc_files_have_defaults(source))
         return refuse(im, "the source has DEFAULT values, which its files may lack; copy its rows with a query");
-    for (size_t i = 0; i < SC_COUNTOF(lenient); i++)
-        SC_TRY(
-            sc_options_append(im->t->a, &source->options, &source->n_options, sc_str_c(lenient[i]), SC_STR("false")));
+    SC_TRY(sc_options_append(im->t->a, &source->options, &source->n_options, SC_STR("ignoreCorruptFiles"),
+                             SC_STR("false")));
+    SC_TRY(sc_options_append(im->t->a, &source->options, &source->n_options, SC_STR("ignoreMissingFiles"),
+                             sc_str_c(im->import->ignores_missing_files ? "true" : "false")));
     return sc_files_list_all(im->t->table.x, source, &im->files);
 }
 

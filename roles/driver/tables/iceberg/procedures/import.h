@@ -9,6 +9,7 @@ struct sc_iceberg_import {
     const struct sc_table *source;  /* of Parquet, ORC or Avro files */
     const struct sc_option *filter; /* values of partition columns as directories spell them; .p NULL: null */
     uint32_t n_filter;
+    bool ignores_missing_files; /* those that go while it runs */
     /* ---- results ---- */
     int64_t n_partitions; /* that get files */
 };

@@ -10,6 +10,7 @@ struct sc_iceberg_invocation {
     const struct sc_type *parameters; /* a struct, as the next */
     const struct sc_type *columns;    /* of the result */
     const struct sc_value *arguments;
+    struct sc_ast_create create; /* of t.change, which a procedure that creates its table fills in */
     SC_VEC(const struct sc_value *) rows;
 };
 
@@ -28,7 +29,9 @@ static inline struct sc_error *sc_iceberg_refuse(const struct sc_iceberg_invocat
 }
 
 #define SC_PROCEDURE(name, parameters, columns) struct sc_error *sc_iceberg_##name(struct sc_iceberg_invocation *c);
+#define SC_CREATING_PROCEDURE SC_PROCEDURE
 #include "procedures.def"
+#undef SC_CREATING_PROCEDURE
 #undef SC_PROCEDURE
 
 #endif
