@@ -7,6 +7,7 @@ from pyspark.errors import PySparkException
 from test_iceberg import ice  # noqa: F401
 from test_iceberg_procedures import IDS, T
 from test_iceberg_procedures import call as call
+from test_iceberg_rest import mock, rest  # noqa: F401
 
 ROWS = """SELECT id, repeat('x', 20) || id AS s, id / 2 AS d, array('01', 'a/b %', NULL)[int(id % 3)] AS p
     FROM range(0, 6, 1, 1)"""
@@ -52,6 +53,14 @@ def test_nan_is_found_outside_the_bounds(call, tmp_path):
     call.sql(f"CREATE TABLE {T} (d DOUBLE)")
     call("add_files", f"'parquet.`{tmp_path}/plain`'")
     assert call.sql(f"SELECT count(*) FROM {T} WHERE d > 5") == [1]
+
+
+def test_bounds_are_promoted_with_their_columns(call, tmp_path):
+    write(tmp_path / "plain/a.parquet", m=pa.array([-2, 3], pa.decimal128(5, 1)), f=pa.array([-2, 3], pa.float32()))
+    call.sql(f"CREATE TABLE {T} (m DECIMAL(30, 1), f DOUBLE)")
+    call("add_files", f"'parquet.`{tmp_path}/plain`'")
+    bounds = ", ".join(f"readable_metrics.{column}.{end}_bound" for column in "mf" for end in ("lower", "upper"))
+    assert call.sql(f"SELECT array({bounds}) FROM {T}.files") == [[-2, 3, -2, 3]]
 
 
 def test_a_table_of_the_catalog(call, tmp_path):
@@ -118,3 +127,13 @@ def test_a_snapshot_leaves_its_source_alone(call, spark, tmp_path):
     call.sql(f"DROP TABLE {T}")
     assert call.sql("SELECT count(id) FROM to_snapshot") == [6]
     call.sql("DROP TABLE to_snapshot")
+
+
+def test_a_rest_catalog_gets_the_files_and_the_name_mapping(spark, rest, tmp_path):  # noqa: F811
+    spark.sql(f"CREATE TABLE to_send USING parquet PARTITIONED BY (p) LOCATION '{tmp_path}/plain' AS {ROWS}")
+    spark.sql(TABLE)
+    spark.sql("CALL ice.system.add_files('db.t', 'to_send')")
+    spark.sql(f"CALL ice.system.snapshot('to_send', 'db.u', '{tmp_path}/elsewhere')")
+    spark.sql("DROP TABLE to_send")
+    for table in T, "ice.db.u":
+        assert spark.table(table).orderBy("id").collect() == spark.sql(ROWS).collect()

@@ -253,8 +253,13 @@ static struct sc_col_stats usable(const struct importer *im, struct sc_col_stats
         s.min.f = s.min.f == 0 ? -0.0 : s.min.f;
         s.max.f = s.max.f == 0 ? 0.0 : s.max.f;
     }
-    if (is_timestamp(type))
-        s.has_minmax &= stored->id == type->id && sc_str_eqc(im->format, "PARQUET") && s.min.i >= REBASED_BEFORE_US;
+    if (sc_phys_of(type) == SC_P_I128 && sc_phys_of(stored) != SC_P_I128) {
+        s.min.i128 = s.min.i;
+        s.max.i128 = s.max.i;
+    }
+    if (is_timestamp(type)) /* ORC stores local times */
+        s.has_minmax &= stored->id == type->id && sc_format_has(im->files->format, SC_FORMAT_TABLE_DATA) &&
+                        s.min.i >= REBASED_BEFORE_US;
     if (type->id == SC_T_DATE)
         s.has_minmax &= s.min.i >= REBASED_BEFORE_DAYS;
     s.has_minmax &= !stored->collation && !sc_iceberg_is_uuid(f) && !sc_iceberg_fixed_size(f) && type->id != SC_T_TIME;
