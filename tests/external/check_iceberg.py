@@ -14,6 +14,8 @@ from pathlib import Path
 import servers  # isort: skip (it finds tests/support)
 import check_delta
 import iceberg_deletes
+import iceberg_imports
+import iceberg_isolation
 import iceberg_model
 import iceberg_rest
 import iceberg_scenarios
@@ -137,6 +139,17 @@ def mixed_writers_lose_no_commit(spark):
     assert sparkc(query) == engine_of(spark)(query) == [f"{COMMITS} {COMMITS + 1}"] * WRITERS
 
 
+@in_spark
+def overwrites_conflict_as_in_spark(spark):
+    iceberg_isolation.check(spark)
+
+
+@in_spark
+def imported_files_are_as_sparks(spark):
+    avro = {"spark.jars.packages": "org.apache.spark:spark-avro_2.13:4.2.0"}
+    iceberg_imports.check(spark, cases.Store("", settings() | avro, None).sql)
+
+
 def rest_catalog(_):
     iceberg_rest.checks()
 
@@ -167,6 +180,7 @@ def main(mode="", name="", *_):
     else:
         checks = [the_recorded_answers_are_sparks_and_we_read_its_tables, spark_reads_what_we_wrote]
         checks += [spark_takes_random_turns_with_us, equality_deletes_are_sparks, mixed_writers_lose_no_commit]
+        checks += [overwrites_conflict_as_in_spark, imported_files_are_as_sparks]
         return cases.run(cases.Store("", {}, None), [*checks, rest_catalog, icebergs_own_rest_handlers])
     return 0
 
