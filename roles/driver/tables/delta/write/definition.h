@@ -8,6 +8,7 @@
 #define SC_DELTA_CONSTRAINTS "delta.constraints."
 #define SC_DELTA_MAPPING_MODE "delta.columnMapping.mode"
 #define SC_DELTA_MAX_COLUMN_ID "delta.columnMapping.maxColumnId"
+#define SC_DELTA_MANIFESTS "delta.compatibility.symlinkFormatManifest.enabled"
 #define SC_DELTA_STATISTICS_COLUMNS "delta.dataSkippingStatsColumns"
 #define SC_DELTA_ROW_ID_COLUMN "delta.rowTracking.materializedRowIdColumnName"
 #define SC_DELTA_ROW_VERSION_COLUMN "delta.rowTracking.materializedRowCommitVersionColumnName"

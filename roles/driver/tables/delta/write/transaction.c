@@ -72,6 +72,14 @@ struct sc_data_files sc_delta_live_files(const struct sc_delta_transaction *t) {
     return s ? (struct sc_data_files){s->files, s->n_files, s->n_files} : (struct sc_data_files){0};
 }
 
+bool sc_delta_has_vectors(const struct sc_delta_transaction *t) {
+    const struct sc_data_files files = sc_delta_live_files(t);
+    for (size_t i = 0; i < files.n; i++)
+        if (files.v[i]->deleted)
+            return true;
+    return false;
+}
+
 uint64_t sc_delta_bytes_of(struct sc_data_files files) {
     uint64_t bytes = 0;
     for (size_t i = 0; i < files.n; i++)

@@ -81,6 +81,7 @@ struct sc_error *sc_delta_check_store(const struct sc_delta_transaction *t);
 struct sc_error *sc_delta_end(struct sc_delta_transaction *t, struct sc_error *failure);
 /* The files of the version that it starts from. */
 struct sc_data_files sc_delta_live_files(const struct sc_delta_transaction *t);
+bool sc_delta_has_vectors(const struct sc_delta_transaction *t); /* has one of those a deletion vector? */
 uint64_t sc_delta_bytes_of(struct sc_data_files files);
 /* Some files, read with t->metadata. */
 struct sc_error *sc_delta_rows_of(struct sc_delta_transaction *t, struct sc_data_files files, struct sc_ast_rel *ret);

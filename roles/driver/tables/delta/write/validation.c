@@ -72,6 +72,16 @@ static struct sc_error *check_clustering(const struct sc_delta_transaction *t) {
     return NULL;
 }
 
+/* Only ALTER TABLE can turn them on and keep the files. */
+static struct sc_error *check_manifests(const struct sc_delta_transaction *t) {
+    if (!sc_delta_is_on(t, SC_DELTA_MANIFESTS))
+        return NULL;
+    if (sc_delta_is_on(t, "delta.enableDeletionVectors"))
+        return SC_DELTA_ERR(t, MANIFEST_VECTORS, NULL);
+    return t->change->kind == SC_CHANGE_ALTER && sc_delta_has_vectors(t) ? SC_DELTA_ERR(t, MANIFEST_OLD_VECTORS, NULL)
+                                                                         : NULL;
+}
+
 struct sc_error *sc_delta_validate(struct sc_delta_transaction *t, struct sc_delta_columns all) {
     if (!all.n)
         return t->is_replaced && t->snapshot ? SC_DELTA_ERR(t, NO_SCHEMA, NULL) : NULL;
@@ -80,6 +90,7 @@ struct sc_error *sc_delta_validate(struct sc_delta_transaction *t, struct sc_del
             SC_TRY(check_new_column(t, c));
     SC_TRY(check_reserved_names(t));
     SC_TRY(check_partition(t));
+    SC_TRY(check_manifests(t));
     if (t->is_reclustered)
         SC_TRY(check_clustering(t));
     return t->is_replaced ? sc_delta_validate_expressions(t) : NULL;

@@ -108,9 +108,19 @@ static struct sc_error *maintain_log(struct sc_delta_transaction *t) {
     return e || !cleans ? e : sc_delta_clean_log(t);
 }
 
+/* Takes the error, which may be NULL. */
+static void warn_after_commit(const struct sc_delta_transaction *t, const char *problem, struct sc_error *e) {
+    char why[SC_WARNING_MAX_BYTES / 2];
+    if (!e)
+        return;
+    sc_error_message(e, why, sizeof why);
+    sc_error_free(e);
+    sc_warn(t->x->reader.warner, "Version %" PRId64 " of %s is committed, but %s: %s", t->version, t->table.path.p,
+            problem, why);
+}
+
 struct sc_error *sc_delta_commit(struct sc_delta_transaction *t) {
     const struct sc_str path = sc_delta_commit_path(&t->table.log, t->version);
-    char why[SC_WARNING_MAX_BYTES / 2];
     SC_TRY_ALLOC(path.p);
     if (t->removed.n && t->change->kind != SC_CHANGE_ROWS && !sc_json_get(&t->metrics, "numRemovedFiles")) {
         SC_TRY(sc_delta_add_metric(t, "numRemovedFiles", t->removed.n));
@@ -125,14 +135,9 @@ struct sc_error *sc_delta_commit(struct sc_delta_transaction *t) {
     if (e || t->outcome != SC_COMMITTED)
         return e;
     e = maintain_log(t);
-    if (!e) {
+    if (!e)
         sc_delta_note_commit(t->x->s->env.catalog, &t->table.log);
-        return NULL;
-    }
-    sc_error_message(e, why, sizeof why);
-    sc_error_free(e);
-    sc_warn(t->x->reader.warner,
-            "Version %" PRId64 " of %s is committed, but its checkpoint or the clean-up of the log has failed: %s",
-            t->version, t->table.path.p, why);
+    warn_after_commit(t, "its checkpoint or the clean-up of the log has failed", e);
+    warn_after_commit(t, "its symlink manifests are out of date until GENERATE is run", sc_delta_update_manifests(t));
     return NULL;
 }

@@ -4,8 +4,8 @@
 
 #include "roles/driver/tables/delta/write/transaction.h"
 
-/* Takes the next free version, unless one of the commits since t->snapshot conflicts. A checkpoint that fails is only a
- * warning. */
+/* Takes the next free version, unless one of the commits since t->snapshot conflicts. A checkpoint or a manifest that
+ * fails is only a warning. */
 struct sc_error *sc_delta_commit(struct sc_delta_transaction *t);
 
 /* ---- its parts ---- */
@@ -26,5 +26,7 @@ struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str
 bool sc_delta_may_have_expired(const struct sc_delta_transaction *t);
 /* If so, after the checkpoint. */
 struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t);
+/* If the table asks for symlink manifests, rewrites those that the commit affects (maintenance/manifest.c). */
+struct sc_error *sc_delta_update_manifests(const struct sc_delta_transaction *t);
 
 #endif
