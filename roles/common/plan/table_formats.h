@@ -25,7 +25,8 @@ enum sc_table_trait {
     /* A DataFrameWriter's overwrite replaces the definition too, and CREATE OR REPLACE the table at its location. */
     SC_TABLE_REPLACES_WHOLE = 1 << 3,
     SC_TABLE_POINTER = 1 << 4, /* a metastore's entry points to its metadata, so its first commit makes that entry */
-    SC_TABLE_OWN_CLASSES = 1 << 5, /* its errors have its own classes where Spark has one for all data sources */
+    SC_TABLE_OWN_CLASSES = 1 << 5,      /* its errors have its own classes where Spark has one for all data sources */
+    SC_TABLE_REPLACES_MATCHES = 1 << 6, /* INSERT … REPLACE ON and REPLACE USING */
 };
 
 /* False if it is not a table format. */

@@ -124,7 +124,7 @@ static struct sc_error *insert_provided(struct sc_run *x, const struct sc_ast_st
 static struct sc_error *insert_in_format(struct sc_run *x, struct sc_ast_insert in, const struct sc_table *t) {
     if (in.if_not_exists)
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "INSERT OVERWRITE ... IF NOT EXISTS"});
-    in.overwrite |= in.replace_where != NULL;
+    in.overwrite |= in.replace_where || in.replace;
     return sc_run_change(x, (struct sc_table_change){SC_CHANGE_INSERT, t, .insert = &in});
 }
 
@@ -136,6 +136,9 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
     struct sc_output o;
     if (!in->name.n && !in->name.identifier) return in->evolves_schema ? SC_ERR(SCHEMA_EVOLUTION, {0}) : insert_directory(x, s);
     SC_TRY(writable(x, &in->name, "INSERT", &t));
+    if (in->replace && !(sc_table_format_of(x->s, t->format) && sc_table_format_has(t->format, SC_TABLE_REPLACES_MATCHES)))
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
+                      {"operation", "INSERT INTO ... REPLACE ON/USING; use a Delta table, MERGE or INSERT OVERWRITE"});
     if (sc_table_format_of(x->s, t->format))
         return insert_in_format(x, *in, t);
     if (in->evolves_schema)

@@ -538,6 +538,13 @@ struct sc_ast_procedure_call { /* CALL name(1, b => 2) */
 };
 
 /* INSERT INTO t, INSERT OVERWRITE t, INSERT OVERWRITE DIRECTORY. */
+struct sc_ast_replace { /* REPLACE ON or USING: the rows that match a new one */
+    const struct sc_ast_expr *on; /* NULL: USING */
+    uint32_t n_using;
+    const struct sc_str *using;
+    struct sc_str alias; /* of the table; may be empty */
+};
+
 struct sc_ast_insert {
     struct sc_ast_name name;            /* n 0 and no `identifier`: a directory */
     bool overwrite, if_not_exists, by_name;
@@ -549,6 +556,7 @@ struct sc_ast_insert {
     uint32_t n_columns;                 /* INSERT INTO t (a, b); 0: all */
     const struct sc_ast_name *columns;
     const struct sc_ast_expr *replace_where;
+    const struct sc_ast_replace *replace;
     struct sc_str directory, format;    /* DIRECTORY: .p NULL: the option `path` has it */
     uint32_t n_options;
     const struct sc_option *options;

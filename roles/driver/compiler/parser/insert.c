@@ -1,5 +1,6 @@
 /* INSERT and TRUNCATE. */
 #include "parser.h"
+#include "roles/common/conf/flag.h"
 
 /* PARTITION (a = 1, b), or nothing. */
 struct sc_error *sc_p_partition(struct sc_parser *p, const struct sc_ast_partition **ret, uint32_t *ret_n) {
@@ -56,6 +57,73 @@ static struct sc_error *columns(struct sc_parser *p, struct sc_ast_insert *s) {
     return sc_p_expect(p, SC_TK_RPAREN);
 }
 
+/* Does a query in parentheses begin at this token, directly after a name? */
+static bool follows_name(const struct sc_parser *p, uint32_t i) {
+    const struct sc_tok *before = &p->v[i - 1];
+    const bool takes_query = before->kw == SC_KW_IN || before->kw == SC_KW_EXISTS || before->kw == SC_KW_AND ||
+                             before->kw == SC_KW_OR || before->kw == SC_KW_NOT;
+    return i > p->at && sc_p_is_name(p, before) && !takes_query && sc_p_begins_query(p, i + 1 - p->at);
+}
+
+/* In ON t.a = s.a (SELECT …) the last name is no function, so the condition's tokens end there. */
+static struct sc_error *replace_condition(struct sc_parser *p, struct sc_ast_replace *r) {
+    const struct sc_tok *all = p->v;
+    const uint32_t n = p->n;
+    struct sc_ast_expr *e = NULL;
+    uint32_t end = p->at;
+    while (end + 1 < n && !(all[end].kind == SC_TK_LPAREN && follows_name(p, end)))
+        end = all[end].kind == SC_TK_LPAREN && all[end].match ? all[end].match : end + 1;
+    if (end + 1 < n) {
+        struct sc_tok *shorter = SC_NEW_N(p->a, struct sc_tok, end + 1);
+        SC_TRY_ALLOC(shorter);
+        memcpy(shorter, all, end * sizeof *all);
+        shorter[end] = all[n - 1];
+        p->v = shorter;
+        p->n = end + 1;
+    }
+    struct sc_error *error = sc_p_expr(p, &e);
+    p->v = all;
+    p->n = n;
+    r->on = e;
+    return error;
+}
+
+static bool begins_replace(const struct sc_parser *p, uint32_t i) {
+    i += sc_p_ahead_kw(p, i, SC_KW_BY) && sc_p_ahead_kw(p, i + 1, SC_KW_NAME) ? 2 : 0;
+    return sc_p_ahead_kw(p, i, SC_KW_REPLACE) && (sc_p_ahead_kw(p, i + 1, SC_KW_ON) || sc_p_ahead_kw(p, i + 1, SC_KW_USING));
+}
+
+/* [BY NAME] REPLACE {ON condition | USING (a, b)} */
+static struct sc_error *replace(struct sc_parser *p, struct sc_str alias, struct sc_ast_insert *s) {
+    struct sc_ast_replace *r = SC_NEW(p->a, struct sc_ast_replace);
+    SC_TRY_ALLOC(s->replace = r);
+    if (s->overwrite || !begins_replace(p, 0)) return sc_p_unexpected(p);
+    r->alias = alias;
+    s->by_name = sc_p_take_kw2(p, SC_KW_BY, SC_KW_NAME);
+    sc_p_next(p);
+    const bool is_on = sc_p_is_kw(p, SC_KW_ON);
+    const char *key = is_on ? "spark.sql.insertIntoReplaceOn.enabled" : "spark.sql.insertIntoReplaceUsing.enabled";
+    if (p->conf && !sc_conf_flag(p->conf, key, true))
+        return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("this INSERT while %s is false; set it to true", key)}), sc_p_place(p, p->at));
+    sc_p_next(p);
+    return is_on ? replace_condition(p, r) : sc_p_ident_list(p, &r->using, &r->n_using);
+}
+
+/* (query) AS s, or nothing. */
+static struct sc_error *query_alias(struct sc_parser *p, uint32_t from, struct sc_ast_query **q) {
+    struct sc_ast_alias alias = {0};
+    struct sc_ast_rel *body;
+    SC_TRY(sc_p_table_alias(p, &alias));
+    if (!alias.name.n) return NULL;
+    SC_TRY(sc_p_rel(p, SC_R_QUERY, from, &body));
+    body->query = *q;
+    body->alias = alias;
+    SC_TRY(sc_p_height(p, &body->depth, (*q)->depth));
+    SC_TRY_ALLOC(*q = SC_NEW(p->a, struct sc_ast_query));
+    **q = (struct sc_ast_query){.at = body->query->at, .body = body};
+    return sc_p_height(p, &(*q)->depth, body->depth);
+}
+
 static struct sc_error *table(struct sc_parser *p, struct sc_ast_insert *s) {
     struct sc_ast_expr *e;
     sc_p_take_kw(p, SC_KW_TABLE);
@@ -64,6 +132,10 @@ static struct sc_error *table(struct sc_parser *p, struct sc_ast_insert *s) {
         sc_p_next(p);
         SC_TRY(sc_p_options(p, &s->options, &s->n_options));
     }
+    struct sc_str alias = {0};
+    if (sc_p_take_kw(p, SC_KW_AS) || (!begins_replace(p, 0) && sc_p_is_name(p, sc_p_tok(p)) && begins_replace(p, 1)))
+        SC_TRY(sc_p_ident(p, &alias));
+    if (alias.p || begins_replace(p, 0)) return replace(p, alias, s);
     if (sc_p_words(p, "BY NAME REPLACE WHERE")) s->by_name = sc_p_take_kw2(p, SC_KW_BY, SC_KW_NAME);
     if (sc_p_take_kw2(p, SC_KW_REPLACE, SC_KW_WHERE)) {
         SC_TRY(sc_p_expr(p, &e));
@@ -164,6 +236,7 @@ struct sc_error *sc_p_insert(struct sc_parser *p, struct sc_ast_statement *st) {
     if (sc_p_is_kw(p, SC_KW_FROM)) return several(p, &with, s);
     SC_TRY(target(p, s));
     SC_TRY(sc_p_query(p, &q));
+    if (s->replace) SC_TRY(query_alias(p, from, &q));
     if (with.n_ctes) SC_TRY(add_ctes(p, from, &with, &q));
     s->query = q;
     return NULL;

@@ -51,7 +51,7 @@ static struct sc_error *begin(struct sc_run *x, const struct sc_table *table, co
                                        .options = table->options,
                                        .n_options = table->n_options};
     SC_TRY(describe_columns(m));
-    SC_TRY(sc_delta_number_files(m));
+    SC_TRY(sc_delta_number_files(t->a, sc_delta_live_files(t), &m->numbered));
     return sc_delta_scan_addressed(t, m->numbered, &m->change.scan);
 }
 

@@ -28,12 +28,6 @@ struct sc_delta_modify {
     sc_ms begun_ms, scanned_ms;
 };
 
-/* scan.c */
-struct sc_error *sc_delta_number_files(struct sc_delta_modify *m);
-/* As sc_row_change.scan, of some numbered files and with t->metadata. */
-struct sc_error *sc_delta_scan_addressed(struct sc_delta_transaction *t, struct sc_data_files files,
-                                         const struct sc_logical **ret);
-
 /* vectors.c */
 struct sc_error *sc_delta_remove_rows(struct sc_row_change *c, uint32_t file, const uint64_t *bits, size_t n_words);
 struct sc_error *sc_delta_finish_vectors(struct sc_delta_modify *m); /* after the last call of that */

@@ -83,7 +83,8 @@ static struct sc_error *locate(struct sc_table_sink *s, struct sc_run *x, const 
 
 struct sc_error *sc_delta_open_sink(struct sc_run *x, const struct sc_stream_spec *spec, struct sc_stream_sink **ret) {
     static const char *const batch_options[] = {"txnAppId",   "txnVersion", "replaceWhere", "partitionOverwriteMode",
-                                                "dataChange", NULL};
+                                                "dataChange", "replaceOn",  "replaceUsing", "targetAlias",
+                                                NULL};
     static const struct sc_table_sink_ops ops = {
         &sc_provider_delta, "DeltaSink", batch_options, "partitionOverwriteMode", false, check, locate, write_batch};
     return sc_table_sink_open(x, spec, &ops, ret);

@@ -1,5 +1,6 @@
 /* Appends and overwrites: which of the query's columns goes where, and the order of the steps. */
 #include "definition.h"
+#include "matches.h"
 #include "options.h"
 #include "replace.h"
 #include "roles/common/conf/flag.h"
@@ -17,6 +18,7 @@ struct insert {
     struct sc_delta_columns targets; /* of the query's first columns; the others go by name */
     sc_sql partition;                /* the condition that PARTITION stands for; may be NULL */
     const struct sc_logical *plan;
+    struct sc_delta_matches matches;
 };
 
 /* ---- columns ---- */
@@ -103,6 +105,7 @@ static struct sc_error *take_columns(struct insert *in) {
         struct sc_field field = from->declared ? *from->declared : (struct sc_field){0};
         struct sc_delta_column *c;
         field.name = i < in->targets.n ? in->targets.v[i]->name : from->name;
+        SC_TRY_ALLOC(sc_vec_push(a, &in->matches.columns, ((struct sc_delta_new_column){from->name, field.name})));
         in->renames |= !sc_str_eq(field.name, from->name);
         field.type = sc_char_as_varchar(a, &in->t->x->s->conf, sc_run_declared_type(plan, i));
         SC_TRY(sc_delta_column_add(a, in->rows, &field, false, &c));
@@ -191,11 +194,15 @@ static struct sc_error *plan_removal(struct insert *in) {
         in->o.predicate = (struct sc_delta_expression){SC_STR("PARTITION"), SC_STR("..."), in->partition};
     if (in->o.predicate.tree)
         SC_TRY(sc_delta_check_predicate(t, in->o.predicate.tree));
+    if (in->o.replace)
+        SC_TRY(sc_delta_prepare_matches(t, in->o.replace, &in->matches));
     return sc_delta_check_removable(t);
 }
 
 static struct sc_error *remove_old_rows(const struct insert *in) {
     struct sc_delta_transaction *t = in->t;
+    if (in->o.replace)
+        return sc_delta_remove_matches(&in->matches, in->o.output);
     if (in->o.predicate.tree)
         return sc_delta_remove_where(t, in->o.predicate.tree, in->o.output);
     t->reads_added_partitions = in->o.is_dynamic;
@@ -215,7 +222,7 @@ static struct sc_error *describe(const struct insert *in, struct sc_data_files f
     SC_TRY(sc_delta_add_metric(t, "numFiles", files.n));
     SC_TRY(sc_delta_add_metric(t, "numOutputRows", (uint64_t)rows));
     SC_TRY(sc_delta_add_metric(t, "numOutputBytes", sc_delta_bytes_of(files)));
-    if (t->change->kind == SC_CHANGE_CREATE || (c && c->or_replace && !in->o.predicate.tree))
+    if (t->change->kind == SC_CHANGE_CREATE || (c && c->or_replace && !in->o.predicate.tree && !in->o.replace))
         return sc_delta_describe_creation(t);
     if (t->added.n || t->removed.n || t->is_redefined || t->app_id.p)
         t->operation = "WRITE";
@@ -223,6 +230,8 @@ static struct sc_error *describe(const struct insert *in, struct sc_data_files f
                              sc_str_c(in->s->overwrite ? "Overwrite" : modes[t->change->if_exists])));
     if (in->o.predicate.tree && !in->partition)
         SC_TRY(sc_delta_set_text(t->a, &t->parameters, "predicate", in->o.predicate.text));
+    if (in->o.replace)
+        SC_TRY(sc_delta_describe_matches(&in->matches, in->o.replace_text));
     return sc_delta_add_columns_parameter(t, "partitionBy",
                                           c && c->n_partition ? t->partition : (struct sc_delta_columns){0});
 }

@@ -36,15 +36,11 @@ static bool is_one_of(struct sc_str key, const char *const *keys) {
 
 static struct sc_error *sort_option(const struct sc_delta_transaction *t, struct sc_option o,
                                     struct sc_delta_output *to) {
-    static const char *const own[] = {"mergeSchema",  "overwriteSchema",
-                                      "replaceWhere", "partitionOverwriteMode",
-                                      "dataChange",   "txnAppId",
-                                      "txnVersion",   "userMetadata",
-                                      "path",         NULL};
-    static const char *const refused[] = {"replaceOn", "replaceUsing", NULL}, *const hints[] = {"optimizeWrite",
-                                                                                                "autoCompact", NULL};
-    if (is_one_of(o.key, refused))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("Delta's option " SC_STR_FMT, SC_STR_ARG(o.key))});
+    static const char *const own[] = {"mergeSchema", "overwriteSchema", "replaceWhere", "partitionOverwriteMode",
+                                      "dataChange",  "txnAppId",        "txnVersion",   "userMetadata",
+                                      "replaceOn",   "replaceUsing",    "targetAlias",  "path",
+                                      NULL};
+    static const char *const hints[] = {"optimizeWrite", "autoCompact", NULL};
     if (is_one_of(o.key, hints)) {
         if (!sc_str_ieqc(o.value, "false"))
             warn_ignored(t, SC_DELTA_TEXT(o.key), "use repartition to get fewer files");
@@ -130,6 +126,65 @@ static struct sc_error *read_replacement(const struct sc_delta_transaction *t, s
     return text.p ? sc_delta_parse(t, text, &o->predicate.tree) : NULL;
 }
 
+/* ---- REPLACE ON and REPLACE USING ---- */
+
+/* As the arguments of a call, they may be quoted. */
+static struct sc_error *parse_columns(const struct sc_delta_transaction *t, struct sc_str text,
+                                      struct sc_ast_replace *to) {
+    const char *call = sc_arena_printf(t->a, "struct(" SC_STR_FMT ")", SC_STR_ARG(text));
+    struct sc_texts names = {0};
+    sc_sql list;
+    SC_TRY_ALLOC(call);
+    struct sc_error *e = sc_delta_parse(t, sc_str_c(call), &list);
+    for (uint32_t i = 0; !e && i < list->n_args && list->args[i]->kind == SC_A_COLUMN && list->args[i]->name.n == 1;
+         i++)
+        SC_TRY_ALLOC(sc_vec_push(t->a, &names, list->args[i]->name.parts[0]));
+    if (e || !names.n || names.n < list->n_args) {
+        struct sc_error *refusal = SC_DELTA_ERR(t, OPTION, "replaceUsing", "names of columns, separated by commas");
+        return e ? sc_error_because(refusal, e) : refusal;
+    }
+    to->using = names.v;
+    to->n_using = (uint32_t)names.n;
+    return NULL;
+}
+
+static struct sc_error *check_alone(const struct sc_delta_transaction *t, const struct sc_delta_write_options *o,
+                                    const char *name) {
+    const struct sc_table_change *c = t->change;
+    if (c->kind == SC_CHANGE_CREATE)
+        return SC_DELTA_ERR(t, REPLACE_CREATES, name);
+    if (c->insert->replace_where || text_of(t, "replaceWhere", NULL).p || has_static_partition(c->insert))
+        return SC_DELTA_ERR(t, REPLACE_FILTER, name);
+    if (c->overwrites_partitions || sc_str_ieqc(text_of(t, "partitionOverwriteMode", NULL), "dynamic"))
+        return SC_DELTA_ERR(t, REPLACE_DYNAMIC, name);
+    if (o->overwrites_schema || t->only_rearranges)
+        return SC_DELTA_ERR(t, REPLACE_OPTIONS, name, o->overwrites_schema ? "overwriteSchema" : "dataChange=false");
+    return t->snapshot ? NULL : SC_DELTA_ERR(t, REPLACE_NO_TABLE, name);
+}
+
+static struct sc_error *read_matching(const struct sc_delta_transaction *t, struct sc_delta_write_options *o) {
+    const struct sc_str on = text_of(t, "replaceOn", NULL), using = text_of(t, "replaceUsing", NULL);
+    const struct sc_ast_replace *given = t->change->insert->replace;
+    const char *option = on.p ? "replaceOn" : using.p ? "replaceUsing" : NULL;
+    const char *name = !given ? option : given->on ? "REPLACE ON" : "REPLACE USING";
+    if (!on.p && text_of(t, "targetAlias", NULL).p)
+        warn_ignored(t, "targetAlias", "it needs the option replaceOn");
+    if (option && !t->change->insert->overwrite && t->change->kind != SC_CHANGE_CREATE)
+        warn_ignored(t, option, "it needs the mode overwrite");
+    if (!name || (!t->change->insert->overwrite && t->change->kind != SC_CHANGE_CREATE))
+        return NULL;
+    if (given ? option != NULL : on.p && using.p)
+        return SC_DELTA_ERR(t, REPLACE_OPTIONS, name, given ? option : "replaceUsing");
+    SC_TRY(check_alone(t, o, name));
+    o->replace_text = given && given->on ? sc_str_sub(t->x->text, given->on->at.start, given->on->at.stop) : on;
+    if ((o->replace = given))
+        return NULL;
+    struct sc_ast_replace *r = SC_NEW(t->a, struct sc_ast_replace);
+    SC_TRY_ALLOC(o->replace = r);
+    r->alias = text_of(t, "targetAlias", NULL);
+    return on.p ? sc_delta_parse(t, on, &r->on) : parse_columns(t, using, r);
+}
+
 struct sc_error *sc_delta_read_options(struct sc_delta_transaction *t, struct sc_delta_write_options *ret) {
     const struct sc_ast_insert *insert = t->change->insert;
     bool changes_data = true;
@@ -146,7 +201,8 @@ struct sc_error *sc_delta_read_options(struct sc_delta_transaction *t, struct sc
     t->only_rearranges = !changes_data;
     if (text_of(t, "userMetadata", NULL).p)
         t->user_metadata = text_of(t, "userMetadata", NULL);
-    if (insert->overwrite)
+    SC_TRY(read_matching(t, ret));
+    if (insert->overwrite && !ret->replace)
         SC_TRY(read_replacement(t, ret));
     else if (text_of(t, "replaceWhere", NULL).p)
         warn_ignored(t, "replaceWhere", "it needs the mode overwrite");

@@ -10,6 +10,8 @@ struct sc_delta_write_options {
     bool merges_schema, overwrites_schema;
     bool is_dynamic;                      /* an overwrite replaces only the partitions that get rows */
     struct sc_delta_expression predicate; /* else only the rows that meet this; .tree NULL: all */
+    const struct sc_ast_replace *replace; /* instead of both: only the rows that match a new one; may be NULL */
+    struct sc_str replace_text;           /* of its condition */
 };
 
 /* Also sets the transaction's only_rearranges, app_id, app_version and user_metadata. Warns of options that cannot act.

@@ -104,11 +104,20 @@ static struct sc_error *remove_touched_files(struct sc_delta_transaction *t, str
                               "replacing rows of a file that its log lists twice, or with . or .. in its path");
 }
 
+struct sc_error *sc_delta_write_changes(struct sc_delta_transaction *t, struct sc_ast_rel from, sc_sql condition,
+                                        const char *type, struct sc_delta_output to) {
+    sc_sql column = SC_SQL(t->a, ALIAS, SC_STR(SC_DELTA_CHANGE_TYPE), sc_sql_string(t->a, sc_str_c(type)));
+    const struct sc_logical *plan;
+    to.is_change_data = true;
+    SC_TRY(sc_delta_select_stored(t, from, condition, (struct sc_sql_list){&column, 1}, &plan));
+    return sc_delta_write_files(t, plan, to);
+}
+
 static struct sc_error *write_changes(struct sc_delta_transaction *t, struct sc_data_files files, sc_sql condition,
                                       const char *type, struct sc_delta_output to) {
-    sc_sql column = SC_SQL(t->a, ALIAS, SC_STR(SC_DELTA_CHANGE_TYPE), sc_sql_string(t->a, sc_str_c(type)));
-    to.is_change_data = true;
-    return files.n ? sc_delta_copy_rows(t, files, condition, (struct sc_sql_list){&column, 1}, to) : NULL;
+    struct sc_ast_rel from;
+    SC_TRY(sc_delta_rows_of(t, files, &from));
+    return files.n ? sc_delta_write_changes(t, from, condition, type, to) : NULL;
 }
 
 struct sc_error *sc_delta_row_tracking_columns(const struct sc_delta_transaction *t, struct sc_sql_list *ret) {

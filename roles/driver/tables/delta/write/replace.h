@@ -11,6 +11,9 @@ struct sc_error *sc_delta_check_predicate(const struct sc_delta_transaction *t, 
 /* After the new rows are written. The other rows of a file go to new files. */
 struct sc_error *sc_delta_remove_where(struct sc_delta_transaction *t, sc_sql predicate, struct sc_delta_output to);
 
+/* Writes the rows that meet the condition as change data of this type. `from` has the columns of t->metadata. */
+struct sc_error *sc_delta_write_changes(struct sc_delta_transaction *t, struct sc_ast_rel from, sc_sql condition,
+                                        const char *type, struct sc_delta_output to);
 /* Does it use only partition columns? */
 struct sc_error *sc_delta_selects_partitions(const struct sc_delta_transaction *t, sc_sql predicate, bool *ret);
 /* Adds the live files that meet such a predicate. */

@@ -25,6 +25,14 @@ struct sc_error *sc_delta_rule_of(const struct sc_delta_transaction *t, const st
 /* After so many rows have been numbered by the rules of the columns that have no `source`. */
 struct sc_error *sc_delta_advance_identities(struct sc_delta_transaction *t, int64_t rows);
 
+/* ---- addresses.c ---- */
+
+/* Copies that have their index as the constant SC_ROW_FILE. */
+struct sc_error *sc_delta_number_files(struct sc_arena *a, struct sc_data_files files, struct sc_data_files *ret);
+/* As sc_row_change.scan, of some numbered files and with t->metadata. */
+struct sc_error *sc_delta_scan_addressed(struct sc_delta_transaction *t, struct sc_data_files files,
+                                         const struct sc_logical **ret);
+
 /* ---- constraints.c ---- */
 
 sc_sql sc_delta_value_of(struct sc_arena *a, const struct sc_delta_column *c); /* which is in no collection */

@@ -1,16 +1,17 @@
-#include "modify.h"
+/* Rows with the number of their file and their position. */
+#include "rows.h"
 #include "roles/common/formats/scan/origin.h"
 #include "roles/driver/tables/delta/labels.h"
 #include "roles/driver/tables/snapshot/compaction.h"
 
 #define OWN_ORIGIN_COLUMN SC_STR("__sparkc_metadata") /* a column of the table that would hide _metadata */
 
-struct sc_error *sc_delta_number_files(struct sc_delta_modify *m) {
-    const struct sc_data_files live = sc_delta_live_files(&m->t);
-    for (uint32_t i = 0; i < live.n; i++) {
-        SC_TRY_ALLOC(sc_vec_push(m->t.a, &m->numbered, live.v[i]));
-        const struct sc_option number = {SC_ROW_FILE, sc_str_c(sc_arena_printf(m->t.a, "%" PRIu32, i))};
-        SC_TRY(sc_data_file_label(m->t.a, sizeof(struct sc_delta_file), &number, 1, &m->numbered.v[i]));
+struct sc_error *sc_delta_number_files(struct sc_arena *a, struct sc_data_files files, struct sc_data_files *ret) {
+    *ret = (struct sc_data_files){0};
+    for (uint32_t i = 0; i < files.n; i++) {
+        SC_TRY_ALLOC(sc_vec_push(a, ret, files.v[i]));
+        const struct sc_option number = {SC_ROW_FILE, sc_str_c(sc_arena_printf(a, "%" PRIu32, i))};
+        SC_TRY(sc_data_file_label(a, sizeof(struct sc_delta_file), &number, 1, &ret->v[i]));
     }
     return NULL;
 }
