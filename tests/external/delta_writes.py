@@ -45,6 +45,12 @@ QUESTIONS = [
     "SELECT id, _change_type, _commit_version FROM table_changes('$', 0)",
     "SELECT min(id), max(id), count(*) FROM $",
 ]
+REPLACEMENTS = [
+    TURNS[0][1].format(FEATURES["modern"]),
+    "DELETE FROM $ WHERE id IN (1, 11)",
+    "INSERT INTO $ REPLACE USING (id) " + ROWS.format(1, 4),
+    f"INSERT INTO $ AS t REPLACE ON t.id = n.id ({ROWS.format(5, 7)}) AS n",
+]
 
 
 def in_spark(function):
@@ -108,6 +114,22 @@ def spark_takes_turns_with_us(spark):
 
 
 @in_spark
+def spark_follows_replacements_and_downgrades(spark):
+    table = f"delta.`{Path.cwd() / 'downgraded'}`"
+    for statement in REPLACEMENTS:
+        sparkc(statement.replace("$", table))
+    assert_same_rows(spark, f"SELECT id, _change_type, _commit_version FROM table_changes('{table}', 2, 3)")
+    for feature in "deletionVectors", "columnMapping", "v2Checkpoint", "inCommitTimestamp":
+        sparkc(f"ALTER TABLE {table} DROP FEATURE {feature}")
+    spark._jvm.org.apache.spark.sql.delta.DeltaLog.clearCache()
+    assert_same_rows(spark, f"SELECT *, _metadata.row_id, _metadata.row_commit_version FROM {table}")
+    detail = spark.sql(f"DESCRIBE DETAIL {table}").first()
+    assert (detail.minReaderVersion, detail.clusteringColumns) == (1, ["id"])
+    spark.sql(f"INSERT INTO {table} {ROWS.format(40, 42)}")
+    assert sparkc(f"SELECT count(*) FROM {table}") == ["21"]
+
+
+@in_spark
 def the_recorded_answers_are_sparks(spark):
     played, recorded = (itertools.chain(*s.values()) for s in (play(spark, Path.cwd()), delta_scenarios.load()))
     assert not (changed := [now for now, then in zip(played, recorded, strict=True) if now != then]), changed
@@ -157,6 +179,7 @@ def main(mode="", name="", *_):
     else:
         checks = [eight_writers_lose_no_commit, a_killed_writer_leaves_the_old_version_or_the_new]
         checks += [spark_reads_what_we_wrote, spark_takes_turns_with_us, the_recorded_answers_are_sparks]
+        checks += [spark_follows_replacements_and_downgrades]
         with check_s3.minio_store() as store:
             return cases.run(store, checks)
     return 0

@@ -71,9 +71,11 @@ def test_builders_and_clones(spark, table, tmp_path):
     assert [len(counts(t)) for t in (table, DeltaTable.forName(spark, "cloned"))] == [2, 1]
     table.toDF().write.parquet(str(tmp_path / "plain"), partitionBy="p")
     assert counts(DeltaTable.convertToDelta(spark, f"parquet.`{tmp_path}/plain`", "p BIGINT")) == counts(table)
-    for refused in lambda: table.clone("deep"), lambda: table.dropFeatureSupport("appendOnly"):
-        with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
-            refused()
+    with pytest.raises(PySparkException, match="UNSUPPORTED_FEATURE"):
+        table.clone("deep")
+    table.addFeatureSupport("vacuumProtocolCheck")
+    table.dropFeatureSupport("vacuumProtocolCheck", True)
+    assert table.detail().first().minReaderVersion == 1
 
 
 def test_classic_programs(sandbox):

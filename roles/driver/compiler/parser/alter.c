@@ -76,8 +76,15 @@ static struct sc_error *add(struct sc_parser *p, struct sc_ast_alter *s) {
     return partitions(p, s);
 }
 
+static struct sc_error *drop_feature(struct sc_parser *p, struct sc_ast_alter *s) {
+    s->action = SC_ALTER_DROP_FEATURE;
+    SC_TRY(sc_p_is_string(p, sc_p_tok(p)) ? sc_p_string(p, &s->text) : sc_p_ident(p, &s->text));
+    s->truncates_history = sc_p_take_kw(p, SC_KW_TRUNCATE);
+    return !s->truncates_history || sc_p_take_word(p, "HISTORY") ? NULL : sc_p_unexpected(p);
+}
+
 static struct sc_error *drop(struct sc_parser *p, struct sc_ast_alter *s) {
-    if (sc_p_words(p, "FEATURE")) return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "ALTER TABLE ... DROP FEATURE"}), sc_p_place(p, p->at));
+    if (sc_p_take_word(p, "FEATURE")) return drop_feature(p, s);
     if (sc_p_take_kw(p, SC_KW_CONSTRAINT)) {
         s->action = SC_ALTER_DROP_CONSTRAINT;
         s->if_exists = sc_p_take_if_exists(p);

@@ -446,6 +446,7 @@ enum sc_ast_alter_action {
     SC_ALTER_CLUSTER,         /* CLUSTER BY: column_names, none for NONE */
     SC_ALTER_ADD_CONSTRAINT,  /* constraint */
     SC_ALTER_DROP_CONSTRAINT, /* constraint.name, if_exists */
+    SC_ALTER_DROP_FEATURE,    /* text, truncates_history */
     /* Iceberg's extensions; they come last. */
     SC_ALTER_ADD_PARTITION_FIELD,     /* field; text: its name, .p NULL without AS */
     SC_ALTER_DROP_PARTITION_FIELD,    /* old_field */
@@ -511,6 +512,7 @@ struct sc_ast_alter {
     uint8_t view_mode;
     uint16_t collation;
     bool if_exists, if_not_exists;
+    bool truncates_history;
     bool repair_drops, repair_only_drops; /* MSCK REPAIR TABLE … SYNC or DROP PARTITIONS; … DROP PARTITIONS */
     struct sc_ast_name name, to;
     uint32_t n_columns, n_column_names, n_options, n_parts;

@@ -92,6 +92,14 @@ static struct sc_error *set_properties(struct sc_df_planner *p, const Connect__D
     return sc_connect_run(p, s, NULL);
 }
 
+static struct sc_error *drop_feature(struct sc_df_planner *p, const Connect__DeltaCommand__Feature *m) {
+    struct sc_ast_statement s = {SC_S_ALTER,
+                                 .alter = {SC_O_TABLE, SC_ALTER_DROP_FEATURE, .truncates_history = m->truncate_history,
+                                           .text = sc_tree_copy(p, sc_str_c(m->feature_name))}};
+    SC_TRY(sc_connect_delta_table(p, m->table, &s.alter.name));
+    return sc_connect_run(p, s, NULL);
+}
+
 struct sc_error *sc_connect_delta_command(struct sc_df_planner *p, const Connect__Any *extension,
                                           struct sc_plan_rows **ret, struct sc_dataframe **ret_observed) {
     struct sc_plan_options properties = {0};
@@ -124,8 +132,9 @@ struct sc_error *sc_connect_delta_command(struct sc_df_planner *p, const Connect
             SC_F("delta.feature." SC_STR_FMT, SC_STR_ARG(sc_str_c(m->add_feature_support->feature_name))),
             SC_STR("supported"));
         return set_properties(p, m->add_feature_support->table, properties);
+    case COMMAND(DROP_FEATURE_SUPPORT):
+        return drop_feature(p, m->drop_feature_support);
     default:
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", m->kind_case ? "DeltaTable.dropFeatureSupport"
-                                                                    : "a method that is newer than delta-spark 4.4"});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a method that is newer than delta-spark 4.4"});
     }
 }

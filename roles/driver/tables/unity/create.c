@@ -185,7 +185,7 @@ struct sc_error *sc_unity_alter_table(struct sc_run *x, const struct sc_namespac
     const struct sc_ast_alter *s = &st->alter;
     const bool changes_only_log = s->action == SC_ALTER_SET_PROPERTIES || s->action == SC_ALTER_UNSET_PROPERTIES ||
                                   s->action == SC_ALTER_ADD_CONSTRAINT || s->action == SC_ALTER_DROP_CONSTRAINT ||
-                                  s->action == SC_ALTER_CLUSTER;
+                                  s->action == SC_ALTER_CLUSTER || s->action == SC_ALTER_DROP_FEATURE;
     (void)ns;
     return changes_only_log && sc_table_format_of(x->s, t->format)
                ? sc_run_alter_in_format(x, s, t)

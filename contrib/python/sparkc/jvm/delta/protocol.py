@@ -44,12 +44,12 @@ _classes = declare(
         "Optimize": "Table table 1, repeated string partition_filters 2, repeated string zorder_columns 3",
         "DeltaCommand": """
             Vacuum vacuum_table 2, Upgrade upgrade_table_protocol 3, Generate generate 4, Create create_delta_table 5,
-            Feature add_feature_support 6
+            Feature add_feature_support 6, Feature drop_feature_support 7
         """,
         "Vacuum": "Table table 1, double retention_hours 2",
         "Upgrade": "Table table 1, int32 reader_version 2, int32 writer_version 3",
         "Generate": "Table table 1, string mode 2",
-        "Feature": "Table table 1, string feature_name 2",
+        "Feature": "Table table 1, string feature_name 2, bool truncate_history 3",
         "Identity": "int64 start 1, int64 step 2, bool allow_explicit_insert 3",
         "Column": """
             string name 1, spark.connect.DataType data_type 2, bool nullable 3, string generated_always_as 4,

@@ -141,6 +141,10 @@ class DeltaTable(JavaObject):
     def addFeatureSupport(self, name: str) -> None:
         protocol.command(self._session, add_feature_support={"table": self._table, "feature_name": name})
 
+    def dropFeatureSupport(self, name: str, truncates_history: bool = False) -> None:
+        fields = {"table": self._table, "feature_name": name, "truncate_history": truncates_history}
+        protocol.command(self._session, drop_feature_support=fields)
+
     def restoreToVersion(self, version: int) -> Dataset:
         return _report(self._session, restore_table={"table": self._table, "version": version})
 

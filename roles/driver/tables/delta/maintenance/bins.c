@@ -50,7 +50,7 @@ static struct sc_error *has_dropped_column(const struct sc_delta_transaction *t,
 static struct sc_error *choose_files(const struct sc_delta_optimization *o, struct sc_data_files *to) {
     for (size_t i = 0; i < o->considered.n; i++) {
         const struct sc_data_file *file = o->considered.v[i];
-        bool is_chosen = o->purges ? file->deleted != NULL
+        bool is_chosen = o->purges ? o->rewrites_all || file->deleted
                                    : o->order.n || file->size < o->min_file_bytes || has_many_deletions(o, file);
         if (!is_chosen && o->purges && o->t->metadata.is_mapped)
             SC_TRY(has_dropped_column(o->t, file, &is_chosen));

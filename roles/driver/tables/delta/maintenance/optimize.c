@@ -158,6 +158,17 @@ static struct sc_error *rewrite(struct sc_delta_optimization *o) {
     return sc_delta_add_optimize_metrics(o->t);
 }
 
+struct sc_error *sc_delta_purge(struct sc_delta_transaction *t, struct sc_data_files files) {
+    struct sc_delta_optimization o = {t, .purges = true, .rewrites_all = true, .considered = files,
+                                      .compaction = {t->x, sizeof(struct sc_delta_file), scan, t}};
+    SC_TRY(read_settings(&o));
+    SC_TRY(sc_delta_set_text(t->a, &t->parameters, "applyPurge", SC_STR("true")));
+    if (t->clustering.n)
+        SC_TRY(order_by_clustering(&o));
+    SC_TRY(sc_delta_pack_bins(&o));
+    return o.compaction.bins.n ? rewrite(&o) : NULL;
+}
+
 struct sc_error *sc_delta_optimize(struct sc_delta_transaction *t) {
     const struct sc_ast_maintenance *m = t->change->maintenance;
     struct sc_delta_optimization o = {t, sc_delta_now_ms(t), .purges = m->action == SC_MAINTAIN_PURGE,

@@ -13,6 +13,7 @@ struct sc_delta_optimization {
     struct sc_delta_transaction *t;
     int64_t start_ms;
     bool purges, clusters;
+    bool rewrites_all;             /* of the considered files */
     struct sc_delta_columns order; /* none: files are only compacted */
     struct sc_str cube_columns;    /* the value of that tag */
     uint64_t min_file_bytes, max_file_bytes, min_cube_bytes;

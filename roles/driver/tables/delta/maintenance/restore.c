@@ -62,7 +62,7 @@ static struct sc_error *keep_identity(struct sc_arena *a, struct sc_delta_column
 }
 
 static struct sc_error *restore_definition(struct sc_delta_transaction *t, const struct sc_delta_snapshot *old) {
-    static const char *const ascending[] = {SC_DELTA_MAX_COLUMN_ID, "delta.requireCheckpointProtectionBeforeVersion"};
+    static const char *const ascending[] = {SC_DELTA_MAX_COLUMN_ID, SC_DELTA_PROTECTED_BEFORE};
     const struct sc_json_tree *properties = t->snapshot->metadata.properties;
     const struct sc_delta_columns newest = t->row->children;
     SC_TRY(sc_delta_load_definition(t, old));

@@ -146,7 +146,9 @@ static struct sc_error *apply(struct sc_delta_transaction *t, const struct sc_as
 }
 
 struct sc_error *sc_delta_alter(struct sc_delta_transaction *t) {
+    if (t->change->alter->action == SC_ALTER_DROP_FEATURE)
+        return sc_delta_drop_feature(t);
     t->is_redefined = true;
     SC_TRY(apply(t, t->change->alter));
-    return sc_delta_finish_definition(t);
+    return t->metadata.is_mapped && !sc_delta_is_mapped(t) ? sc_delta_remove_mapping(t) : sc_delta_finish_definition(t);
 }

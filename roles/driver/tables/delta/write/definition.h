@@ -9,6 +9,8 @@
 #define SC_DELTA_MAPPING_MODE "delta.columnMapping.mode"
 #define SC_DELTA_MAX_COLUMN_ID "delta.columnMapping.maxColumnId"
 #define SC_DELTA_MANIFESTS "delta.compatibility.symlinkFormatManifest.enabled"
+#define SC_DELTA_PROTECTED_BEFORE "delta.requireCheckpointProtectionBeforeVersion"
+#define SC_DELTA_TYPE_CHANGES "delta.typeChanges" /* in the metadata of a field */
 #define SC_DELTA_STATISTICS_COLUMNS "delta.dataSkippingStatsColumns"
 #define SC_DELTA_ROW_ID_COLUMN "delta.rowTracking.materializedRowIdColumnName"
 #define SC_DELTA_ROW_VERSION_COLUMN "delta.rowTracking.materializedRowCommitVersionColumnName"
@@ -43,6 +45,7 @@ struct sc_error *sc_delta_protocol_json(const struct sc_delta_transaction *t, st
 struct sc_error *sc_delta_set_properties(struct sc_delta_transaction *t, const struct sc_option *v, size_t n);
 struct sc_error *sc_delta_unset_property(struct sc_delta_transaction *t, struct sc_str key);
 struct sc_str sc_delta_key_after(struct sc_str key, const char *prefix); /* in any case; .p NULL: it begins otherwise */
+bool sc_delta_is_property(struct sc_str key);                            /* one of Delta's own */
 /* Refuses those that give a writer duties which this one cannot fulfil. */
 struct sc_error *sc_delta_check_duties(const struct sc_delta_transaction *t);
 /* Negative if the property is invalid. */
@@ -52,6 +55,7 @@ int64_t sc_delta_retained_since_ms(const struct sc_delta_transaction *t, const c
 
 /* ---- validation.c ---- */
 
+bool sc_delta_needs_mapping(struct sc_str name); /* a column's */
 struct sc_error *sc_delta_validate(struct sc_delta_transaction *t, struct sc_delta_columns all);
 
 /* ---- create.c ---- */

@@ -4,8 +4,6 @@
 #include "expressions.h"
 #include "roles/common/column/json.h"
 
-#define TYPE_CHANGES "delta.typeChanges"
-
 static bool is_small_integer(const struct sc_type *type) {
     return sc_type_is_integral(type) && type->id != SC_T_LONG;
 }
@@ -43,10 +41,10 @@ static struct sc_error *record_widening(struct sc_arena *a, struct sc_delta_colu
     sc_json_close(&b, '}');
     SC_TRY(sc_buf_finish(&b, a, &text));
     SC_TRY(sc_json_object_parse(a, text, entry));
-    if (!sc_json_get_first(&field->metadata, TYPE_CHANGES))
-        SC_TRY(sc_json_set(a, &field->metadata, SC_STR(TYPE_CHANGES), JK_ARRAY, SC_STR("")));
+    if (!sc_json_get_first(&field->metadata, SC_DELTA_TYPE_CHANGES))
+        SC_TRY(sc_json_set(a, &field->metadata, SC_STR(SC_DELTA_TYPE_CHANGES), JK_ARRAY, SC_STR("")));
     struct sc_json_tree **link = &field->metadata.first;
-    while (!sc_str_eqc((*link)->key, TYPE_CHANGES))
+    while (!sc_str_eqc((*link)->key, SC_DELTA_TYPE_CHANGES))
         link = &(*link)->next;
     for (link = &(*link)->first; *link;)
         link = &(*link)->next;

@@ -25,6 +25,10 @@ static const struct property *find(struct sc_str key) {
     return NULL;
 }
 
+bool sc_delta_is_property(struct sc_str key) {
+    return find(key) != NULL;
+}
+
 struct sc_str sc_delta_key_after(struct sc_str key, const char *prefix) {
     return sc_str_ieqc(sc_str_sub(key, 0, strlen(prefix)), prefix) ? sc_str_sub(key, strlen(prefix), key.n)
                                                                    : (struct sc_str){0};
@@ -99,12 +103,13 @@ static struct sc_error *add_feature(struct sc_delta_transaction *t, struct sc_op
     return NULL;
 }
 
-/* Mapped columns have files that are readable only in their mode. */
+/* Mapped columns have files that are readable only in their mode. ALTER TABLE can rewrite them without one. */
 static struct sc_error *check_change(const struct sc_delta_transaction *t, const struct property *p,
                                      struct sc_str value) {
     const bool is_mapped =
         t->row && t->row->children.n && sc_json_get(&t->row->children.v[0]->metadata, SC_DELTA_PHYSICAL_NAME);
-    if (is_mapped && !strcmp(p->key, SC_DELTA_MAPPING_MODE) &&
+    const bool rewrites = t->change->kind == SC_CHANGE_ALTER && sc_str_eqc(value, "none");
+    if (is_mapped && !rewrites && !strcmp(p->key, SC_DELTA_MAPPING_MODE) &&
         !sc_str_ieq(value, sc_json_get_text(&t->properties, p->key)))
         return SC_DELTA_ERR(t, MAPPING_MODE, SC_DELTA_TEXT(value));
     return p->effect == FIXED ? SC_DELTA_ERR(t, FIXED_PROPERTY, p->key) : NULL;
@@ -157,7 +162,7 @@ struct sc_error *sc_delta_unset_property(struct sc_delta_transaction *t, struct 
     if (known)
         SC_TRY(check_change(t, known, SC_STR("none")));
     if (sc_delta_key_after(key, "delta.feature.").p)
-        return SC_DELTA_ERR(t, NOT_ALLOWED, "dropping a feature by UNSET TBLPROPERTIES");
+        return SC_DELTA_ERR(t, NOT_ALLOWED, "dropping a feature by UNSET TBLPROPERTIES; use DROP FEATURE");
     if (sc_str_eqc(key, "comment"))
         t->description = (struct sc_str){0};
     sc_json_remove(&t->properties, known ? sc_str_c(known->key) : key);

@@ -40,8 +40,9 @@ struct sc_delta_transaction {
     /* The actions. All files are sc_delta_file. */
     bool only_rearranges; /* dataChange is false */
     struct sc_data_files added, removed, changes;
-    struct sc_texts written; /* the paths of those that are deleted unless it commits */
-    struct sc_str app_id;    /* .p NULL: it has no txn action */
+    struct sc_texts removed_vectors; /* the URIs of files of deletion vectors that get tombstones */
+    struct sc_texts written;         /* the paths of those that are deleted unless it commits */
+    struct sc_str app_id;            /* .p NULL: it has no txn action */
     int64_t app_version;
     int64_t last_row_id;                     /* -1: none is taken */
     const char *operation;                   /* NULL: there is nothing to commit */
@@ -49,7 +50,8 @@ struct sc_delta_transaction {
     struct sc_str user_metadata;
     int64_t version; /* the next one or, once it has committed, its own */
     enum sc_commit_outcome outcome;
-    bool is_preliminary; /* the statement's work is still to come */
+    bool protects_history; /* its version gets a checkpoint, and becomes that of checkpointProtection */
+    bool is_preliminary;   /* the statement's work is still to come */
 };
 
 /* An error of that class, with the table's <path>, and a <name> and <detail> that may be left out. */
@@ -107,6 +109,12 @@ struct sc_error *sc_delta_clone(struct sc_delta_transaction *t);   /* import.c *
 struct sc_error *sc_delta_convert(struct sc_delta_transaction *t); /* import.c */
 struct sc_error *sc_delta_alter(struct sc_delta_transaction *t);   /* alter.c */
 struct sc_error *sc_delta_alter_columns(struct sc_delta_transaction *t); /* alter_columns.c: the part of that */
+/* ../maintenance/optimize.c: REORG of exactly these live files, without a result. */
+struct sc_error *sc_delta_purge(struct sc_delta_transaction *t, struct sc_data_files files);
+/* ../downgrade/drop.c: another part, which may first commit other transactions and begin t again. */
+struct sc_error *sc_delta_drop_feature(struct sc_delta_transaction *t);
+/* ../downgrade/mapping.c: rewrites all files, once the properties have turned column mapping off. */
+struct sc_error *sc_delta_remove_mapping(struct sc_delta_transaction *t);
 
 struct sc_error *sc_delta_report_clone(struct sc_delta_transaction *t); /* import.c: the statement's result */
 

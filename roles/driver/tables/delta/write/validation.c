@@ -13,7 +13,7 @@ static bool is_storable(const struct sc_type *type) {
     return others[type->id] || sc_delta_has_bounds(type);
 }
 
-static bool needs_mapping(struct sc_str name) {
+bool sc_delta_needs_mapping(struct sc_str name) {
     for (size_t i = 0; i < name.n; i++)
         if (strchr(" ,;{}()\n\t=", name.p[i]))
             return true;
@@ -32,7 +32,7 @@ static struct sc_error *check_new_column(const struct sc_delta_transaction *t, c
     if (sc_delta_is_duplicate(t->a, c))
         return t->change->kind == SC_CHANGE_SAVE ? SC_DELTA_COLUMN_ERR(t, DUPLICATE_COLUMNS, c)
                                                  : SC_ERR(COLUMN_EXISTS, {"columnName", sc_delta_column_path(t->a, c)});
-    if (!sc_delta_is_mapped(t) && needs_mapping(c->name))
+    if (!sc_delta_is_mapped(t) && sc_delta_needs_mapping(c->name))
         return SC_DELTA_COLUMN_ERR(t, COLUMN_CHARACTERS, c);
     if (!is_storable(c->type))
         return SC_DELTA_ERR(t, DATA_TYPE, sc_delta_column_path(t->a, c), sc_type_sql(t->a, c->type));

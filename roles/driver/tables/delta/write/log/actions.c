@@ -85,6 +85,15 @@ static void put_remove(struct sc_buf *b, const struct sc_delta_transaction *t, c
     close_action(b);
 }
 
+/* A file of deletion vectors has no partition, and the log does not know its size. */
+static void put_vector_tombstone(struct sc_buf *b, struct sc_str uri, int64_t time_ms) {
+    open_action(b, "remove");
+    sc_json_str(b, "path", uri);
+    sc_json_int(b, "deletionTimestamp", time_ms);
+    sc_json_bool(b, "dataChange", false);
+    close_action(b);
+}
+
 /* `last_row_id` is NULL without row tracking. */
 static struct sc_error *put_add(struct sc_buf *b, const struct sc_delta_transaction *t, const struct sc_data_file *file,
                                 int64_t *last_row_id) {
@@ -160,6 +169,9 @@ static struct sc_error *put_definition(struct sc_buf *b, struct sc_delta_transac
         SC_TRY(sc_delta_set_text(t->a, &t->properties, SC_DELTA_STAMPED_SINCE("Timestamp"),
                                  sc_json_get_text(old, SC_DELTA_STAMPED_SINCE("Timestamp"))));
     }
+    if (t->protects_history)
+        SC_TRY(
+            sc_delta_set_text(t->a, &t->properties, SC_DELTA_PROTECTED_BEFORE, sc_str_c(SC_F("%" PRId64, t->version))));
     SC_TRY(sc_delta_metadata_json(t, &text));
     sc_put_fmt(b, "{\"metaData\":%s}\n", text.p);
     SC_TRY(sc_delta_protocol_json(t, &text));
@@ -186,6 +198,8 @@ struct sc_error *sc_delta_put_actions(struct sc_delta_transaction *t, int64_t ti
         SC_TRY(put_add(to, t, t->added.v[i], tracks_rows ? &last_row_id : NULL));
     for (size_t i = 0; i < t->removed.n; i++)
         put_remove(to, t, t->removed.v[i], time_ms);
+    for (size_t i = 0; i < t->removed_vectors.n; i++)
+        put_vector_tombstone(to, t->removed_vectors.v[i], time_ms);
     for (size_t i = 0; i < t->changes.n; i++) {
         open_file_action(to, "cdc", &t->metadata, t->changes.v[i], false);
         close_action(to);

@@ -25,9 +25,8 @@ bool sc_delta_may_have_expired(const struct sc_delta_transaction *t) {
     return !oldest.path.n || oldest.mtime_us < retained_since_us(t);
 }
 
-static int64_t first_retained(const struct sc_delta_transaction *t) {
+static int64_t first_retained(const struct sc_delta_transaction *t, int64_t since_us) {
     const struct sc_delta_log *log = &t->table.log;
-    const int64_t since_us = retained_since_us(t);
     size_t n = 0;
     while (n < log->commits.n && log->commits.v[n].version < t->version && log->commits.v[n].file.mtime_us < since_us)
         n++;
@@ -54,11 +53,15 @@ static int64_t find_base(const struct sc_delta_transaction *t, int64_t version) 
 }
 
 struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t) {
+    return sc_delta_truncate_log(t, retained_since_us(t));
+}
+
+struct sc_error *sc_delta_truncate_log(const struct sc_delta_transaction *t, int64_t since_us) {
     const struct sc_delta_log *log = &t->table.log;
     struct sc_texts commits = {0}, others = {0};
     struct sc_listing all;
-    const int64_t base = find_base(t, first_retained(t));
-    if (!base || base < sc_json_get_integer(&t->properties, "delta.requireCheckpointProtectionBeforeVersion", 0))
+    const int64_t base = find_base(t, first_retained(t, since_us));
+    if (!base || base < sc_json_get_integer(&t->properties, SC_DELTA_PROTECTED_BEFORE, 0))
         return NULL;
     SC_TRY(sc_list_if_exists(t->a, log->env.storage, log->directory, &all.v, &all.n));
     for (size_t i = 0; i < all.n; i++) {

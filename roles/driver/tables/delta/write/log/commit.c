@@ -94,7 +94,7 @@ static struct sc_error *give_up(void *arg, int64_t n_attempts) {
 
 static struct sc_error *maintain_log(struct sc_delta_transaction *t) {
     const int64_t interval = sc_json_get_integer(&t->properties, "delta.checkpointInterval", 0);
-    if (!t->version || t->version % (interval > 0 ? interval : CHECKPOINT_INTERVAL))
+    if (!t->protects_history && (!t->version || t->version % (interval > 0 ? interval : CHECKPOINT_INTERVAL)))
         return NULL;
     const bool cleans = sc_delta_may_have_expired(t);
     const int64_t from = cleans ? 0 : sc_delta_last_checkpoint(&t->table.log);

@@ -26,6 +26,8 @@ struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str
 bool sc_delta_may_have_expired(const struct sc_delta_transaction *t);
 /* If so, after the checkpoint. */
 struct sc_error *sc_delta_clean_log(const struct sc_delta_transaction *t);
+/* The same with another retention. t->version must have a checkpoint, and the log must be listed whole. */
+struct sc_error *sc_delta_truncate_log(const struct sc_delta_transaction *t, int64_t since_us);
 /* If the table asks for symlink manifests, rewrites those that the commit affects (maintenance/manifest.c). */
 struct sc_error *sc_delta_update_manifests(const struct sc_delta_transaction *t);
 
