@@ -58,7 +58,8 @@ static struct sc_error *reorg(struct sc_parser *p, struct sc_ast_maintenance *m)
     SC_TRY(expect_word(p, "APPLY"));
     SC_TRY(sc_p_expect(p, SC_TK_LPAREN));
     if (sc_p_words(p, "UPGRADE UNIFORM"))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "REORG TABLE with UPGRADE UNIFORM"});
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", "REORG TABLE with UPGRADE UNIFORM; copy the rows to an Iceberg table"});
     SC_TRY(expect_word(p, "PURGE"));
     return sc_p_expect(p, SC_TK_RPAREN);
 }
@@ -102,8 +103,9 @@ static struct sc_error *vacuum(struct sc_parser *p, struct sc_ast_maintenance *m
                                                                                 : NULL;
     if (twice)
         return sc_error_at(SC_ERR(CLAUSE_TWICE, {"clauseName", twice}), sc_p_place(p, 0));
-    return sc_p_words(p, "USING INVENTORY") ? SC_ERR(UNSUPPORTED_FEATURE, {"feature", "VACUUM with USING INVENTORY"})
-                                            : NULL;
+    return sc_p_words(p, "USING INVENTORY")
+               ? SC_ERR(UNSUPPORTED_FEATURE, {"feature", "VACUUM with USING INVENTORY; use VACUUM LITE or FULL"})
+               : NULL;
 }
 
 /* mode FOR TABLE t */

@@ -27,10 +27,13 @@ static struct sc_error *check_implemented(struct sc_option o) {
                                           "streamingSourceTrackingId", "allowSourceColumnRename",
                                           "allowSourceColumnDrop",     "allowSourceColumnTypeChange",
                                           "withEventTimeOrder"};
+    const char *remedy = sc_str_ieqc(o.key, "withEventTimeOrder")
+                             ? "read the table's first rows in one batch, with a large maxFilesPerTrigger"
+                             : "after such a change of columns, use a new checkpoint and startingVersion";
     for (size_t i = 0; i < SC_COUNTOF(missing); i++)
         if (sc_str_ieqc(o.key, missing[i]))
             return SC_ERR(UNSUPPORTED_FEATURE,
-                          {"feature", SC_F("the option %s of streams from Delta tables", missing[i])});
+                          {"feature", SC_F("the option %s of streams from Delta tables; %s", missing[i], remedy)});
     return NULL;
 }
 
