@@ -203,3 +203,19 @@ void sc_db_put_decimal(struct sc_buf *b, __int128 unscaled, unsigned scale) {
         *--p = '-';
     sc_put_bytes(b, p, (size_t)(end - p));
 }
+
+struct sc_error *sc_db_add_variables(struct sc_arena *a, struct sc_db_address *address) {
+    for (const char *const *name = address->backend->variables; name && *name; name++) {
+        const char *value = getenv(*name);
+        if (!value || !*value || sc_db_property(address, *name))
+            continue;
+        struct sc_db_property *all = SC_NEW_N(a, struct sc_db_property, (size_t)address->n_properties + 1);
+        SC_TRY_ALLOC(all);
+        for (uint32_t i = 0; i < address->n_properties; i++)
+            all[i] = address->properties[i];
+        all[address->n_properties] = (struct sc_db_property){*name, value};
+        address->properties = all;
+        address->n_properties++;
+    }
+    return NULL;
+}

@@ -46,6 +46,9 @@ struct sc_db_address {
 /* Allocates in `a`, and borrows the properties' strings. Does no I/O. */
 struct sc_error *sc_db_parse_url(struct sc_arena *a, struct sc_str url, const struct sc_db_property *properties,
                                  uint32_t n_properties, struct sc_db_address *ret);
+/* Adds the backend's `variables` that are set, as properties of the lowest rank. So they reach executors that have
+ * another environment. */
+struct sc_error *sc_db_add_variables(struct sc_arena *a, struct sc_db_address *address);
 /* The last one with this name, in any case; NULL if there is none. */
 const char *sc_db_property(const struct sc_db_address *address, const char *name);
 
@@ -202,6 +205,8 @@ struct sc_db_backend {
     void (*close)(struct sc_db *db);
     /* Discards any rows. */
     struct sc_error *(*execute)(struct sc_db *db, const char *sql);
+    /* The same for one statement with parameters; q has no types. */
+    struct sc_error *(*update)(struct sc_db *db, const struct sc_db_query *q);
     /* Runs sessionInitStatement, so that it holds for the next `describe` or `query`. Borrows it until that has ended.
      * `has_fetch_size`: the option fetchsize is positive. NULL: `execute` does. */
     struct sc_error *(*initialize)(struct sc_db *db, const char *sql, bool has_fetch_size);

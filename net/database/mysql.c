@@ -421,6 +421,7 @@ const struct sc_db_backend sc_db_mysql = {
     .connect = connect_to_first_available,
     .close = disconnect,
     .execute = execute,
+    .update = sc_mysql_update,
     .describe = sc_mysql_describe,
     .probe = probe,
     .query = sc_mysql_query,

@@ -106,6 +106,7 @@ struct sc_error *sc_mysql_finish(struct sc_mysql *m);
 struct sc_error *sc_mysql_describe(struct sc_db *db, const char *sql, struct sc_arena *a, struct sc_db_column **ret,
                                    uint32_t *ret_n);
 struct sc_error *sc_mysql_query(struct sc_db *db, const struct sc_db_query *q);
+struct sc_error *sc_mysql_update(struct sc_db *db, const struct sc_db_query *q);
 struct sc_error *sc_mysql_fetch(struct sc_db *db, struct sc_db_value *row, bool *ret_has_row);
 
 /* ---- mysql_write.c ---- */

@@ -149,8 +149,13 @@ static struct sc_error *start(struct sc_mysql *m, const struct sc_db_query *q) {
         SC_TRY_ALLOC(parameters = SC_NEW_N(&m->mem, MYSQL_BIND, q->n_parameters));
     for (uint32_t i = 0; i < q->n_parameters; i++)
         SC_TRY(sc_mysql_bind(m, &m->mem, "a filter", q->parameters[i].type, &q->parameters[i].value, &parameters[i]));
-    SC_TRY(sc_mysql_execute_prepared(m, parameters, "run the query"));
-    return read_metadata(m);
+    return sc_mysql_execute_prepared(m, parameters, "run the query");
+}
+
+struct sc_error *sc_mysql_update(struct sc_db *db, const struct sc_db_query *q) {
+    struct sc_mysql *m = (struct sc_mysql *)db;
+    SC_TRY(start(m, q));
+    return sc_mysql_finish(m);
 }
 
 struct sc_error *sc_mysql_describe(struct sc_db *db, const char *sql, struct sc_arena *a, struct sc_db_column **ret,
@@ -173,6 +178,7 @@ struct sc_error *sc_mysql_describe(struct sc_db *db, const char *sql, struct sc_
 struct sc_error *sc_mysql_query(struct sc_db *db, const struct sc_db_query *q) {
     struct sc_mysql *m = (struct sc_mysql *)db;
     SC_TRY(start(m, q));
+    SC_TRY(read_metadata(m));
     if (m->n_columns != SC_MAX(q->n_types, 1))
         return sc_db_error(db, ACTION, NULL, SC_F("it has %u columns instead of %u", m->n_columns, q->n_types));
     m->query = q;

@@ -331,6 +331,7 @@ const struct sc_db_backend sc_db_odbc = {
     .connect = open_connection,
     .close = close_connection,
     .execute = execute,
+    .update = sc_odbc_update,
     .describe = sc_odbc_describe,
     .probe = probe,
     .query = sc_odbc_query,

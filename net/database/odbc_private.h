@@ -69,6 +69,7 @@ struct sc_error *sc_odbc_run(struct sc_odbc *o, const char *sql, const char *act
 struct sc_error *sc_odbc_describe(struct sc_db *db, const char *sql, struct sc_arena *a, struct sc_db_column **ret,
                                   uint32_t *ret_n);
 struct sc_error *sc_odbc_query(struct sc_db *db, const struct sc_db_query *q);
+struct sc_error *sc_odbc_update(struct sc_db *db, const struct sc_db_query *q);
 struct sc_error *sc_odbc_fetch(struct sc_db *db, struct sc_db_value *row, bool *ret_has_row);
 
 /* ---- odbc_write.c ---- */

@@ -240,6 +240,19 @@ static void put_exact_projection(struct sc_buf *sql, const struct sc_db_query *q
     sc_put_fmt(sql, ") AS (");
 }
 
+struct sc_error *sc_odbc_update(struct sc_db *db, const struct sc_db_query *q) {
+    struct sc_odbc *o = (struct sc_odbc *)db;
+    SC_TRY(sc_odbc_reset(o, 0));
+    o->fn.SQLFreeStmt(o->statement, SQL_RESET_PARAMS);
+    SC_TRY(put_query(o, q));
+    sc_put_u8(&o->scratch, 0);
+    if (o->scratch.failed)
+        return sc_error_no_memory();
+    SC_TRY(sc_odbc_run(o, (const char *)o->scratch.p, "run a statement"));
+    o->fn.SQLFreeStmt(o->statement, SQL_RESET_PARAMS);
+    return sc_odbc_reset(o, 0);
+}
+
 struct sc_error *sc_odbc_query(struct sc_db *db, const struct sc_db_query *q) {
     struct sc_odbc *o = (struct sc_odbc *)db;
     struct sc_buf *sql = &o->scratch;

@@ -126,6 +126,15 @@ static struct sc_error *execute(struct sc_db *db, const char *sql) {
     return sc_pg_leave(pg);
 }
 
+static struct sc_error *update(struct sc_db *db, const struct sc_db_query *q) {
+    struct sc_buf sql = {0};
+    sc_db_put_query(&sql, db->backend, q);
+    sc_put_u8(&sql, 0);
+    struct sc_error *e = sql.failed ? sc_error_no_memory() : execute(db, (const char *)sql.p);
+    sc_buf_free(&sql);
+    return e;
+}
+
 static struct sc_error *probe(struct sc_db *db, const char *sql, bool *ret) {
     struct sc_pg *pg = (struct sc_pg *)db;
     SC_TRY(sc_pg_enter(pg));
@@ -257,6 +266,7 @@ const struct sc_db_backend sc_db_postgres = {
     .connect = connect_db,
     .close = close_db,
     .execute = execute,
+    .update = update,
     .initialize = sc_pg_initialize,
     .describe = sc_pg_describe,
     .probe = probe,

@@ -31,7 +31,8 @@ public class RestCatalogServer {
     TableIdentifier id = p.length > 3 ? TableIdentifier.of(ns, p[3]) : null;
     switch (x.getRequestMethod() + " " + p[p.length > 2 ? 2 : 0] + p.length) {
       case "GET config1":
-        return Map.of("defaults", Map.of(), "overrides", Map.of());
+        return Map.of(
+            "defaults", Map.of("view-endpoints-supported", "true"), "overrides", Map.of());
       case "GET namespaces1":
         return CatalogHandlers.listNamespaces(CATALOG, ns);
       case "POST namespaces1":
@@ -61,6 +62,22 @@ public class RestCatalogServer {
       case "DELETE tables4":
         CatalogHandlers.dropTable(CATALOG, id);
         return null;
+      case "POST register3":
+        return CatalogHandlers.registerTable(CATALOG, ns, body(x, RegisterTableRequest.class));
+      case "GET views3":
+        return CatalogHandlers.listViews(CATALOG, ns);
+      case "POST views3":
+        return CatalogHandlers.createView(CATALOG, ns, body(x, CreateViewRequest.class));
+      case "GET views4":
+        return CatalogHandlers.loadView(CATALOG, id);
+      case "POST views4":
+        return CatalogHandlers.updateView(CATALOG, id, body(x, UpdateTableRequest.class));
+      case "DELETE views4":
+        CatalogHandlers.dropView(CATALOG, id);
+        return null;
+      case "POST views2":
+        CatalogHandlers.renameView(CATALOG, body(x, RenameTableRequest.class));
+        return null;
       default:
         throw new IllegalArgumentException("no such route");
     }
@@ -79,6 +96,8 @@ public class RestCatalogServer {
             "jdbc:h2:mem:c;DB_CLOSE_DELAY=-1;DATABASE_TO_LOWER=TRUE",
             "warehouse",
             a[1],
+            "jdbc.schema-version",
+            "V1",
             "clients",
             "1"));
     HttpServer server =

@@ -12,13 +12,16 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import servers  # isort: skip (it finds tests/support)
+import catalog_scenarios
 import check_delta
+import databases
 import iceberg_deletes
 import iceberg_imports
 import iceberg_isolation
 import iceberg_model
 import iceberg_rest
 import iceberg_scenarios
+import iceberg_views
 import real_spark
 import storage_cases as cases
 from pyspark.logger import PySparkLogger
@@ -47,7 +50,10 @@ def settings(name="warehouse"):
 
 def start_spark():
     PySparkLogger.getLogger("SQLQueryContextLogger").disabled = True  # expected errors come with whole stacks
-    return real_spark.start(Path.cwd(), settings() | {"spark.driver.extraClassPath": servers.iceberg_class_path()})
+    return real_spark.start(
+        Path.cwd(),
+        settings() | {"spark.driver.extraClassPath": f"{servers.iceberg_class_path()}:{databases.driver_jars()}"},
+    )
 
 
 def sparkc(text):
@@ -150,6 +156,11 @@ def imported_files_are_as_sparks(spark):
     iceberg_imports.check(spark, cases.Store("", settings() | avro, None).sql)
 
 
+@in_spark
+def spark_shares_a_jdbc_catalog_and_its_views(spark):
+    iceberg_views.check(spark)
+
+
 def rest_catalog(_):
     iceberg_rest.checks()
 
@@ -174,14 +185,22 @@ def main(mode="", name="", *_):
     elif mode == "--play":
         play(SparkSession.builder.getOrCreate())
     elif mode == "--compare":
-        compare_with_recorded(SparkSession.builder.getOrCreate())
+        spark = SparkSession.builder.getOrCreate()
+        compare_with_recorded(spark)
+        for scenario in catalog_scenarios.SCENARIOS:
+            catalog_scenarios.play(
+                catalog_scenarios.Catalog(spark, "ice", {"statistics"}), scenario, f"of_{scenario.__name__}"
+            )
     elif mode == "--record":
         record(None)
     else:
         checks = [the_recorded_answers_are_sparks_and_we_read_its_tables, spark_reads_what_we_wrote]
         checks += [spark_takes_random_turns_with_us, equality_deletes_are_sparks, mixed_writers_lose_no_commit]
         checks += [overwrites_conflict_as_in_spark, imported_files_are_as_sparks]
-        return cases.run(cases.Store("", {}, None), [*checks, rest_catalog, icebergs_own_rest_handlers])
+        return cases.run(
+            cases.Store("", {}, None),
+            [*checks, spark_shares_a_jdbc_catalog_and_its_views, rest_catalog, icebergs_own_rest_handlers],
+        )
     return 0
 
 

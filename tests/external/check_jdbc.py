@@ -14,6 +14,7 @@ import traceback
 
 import databases
 import jdbc_behavior
+import jdbc_catalogs
 import jdbc_filters
 import jdbc_servers
 import jdbc_types
@@ -260,7 +261,7 @@ def postgresql_new_catalog_tables(f):
 
 CASES = [mysql_reads, mysql_writes, sqlite_reads, sqlite_writes, postgresql_reads, postgresql_writes]
 CASES += [postgresql_escapes, mysql_named_time_zone, postgresql_partition_bounds, postgresql_new_catalog_tables]
-CASES += jdbc_filters.CASES + jdbc_behavior.CASES + jdbc_servers.CASES
+CASES += jdbc_filters.CASES + jdbc_behavior.CASES + jdbc_servers.CASES + jdbc_catalogs.CASES
 
 
 def run(case, fixture):

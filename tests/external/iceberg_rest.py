@@ -127,3 +127,8 @@ def against_icebergs_handlers(program):
             with ThreadPoolExecutor(4) as pool:
                 list(pool.map(lambda i: ours.sql(f"INSERT INTO ice.db.t VALUES ({i})"), range(12)))
             assert ours.sql("ALTER TABLE ice.db.t RENAME TO db.u; SELECT count(*), sum(id) FROM ice.db.u") == ["12\t66"]
+            file = max(Path(warehouse, "db/t/metadata").glob("*.json"))
+            assert (
+                ours.sql(f"CALL ice.system.register_table('db.again', '{file}'); SELECT sum(id) FROM ice.db.again")[1]
+                == "66"
+            )

@@ -1,6 +1,7 @@
-/* Reads any bytes as a table's metadata or, if they begin as Avro does, as a manifest list and as a manifest. What is
- * accepted must be accepted again once it has been written. */
+/* Reads any bytes as a table's and a view's metadata or, if they begin as Avro does, as a manifest list and as a
+ * manifest. What is accepted must be accepted again once it has been written. */
 #include "roles/driver/tables/iceberg/manifest/manifest.h"
+#include "roles/driver/tables/iceberg/metadata/view.h"
 
 #define TABLE                                                                                            \
     "{\"format-version\":3,\"location\":\"/t\",\"current-schema-id\":0,\"default-spec-id\":0,"           \
@@ -37,6 +38,17 @@ static void read_metadata(struct sc_arena *a, struct sc_str text) {
         succeeds(sc_iceberg_set_schema(a, &m, copy));
 }
 
+static void read_view(struct sc_arena *a, struct sc_str text) {
+    struct sc_iceberg_metadata m;
+    if (!succeeds(sc_iceberg_view_parse(a, "v1.json", "v", text, &m)))
+        return;
+    sc_iceberg_view_query(sc_iceberg_view_version(&m));
+    const struct sc_iceberg_view_definition next = {SC_STR("SELECT 1"), m.schema->columns};
+    if (succeeds(sc_iceberg_view_add_version(a, &m, &next)) &&
+        (sc_json_tree_text(a, m.document, &text) || sc_iceberg_view_parse(a, "v2.json", "v", text, &m)))
+        abort();
+}
+
 static void read_manifest(struct sc_arena *a, const struct sc_iceberg_metadata *m, struct sc_str bytes) {
     struct sc_iceberg_manifest manifest = {SC_STR("m0.avro"), .spec_id = SC_ICEBERG_NONE, .sequence = 1};
     struct sc_iceberg_entries entries = {0}, again = {0};
@@ -58,6 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct sc_arena a = {0};
     if (!sc_str_starts(bytes, SC_STR("Obj"))) {
         read_metadata(&a, bytes);
+        read_view(&a, bytes);
     } else if (succeeds(sc_iceberg_metadata_parse(&a, "v1.json", "t", SC_STR(TABLE), &m))) {
         read_manifest(&a, &m, bytes);
         if (succeeds(sc_iceberg_list_read(&a, "snap.avro", bytes, &manifests)))

@@ -454,11 +454,6 @@ def test_a_table_bucket_of_s3_tables_has_no_listing(spark, rest, s3, deleting):
     assert ids(spark) == [1, 2, 9]
 
 
-def test_a_view_is_refused_by_name(spark, rest):
-    rest.views.add((("db",), "v"))
-    failure(spark, "SELECT * FROM ice.db.v", "UNSUPPORTED_FEATURE", "the view v")
-
-
 @pytest.mark.parametrize(
     "options, words",
     [

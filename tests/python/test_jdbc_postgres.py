@@ -462,3 +462,33 @@ def test_errors(spark, db, options, message):
         read(spark, db, **{"dbtable": "numbers"} | options).collect()
     assert "canary" not in str(caught.value)
     assert databases.PASSWORD not in str(caught.value)
+
+
+def test_a_catalog_has_the_tables_of_the_database(spark, db):
+    spark.conf.set("spark.sql.catalog.pg", "org.apache.spark.sql.execution.datasources.v2.jdbc.JDBCTableCatalog")
+    for key, value in db.options.items():
+        spark.conf.set(f"spark.sql.catalog.pg.{key}", value)
+    t = 'pg.public.`Odd "name"; ?`'
+    assert rows(spark.sql("SELECT s FROM pg.numbers WHERE i = 7")) == [("n7",)]
+    spark.sql(f"CREATE TABLE {t} (id INT NOT NULL, s VARCHAR(3)) COMMENT 'it\\'s'")
+    db.sql('CREATE INDEX kept ON "Odd ""name""; ?" (id)')
+    spark.sql(f"INSERT OVERWRITE {t} VALUES (1, 'a')")
+    spark.sql("SELECT 'b' AS s, 2 AS id").writeTo(t).append()
+    spark.sql("SELECT 'c' AS s, 3 AS id").write.mode("append").saveAsTable(t)
+    assert db.sql("SELECT obj_description(indrelid) FROM pg_index WHERE indexrelid = 'kept'::regclass") == [["it's"]]
+    for statement, error in [
+        (f"INSERT INTO {t} VALUES (NULL, 'a')", "not-null"),
+        (f"INSERT OVERWRITE {t} SELECT * FROM {t}", "UNSUPPORTED_OVERWRITE"),
+        (f"CREATE OR REPLACE TABLE {t} AS SELECT id FROM {t}", "UNSUPPORTED_OVERWRITE"),
+        (f"ALTER TABLE {t} ADD COLUMNS (a INT, b INT NOT NULL)", "null values"),
+        (f"ALTER TABLE {t} DROP COLUMN missing", "UNRESOLVED_COLUMN"),
+        (f"DELETE FROM {t}", "TABLE_OPERATION"),
+        ("CREATE TABLE pg.u (a INT) PARTITIONED BY (a)", "createTableOptions"),
+    ]:
+        with fails(error):
+            spark.sql(statement)
+    for change in "ALTER COLUMN ID TYPE BIGINT", "ALTER COLUMN id DROP NOT NULL", "DROP COLUMN s":
+        spark.sql(f"ALTER TABLE {t} {change}")
+    assert (spark.table(t).dtypes, rows(spark.table(t))) == ([("id", "bigint")], [(1,), (2,), (3,)])
+    shown = [f"{verb} {t}" for verb in ("DESCRIBE EXTENDED", "SHOW CREATE TABLE", "EXPLAIN EXTENDED TABLE")]
+    assert databases.PASSWORD not in str([spark.sql(statement).collect() for statement in (*shown, "SET")])

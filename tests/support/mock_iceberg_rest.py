@@ -7,6 +7,7 @@ import re
 import threading
 import time
 import uuid
+from pathlib import Path
 from urllib.parse import parse_qsl, quote, unquote, urlsplit
 
 from mock_server import MockServer
@@ -15,7 +16,7 @@ from pyiceberg.catalog.rest import CreateTableRequest
 from pyiceberg.exceptions import CommitFailedException
 from pyiceberg.partitioning import UNPARTITIONED_PARTITION_SPEC
 from pyiceberg.schema import Schema
-from pyiceberg.table.metadata import TableMetadataV1, new_table_metadata
+from pyiceberg.table.metadata import TableMetadataUtil, TableMetadataV1, new_table_metadata
 from pyiceberg.table.sorting import UNSORTED_SORT_ORDER
 from pyiceberg.table.update import TableRequirement, TableUpdate, update_table_metadata
 
@@ -28,8 +29,11 @@ ENDPOINTS = [
         "namespaces/{namespace}/properties": "POST",
         "namespaces/{namespace}/tables": "GET POST",
         "namespaces/{namespace}/tables/{table}": "GET HEAD POST DELETE",
-        "namespaces/{namespace}/views/{view}": "GET",
+        "namespaces/{namespace}/register": "POST",
+        "namespaces/{namespace}/views": "GET POST",
+        "namespaces/{namespace}/views/{view}": "GET POST DELETE",
         "tables/rename": "POST",
+        "views/rename": "POST",
     }.items()
     for method in methods.split()
 ]
@@ -71,6 +75,7 @@ def signature_scope(request, secrets):
 
 class MockIcebergRest:
     """`namespaces` maps tuples to properties, and `tables` maps (namespace, name) to PyIceberg's metadata.
+    `views` has their documents.
 
     `config` is the answer to /v1/config, and `with_table` goes into each answer with a table. With `clients`, a map
     from IDs to secrets, requests need one of `tokens`. authorize(request) may refuse them too.
@@ -78,7 +83,7 @@ class MockIcebergRest:
 
     def __init__(self, warehouse):
         self.warehouse = warehouse
-        self.namespaces, self.tables, self.views, self.purged = {}, {}, set(), []
+        self.namespaces, self.tables, self.views, self.purged = {}, {}, {}, []
         self.config = {"defaults": {}, "overrides": {"prefix": "main"}, "endpoints": ENDPOINTS}
         self.with_table = {"config": {}}
         self.page_size = None
@@ -122,10 +127,9 @@ class MockIcebergRest:
         return 200, json.dumps({"access_token": token, "token_type": "bearer", "expires_in": self.token_life_s})
 
     def route(self, method, parts, query, body):
-        if parts == ["tables", "rename"]:
-            return self.rename(
-                *((tuple(body[end]["namespace"]), body[end]["name"]) for end in ("source", "destination"))
-            )
+        if parts in (["tables", "rename"], ["views", "rename"]):
+            ends = ((tuple(body[end]["namespace"]), body[end]["name"]) for end in ("source", "destination"))
+            return self.rename(getattr(self, parts[0]), *ends)
         if parts == ["namespaces"]:
             return self.list_namespaces(query) if method == "GET" else self.create_namespace(body)
         namespace, rest = tuple(parts[1].split("\x1f")), parts[2:]
@@ -136,14 +140,16 @@ class MockIcebergRest:
             self.namespaces[namespace].update(body["updates"])
             removed = [key for key in body["removals"] if self.namespaces[namespace].pop(key, None) is not None]
             return {"updated": list(body["updates"]), "removed": removed, "missing": []}
-        if rest == ["tables"] and method == "GET":
-            names = [{"namespace": within, "name": name} for within, name in self.tables if within == namespace]
+        if rest in (["tables"], ["views"]) and method == "GET":
+            names = [{"namespace": at, "name": name} for at, name in getattr(self, rest[0]) if at == namespace]
             return self.page("identifiers", names, query)
-        if rest == ["tables"]:
-            return self.create_table(namespace, body)
+        if len(rest) == 1:
+            require((namespace, body["name"]) not in self.tables | self.views, 409, "AlreadyExists")
+            return {"tables": self.create_table, "views": self.create_view, "register": self.register}[rest[0]](
+                namespace, body
+            )
         if rest[0] == "views":
-            require((namespace, rest[1]) in self.views, 404, "NoSuchView")
-            return {}
+            return self.view(method, (namespace, rest[1]), body)
         return self.table(method, (namespace, rest[1]), query, body)
 
     def page(self, member, items, query):
@@ -165,7 +171,7 @@ class MockIcebergRest:
     def namespace(self, method, name):
         if method != "DELETE":
             return {"namespace": name, "properties": self.namespaces[name]}
-        parents = [table[0] for table in self.tables] + [other[:-1] for other in self.namespaces]
+        parents = [table[0] for table in self.tables | self.views] + [other[:-1] for other in self.namespaces]
         require(name not in parents, 409, "NamespaceNotEmpty")
         del self.namespaces[name]
         return None
@@ -176,7 +182,6 @@ class MockIcebergRest:
 
     def create_table(self, namespace, body):
         wish = CreateTableRequest.model_validate({"location": None, "partition-spec": None, "write-order": None} | body)
-        require((namespace, wish.name) not in self.tables, 409, "AlreadyExists")
         spec, order = wish.partition_spec or UNPARTITIONED_PARTITION_SPEC, wish.write_order or UNSORTED_SORT_ORDER
         location = wish.location or f"{self.warehouse}/{uuid.uuid4().hex}"
         metadata = new_table_metadata(wish.table_schema, spec, order, location, dict(wish.properties))
@@ -198,8 +203,38 @@ class MockIcebergRest:
             self.tables[name] = update_table_metadata(start, UPDATES.validate_python(body["updates"]), True)
         return self.result(self.tables[name])
 
-    def rename(self, source, destination):
-        require(source in self.tables, 404, "NoSuchTable")
+    def register(self, namespace, body):
+        text = Path(urlsplit(body["metadata-location"]).path).read_text()
+        self.tables[namespace, body["name"]] = TableMetadataUtil.parse_raw(text)
+        return self.result(self.tables[namespace, body["name"]])
+
+    def create_view(self, namespace, body):
+        view = {"view-uuid": str(uuid.uuid4()), "format-version": 1, "properties": body["properties"]}
+        view |= {"location": body.get("location", f"{self.warehouse}/{view['view-uuid']}"), "version-log": []}
+        view |= {"schemas": [body["schema"]], "versions": [body["view-version"]], "current-version-id": 1}
+        self.views[namespace, body["name"]] = view
+        return self.view("GET", (namespace, body["name"]), {})
+
+    def view(self, method, name, body):
+        require(view := self.views.get(name), 404, "NoSuchView")
+        if method == "DELETE":
+            del self.views[name]
+            return None
+        require(all(r["uuid"] == view["view-uuid"] for r in body.get("requirements", [])), 409, "CommitFailed")
+        for update in body.get("updates", []):
+            view["properties"] = {k: v for k, v in view["properties"].items() if k not in update.get("removals", [])}
+            view["properties"] |= update.get("updates", {})
+            view["schemas"] += [update["schema"]] if "schema" in update else []
+            if version := update.get("view-version"):
+                newest = {"schema-id": view["schemas"][-1]["schema-id"]} if version["schema-id"] == -1 else {}
+                view["versions"].append(version | newest)
+            if update["action"] == "set-current-view-version":
+                view["current-version-id"] = view["versions"][-1]["version-id"]
+        digest = hashlib.sha256(json.dumps(view).encode()).hexdigest()
+        return {"metadata-location": f"{view['location']}/metadata/{digest}.metadata.json", "metadata": view}
+
+    def rename(self, entries, source, destination):
+        require(source in entries, 404, "NoSuchTable")
         require(destination[0] in self.namespaces, 404, "NoSuchNamespace")
-        require(destination not in self.tables, 409, "AlreadyExists")
-        self.tables[destination] = self.tables.pop(source)
+        require(destination not in self.tables | self.views, 409, "AlreadyExists")
+        entries[destination] = entries.pop(source)

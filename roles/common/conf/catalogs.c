@@ -81,7 +81,8 @@ static bool is_rest_option(struct sc_str option) {
                                         "rest.sigv4-enabled",
                                         "s3.remote-signing-enabled",
                                         "scope",
-                                        "token"};
+                                        "token",
+                                        "view-endpoints-supported"};
     return sc_str_starts(option, SC_STR("header.")) || is_among(option, known, SC_COUNTOF(known));
 }
 
@@ -112,13 +113,42 @@ static bool is_metastore_option(struct sc_str option) {
            (sc_str_starts(option, hadoop) && sc_is_metastore_key(sc_str_sub(option, hadoop.n, option.n)));
 }
 
+/* Of Iceberg's jdbc catalog, which has no pool of clients to size, and the common ones of JDBCTableCatalog. */
+static bool is_jdbc_option(struct sc_str option) {
+    static const char *const known[] = {"batchsize",
+                                        "clients",
+                                        "createTableOptions",
+                                        "driver",
+                                        "fetchsize",
+                                        "isolationLevel",
+                                        "numPartitions",
+                                        "password",
+                                        "preferTimestampNTZ",
+                                        "pushDownAggregate",
+                                        "pushDownJoin",
+                                        "pushDownLimit",
+                                        "pushDownOffset",
+                                        "pushDownPredicate",
+                                        "pushDownTableSample",
+                                        "queryTimeout",
+                                        "sessionInitStatement",
+                                        "ssl",
+                                        "sslmode",
+                                        "url",
+                                        "user"};
+    for (size_t i = 0; i < SC_COUNTOF(known); i++)
+        if (sc_str_ieqc(option, known[i]))
+            return true;
+    return sc_str_starts(option, SC_STR("jdbc."));
+}
+
 static bool is_implemented_kind(struct sc_str value, bool is_session) {
     static const char *const classes[] = {"org.apache.iceberg.hadoop.HadoopCatalog",
-                                          "org.apache.iceberg.rest.RESTCatalog"};
+                                          "org.apache.iceberg.jdbc.JdbcCatalog", "org.apache.iceberg.rest.RESTCatalog"};
     if (sc_str_ieqc(value, "hive") || sc_str_eqc(value, "org.apache.iceberg.hive.HiveCatalog") ||
         sc_str_ieqc(value, "glue") || sc_str_eqc(value, "org.apache.iceberg.aws.glue.GlueCatalog"))
         return true;
-    return !is_session && (sc_str_ieqc(value, "hadoop") || sc_str_ieqc(value, "rest") ||
+    return !is_session && (sc_str_ieqc(value, "hadoop") || sc_str_ieqc(value, "rest") || sc_str_ieqc(value, "jdbc") ||
                            is_among(value, classes, SC_COUNTOF(classes)));
 }
 
@@ -135,7 +165,7 @@ bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
     const bool is_session = sc_str_eqc(name, "spark_catalog");
     if (!dot)
         return sc_str_eqc(value, is_session ? SC_ICEBERG_SESSION_CATALOG_CLASS : SC_ICEBERG_CATALOG_CLASS) ||
-               (!is_session && sc_str_eqc(value, SC_UNITY_CATALOG_CLASS));
+               (!is_session && (sc_str_eqc(value, SC_UNITY_CATALOG_CLASS) || sc_str_eqc(value, SC_JDBC_CATALOG_CLASS)));
     if (sc_str_starts(option, SC_STR(SC_TABLE_DEFAULT_PREFIX)) ||
         sc_str_starts(option, SC_STR(SC_TABLE_OVERRIDE_PREFIX)))
         return true;
@@ -147,6 +177,6 @@ bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
         return is_implemented_kind(sc_str_trim(value), is_session);
     if (is_among(option, known, SC_COUNTOF(known)))
         return true;
-    return !is_session && (is_rest_option(option) || is_metastore_option(option) ||
+    return !is_session && (is_rest_option(option) || is_metastore_option(option) || is_jdbc_option(option) ||
                            sc_is_unity_catalog_option(option) || sc_catalog_file_system_key(option).n > 0);
 }

@@ -10,6 +10,7 @@
 #define SC_ICEBERG_CATALOG_CLASS "org.apache.iceberg.spark.SparkCatalog"
 #define SC_ICEBERG_SESSION_CATALOG_CLASS "org.apache.iceberg.spark.SparkSessionCatalog"
 #define SC_UNITY_CATALOG_CLASS "io.unitycatalog.spark.UCSingleCatalog"
+#define SC_JDBC_CATALOG_CLASS "org.apache.spark.sql.execution.datasources.v2.jdbc.JDBCTableCatalog"
 #define SC_TABLE_DEFAULT_PREFIX "table-default."
 #define SC_TABLE_OVERRIDE_PREFIX "table-override."
 

@@ -58,6 +58,13 @@ struct sc_error *sc_name_split(struct sc_arena *a, struct sc_str text, struct sc
     return NULL;
 }
 
+bool sc_name_parts_eq(struct sc_name_parts a, struct sc_name_parts b) {
+    uint32_t n_equal = 0;
+    while (a.n == b.n && n_equal < a.n && sc_str_eq(a.v[n_equal], b.v[n_equal]))
+        n_equal++;
+    return a.n == b.n && n_equal == a.n;
+}
+
 struct sc_error *sc_name_append(struct sc_arena *a, struct sc_name_parts *name, struct sc_name_parts more) {
     struct sc_str *v = SC_NEW_N(a, struct sc_str, (size_t)name->n + more.n);
     SC_TRY_ALLOC(v);

@@ -13,6 +13,7 @@ struct sc_name_parts {
 struct sc_str sc_name_join(struct sc_arena *a, struct sc_name_parts name, bool quotes_all);
 /* The reverse. The empty text has no parts. */
 struct sc_error *sc_name_split(struct sc_arena *a, struct sc_str text, struct sc_name_parts *ret);
+bool sc_name_parts_eq(struct sc_name_parts a, struct sc_name_parts b); /* case matters */
 /* Replaces *name by a longer one. */
 struct sc_error *sc_name_append(struct sc_arena *a, struct sc_name_parts *name, struct sc_name_parts more);
 

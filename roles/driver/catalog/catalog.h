@@ -56,7 +56,7 @@ struct sc_table_column {
     bool nullable;
     struct sc_str comment;
     struct sc_str default_sql; /* DEFAULT, as written; .p NULL: none */
-    struct sc_str source;      /* views: name of the query's column */
+    struct sc_str source;      /* views: name of the query's column; empty: the one at its position */
     struct sc_column_facts facts;
     struct sc_str missing;     /* what rows of older files have, which lack the column: a text as a folder's name has it; .p NULL: null */
     struct sc_str metadata;    /* as a field's */
@@ -85,6 +85,7 @@ enum sc_catalog_capability {
     SC_CATALOG_HIVE_FORMATS = 1 << 9, /* a DataFrameWriter may name the format `hive` */
     SC_CATALOG_FILE_SINKS = 1 << 10,  /* streams may write to tables that have no table format */
     SC_CATALOG_DIRECTORIES = 1 << 11, /* it takes a table's location as the driver has resolved it */
+    SC_CATALOG_VIEW_MODES = 1 << 12,  /* its views keep WITH SCHEMA, WITH METRICS and DEFAULT COLLATION */
 };
 
 /* A table over files, or a view. */

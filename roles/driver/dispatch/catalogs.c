@@ -2,9 +2,11 @@
 #include "catalogs.h"
 
 #include "roles/common/conf/catalogs.h"
+#include "roles/common/plan/jdbc.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/tables/iceberg/catalog/kinds.h"
 #include "roles/driver/tables/iceberg/procedures/procedures.h"
+#include "roles/driver/tables/jdbc/catalog/catalog.h"
 #include "roles/driver/tables/unity/unity.h"
 #include "roles/driver/tables/warehouse/warehouse.h"
 
@@ -26,6 +28,11 @@ struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name,
     const struct sc_str name = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);
     if (sc_str_eqc(class_name, SC_UNITY_CATALOG_CLASS))
         return open_unity(catalog);
+    if (catalog->name.n && sc_str_eqc(class_name, SC_JDBC_CATALOG_CLASS)) {
+        catalog->ops = &sc_jdbc_catalog_ops;
+        catalog->format = SC_STR(SC_JDBC_FORMAT);
+        return NULL;
+    }
     if (is_iceberg || sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS))
         catalog->call = sc_iceberg_call;
     if (catalog->name.n && is_iceberg)
@@ -35,7 +42,8 @@ struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name,
                       {"feature", SC_F("the class " SC_STR_FMT " for the catalog " SC_STR_FMT "; it can be %s",
                                        SC_STR_ARG(class_name), SC_STR_ARG(name),
                                        is_iceberg ? SC_ICEBERG_SESSION_CATALOG_CLASS
-                                                  : SC_ICEBERG_CATALOG_CLASS " or " SC_UNITY_CATALOG_CLASS)});
+                                                  : SC_ICEBERG_CATALOG_CLASS ", " SC_UNITY_CATALOG_CLASS
+                                                                             " or " SC_JDBC_CATALOG_CLASS)});
     catalog->ops = &sc_warehouse_ops;
     return sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS) ? sc_iceberg_check_session_catalog(x, catalog)
                                                                     : NULL;

@@ -122,7 +122,7 @@ struct sc_error *sc_run_not_in_catalog(struct sc_run *x, const struct sc_ast_nam
         catalog = n->parts[0];
     return sc_error_at(
         SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("this statement in the catalog " SC_STR_FMT
-                                                     "; only " SC_CATALOG_NAME " has views, functions and statistics",
+                                                     "; only " SC_CATALOG_NAME " has functions and statistics",
                                                      SC_STR_ARG(catalog))}),
         n->at);
 }
@@ -235,10 +235,8 @@ struct sc_error *sc_run_namespace_of(struct sc_run *x, const struct sc_table *t,
     return sc_run_catalog(x, t->catalog, &ret->catalog);
 }
 
-struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
-                                    const struct sc_table **ret) {
-    struct sc_table *t = SC_NEW(x->a, struct sc_table);
-    SC_TRY_ALLOC(*ret = t);
+static struct sc_error *name_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                                   struct sc_table *t) {
     t->catalog = ns->catalog->name;
     t->catalog_lacks = ~ns->catalog->ops->capabilities;
     if (sc_namespace_is_named(ns))
@@ -248,6 +246,45 @@ struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace 
     t->name = sc_arena_str(x->a, name);
     t->format = ns->catalog->format;
     return t->schema.p && t->name.p ? NULL : sc_error_no_memory();
+}
+
+struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
+                                    const struct sc_table **ret) {
+    struct sc_table *t = SC_NEW(x->a, struct sc_table);
+    SC_TRY_ALLOC(*ret = t);
+    return name_table(x, ns, name, t);
+}
+
+struct sc_name_parts sc_sorted_names(struct sc_str *names, size_t n) {
+    uint32_t kept = 0;
+    if (n)
+        qsort(names, n, sizeof *names, by_text);
+    for (size_t i = 0; i < n; i++)
+        if (!kept || !sc_str_eq(names[kept - 1], names[i]))
+            names[kept++] = names[i];
+    return (struct sc_name_parts){names, kept};
+}
+
+struct sc_error *sc_namespace_tables(struct sc_run *x, const struct sc_namespace *ns, struct sc_str *names, size_t n,
+                                     bool are_views, const struct sc_table ***ret, uint32_t *ret_n) {
+    const struct sc_name_parts sorted = sc_sorted_names(names, n);
+    struct sc_table *tables = SC_NEW_N(x->a, struct sc_table, sorted.n);
+    if (!tables || !(*ret = SC_NEW_N(x->a, const struct sc_table *, sorted.n)))
+        return sc_error_no_memory();
+    for (*ret_n = 0; *ret_n < sorted.n; ++*ret_n) {
+        struct sc_table *t = &tables[*ret_n];
+        SC_TRY(name_table(x, ns, sorted.v[*ret_n], t));
+        t->is_view = are_views;
+        t->format = are_views ? SC_STR("") : t->format;
+        (*ret)[*ret_n] = t;
+    }
+    return NULL;
+}
+
+struct sc_error *sc_namespace_list(struct sc_run *x, const struct sc_namespace *ns, bool wants_views,
+                                   const struct sc_table ***ret, uint32_t *ret_n) {
+    const struct sc_catalog_ops *ops = ns->catalog->ops;
+    return (wants_views && ops->list_views ? ops->list_views : ops->list_tables)(x, ns, ret, ret_n);
 }
 
 struct sc_error *sc_namespace_error(struct sc_run *x, enum sc_error_class cls, const struct sc_namespace *ns) {

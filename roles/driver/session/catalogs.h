@@ -77,6 +77,9 @@ struct sc_catalog_ops {
     /* With SC_CATALOG_VIEWS. Stores a new view, or a changed one. TABLE_EXISTS. */
     struct sc_error *(*put_view)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *view,
                                  enum sc_if_exists if_exists);
+    /* Where list_tables leaves out the views, as Iceberg's catalogs do. They have little more than their names. */
+    struct sc_error *(*list_views)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
+                                   uint32_t *ret_n);
     /* With SC_CATALOG_PARTITIONS. For sc_run_list_partitions. */
     struct sc_error *(*list_partitions)(struct sc_run *x, const struct sc_str *names, size_t n, struct sc_table *t);
     /* With SC_CATALOG_V1_OUTPUT. Of the namespace if t is NULL. */
@@ -150,6 +153,14 @@ struct sc_error *sc_run_namespace_of(struct sc_run *x, const struct sc_table *t,
 /* The table of a name, whether or not it exists. It is not counted. */
 struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
                                     const struct sc_table **ret);
+/* Such tables, or views, for names that it sorts. Repetitions are dropped. */
+struct sc_error *sc_namespace_tables(struct sc_run *x, const struct sc_namespace *ns, struct sc_str *names, size_t n,
+                                     bool are_views, const struct sc_table ***ret, uint32_t *ret_n);
+/* What SHOW TABLES lists or, with `wants_views`, a list that has the views among it. */
+struct sc_error *sc_namespace_list(struct sc_run *x, const struct sc_namespace *ns, bool wants_views,
+                                   const struct sc_table ***ret, uint32_t *ret_n);
+/* Sorts them, and drops repetitions. */
+struct sc_name_parts sc_sorted_names(struct sc_str *names, size_t n);
 /* An error of a class with the parameter schemaName. */
 struct sc_error *sc_namespace_error(struct sc_run *x, enum sc_error_class cls, const struct sc_namespace *ns);
 /* Frees the footers and metadata that are cached of a table that is dropped. `directory` may be empty. */

@@ -114,6 +114,7 @@ static struct sc_error *check_kind(const struct alter *c) {
 
 static struct sc_error *alter_view(struct alter *c) {
     const struct sc_ast_alter *s = c->s;
+    if (s->action == SC_ALTER_VIEW_MODE || s->action == SC_ALTER_COLLATION) SC_TRY(sc_run_require_catalog(c->x, c->old, SC_CATALOG_VIEW_MODES, operation(s)));
     switch (s->action) {
     case SC_ALTER_QUERY: return new_view_query(c);
     case SC_ALTER_VIEW_MODE: c->t.view_mode = s->view_mode; break;

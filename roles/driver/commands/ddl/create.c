@@ -26,10 +26,12 @@ static struct sc_error *mismatch(struct sc_run *x, const struct sc_ast_create *c
     return sc_error_at(sc_error_new(c->n_columns > plan->n_out ? SC_E_VIEW_TOO_FEW_COLUMNS : SC_E_VIEW_TOO_MANY_COLUMNS, params, 3), c->name.at);
 }
 
-/* A view that would read itself, perhaps by way of others: its old text is among what the analyzer asked for. */
+/* A view that would read itself, perhaps by way of others: its old text, or its name, is among what the analyzer asked for. */
 struct sc_error *sc_run_check_cycle(struct sc_run *x, const struct sc_table *old, struct sc_error_place at) {
+    struct sc_name_parts whole = {0};
+    if (old) SC_TRY(sc_table_name_parts(x->a, old, &whole));
     for (size_t i = 0; old && i < x->facts.n; i++)
-        if (x->facts.v[i].kind == SC_FACT_VIEW && x->facts.v[i].view_text.p == old->view_text.p) {
+        if (x->facts.v[i].kind == SC_FACT_VIEW && (x->facts.v[i].view_text.p == old->view_text.p || sc_name_parts_eq(x->facts.v[i].full_name, whole))) {
             const char *name = sc_table_name(x->a, old);
             return sc_error_at(SC_ERR(RECURSIVE_VIEW, {"viewIdent", name}), at);
         }
@@ -105,14 +107,32 @@ static struct sc_error *view_mode(struct sc_run *x, const struct sc_ast_create *
     return !t->view_mode ? NULL : SC_ERR(FEATURE_NOT_ENABLED, {"featureName", "VIEW ... WITH SCHEMA ..."}, {"configKey", "spark.sql.legacy.viewSchemaBindingMode"}, {"configValue", "true"});
 }
 
+/* For a catalog whose views are no more than a query and its columns. */
+static struct sc_error *name_plain_view(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns, struct sc_table *t) {
+    const struct sc_table *named;
+    SC_TRY(sc_namespace_table(x, ns, c->name.parts[c->name.n - 1], &named));
+    *t = sc_table_borrow(named);
+    t->format = SC_STR("");
+    t->comment = c->comment;
+    t->properties = (struct sc_option *)(uintptr_t)c->properties; /* not written */
+    t->n_properties = c->n_properties;
+    if (!sc_namespace_has(ns, SC_CATALOG_VIEWS))
+        return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("views in the catalog " SC_STR_FMT "; make the view TEMPORARY, or create it in " SC_CATALOG_NAME, SC_STR_ARG(t->catalog))}), c->name.at);
+    if (!c->is_metric && !c->collation && !c->view_mode) return NULL;
+    return sc_run_require_catalog(x, t, SC_CATALOG_VIEW_MODES, "WITH SCHEMA, WITH METRICS and DEFAULT COLLATION");
+}
+
 static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create *c) {
     const struct sc_ast_query *q = c->query;
     struct sc_view_analysis analysis;
     const struct sc_table *old = NULL;
     struct sc_table t;
-    SC_TRY(sc_run_name_table(x, c, &t));
+    struct sc_namespace ns = {0};
+    if (!c->temporary) SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
+    const bool is_plain = !c->temporary && !sc_namespace_has(&ns, SC_CATALOG_VIEW_MODES);
+    SC_TRY(is_plain ? name_plain_view(x, c, &ns, &t) : sc_run_name_table(x, c, &t));
     if (!q && !c->is_metric) return create_view_of_files(x, c, &t);
-    if (c->temporary) t.collation = c->collation;
+    if (c->temporary || is_plain) t.collation = c->collation;
     else SC_TRY(sc_run_default_collation(x, c, &t));
     x->env.collation = t.collation;
     t.view_text = c->query_text;
@@ -126,14 +146,15 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
     SC_TRY(view_mode(x, c, &t));
     t.view_schema = sc_env_path(&x->env);
     SC_TRY(sc_run_settings(x, &t.view_settings));
-    struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), c->global ? SC_STR(SC_GLOBAL_TEMP) : t.schema, t.name};
+    struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), SC_STR(SC_GLOBAL_TEMP), t.name};
     bool local = c->temporary && !c->global;
-    if (!c->temporary) SC_TRY(sc_run_check_name(t.name, c->name.at));
-    if (!c->temporary) SC_TRY(sc_txn_lock(&x->txn));
-    if (c->or_replace) SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, local ? parts + 2 : parts, local ? 1 : 3, &old));
+    if (!c->temporary && sc_namespace_has(&ns, SC_CATALOG_FLAT)) SC_TRY(sc_run_check_name(t.name, c->name.at));
+    if (!c->temporary && sc_namespace_has(&ns, SC_CATALOG_LOCKS)) SC_TRY(sc_txn_lock(&x->txn));
+    if (c->or_replace && !c->temporary) SC_TRY(ns.catalog->ops->find_table(x, &ns, t.name, &old));
+    if (c->or_replace && c->temporary) SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, local ? parts + 2 : parts, local ? 1 : 3, &old));
     if (old && !old->is_view && !c->temporary) return sc_error_at(SC_ERR(NOT_A_VIEW, {"operation", "CREATE OR REPLACE VIEW"}, {"tableName", sc_table_name(x->a, old)}), c->name.at);
     if (old && old->temporary == c->temporary) SC_TRY(sc_run_check_cycle(x, old, c->name.at));
-    if (!c->is_metric) SC_TRY(sc_run_remember_view(x, &t, &analysis));
+    if (!c->is_metric && !is_plain) SC_TRY(sc_run_remember_view(x, &t, &analysis));
     return put_view(x, c, &t);
 }
 

@@ -347,22 +347,13 @@ static struct sc_error *write_by_name(struct sc_run *x, const struct sc_save *ho
     const bool is_dynamic = how->method == SC_SAVE_WRITE_TO && rows.overwrite && !how->condition;
     if (c->n_bucket_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
         return sc_run_refuse(x, t, SC_FAULT_BUCKETS);
-    SC_TRY(check_files(x, &(struct sc_ast_create){.format = c->format}, t));
+    if (sc_table_catalog_has(t, SC_CATALOG_DESCRIBES) ||
+        !sc_format_find(c->format)) /* else it names that of new files */
+        SC_TRY(check_files(x, &(struct sc_ast_create){.format = c->format}, t));
     SC_TRY(sc_run_check_location(x, t, c->location));
     return sc_run_change(x,
                          (struct sc_table_change){SC_CHANGE_INSERT, t, c, &rows, .overwrites_partitions = is_dynamic});
 }
-
-static struct sc_error *write_to(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c) {
-    const struct sc_table *t;
-    SC_TRY(sc_run_find(x, &c->name, &t));
-    if (t->is_view || t->temporary)
-        return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
-    return sc_table_format_of(x->s, t->format) ? write_by_name(x, how, c, t)
-                                               : SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)});
-}
-
-/* ---- tables ---- */
 
 static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, struct sc_ast_insert how) {
     struct sc_ast_statement *s = SC_NEW(x->a, struct sc_ast_statement);
@@ -373,6 +364,21 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, 
     s->insert.n_options = c->n_options;
     return sc_run_insert(x, s);
 }
+
+static struct sc_error *write_to(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c) {
+    const struct sc_table *t;
+    SC_TRY(sc_run_find(x, &c->name, &t));
+    if (t->is_view || t->temporary)
+        return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
+    const bool is_v2 = sc_table_is_provided(t) && !sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT);
+    if (is_v2 && how->mode == SC_SAVE_APPEND && !sc_table_format_of(x->s, t->format))
+        return insert(x, c,
+                      (struct sc_ast_insert){.name = c->name, .by_name = true, .evolves_schema = how->evolves_schema});
+    return sc_table_format_of(x->s, t->format) ? write_by_name(x, how, c, t)
+                                               : SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)});
+}
+
+/* ---- tables ---- */
 
 /* A temporary view of the same name is not meant. */
 static struct sc_error *save_as_table(struct sc_run *x, const struct sc_dataframe *df, const struct sc_save *how,
@@ -408,7 +414,8 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
     SC_TRY(check_files(x, c, t));
     SC_TRY(check_width(x, df, t));
     SC_TRY(check_layout(x, c, t));
-    return insert(x, c, (struct sc_ast_insert){.name = {.n = 3, .parts = parts}, .by_name = true});
+    const struct sc_ast_name whole = {.n = 3, .parts = parts};
+    return insert(x, c, (struct sc_ast_insert){.name = ns.name.n ? whole : c->name, .by_name = true});
 }
 
 /* A local path keeps its scheme where CREATE TABLE would take it for one of fs.defaultFS. */

@@ -139,8 +139,9 @@ static struct sc_error *named_details(struct sc_run *x, const struct sc_table *t
     SC_TRY(detail(x, "Name", name));
     SC_TRY(detail(x, "Type", sc_run_table_type(t)));
     if (t->comment.n) SC_TRY(detail(x, "Comment", t->comment));
-    SC_TRY(detail(x, "Location", path));
-    SC_TRY(detail(x, "Provider", t->format));
+    if (t->is_view) SC_TRY(detail(x, "View Text", t->view_text));
+    if (!t->is_view && path.n) SC_TRY(detail(x, "Location", path));
+    if (!t->is_view) SC_TRY(detail(x, "Provider", t->format));
     return options_detail(x, "Table Properties", t->properties, t->n_properties, false);
 }
 
@@ -587,7 +588,7 @@ static void create_spread(struct sc_buf *b, const struct sc_table *t) {
 static struct sc_error *create_text(struct sc_run *x, struct sc_buf *b, const struct sc_table *t) {
     struct sc_str path, name;
     SC_TRY(joined_name(x, t, &name));
-    if (!sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT)) sc_put_fmt(b, "CREATE TABLE " SC_STR_FMT, SC_STR_ARG(name));
+    if (!sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT)) sc_put_fmt(b, "CREATE %s " SC_STR_FMT, t->is_view ? "VIEW" : "TABLE", SC_STR_ARG(name));
     else sc_put_fmt(b, "CREATE %s%s" SC_STR_FMT "." SC_STR_FMT, t->is_view ? "VIEW " : "TABLE ", t->is_view ? "" : SC_CATALOG_NAME ".", SC_STR_ARG(t->schema), SC_STR_ARG(t->name));
     SC_TRY(create_columns(x, b, t));
     if (!t->is_view) {
@@ -606,7 +607,7 @@ static struct sc_error *create_text(struct sc_run *x, struct sc_buf *b, const st
         put(b, "\n");
     }
     SC_TRY(create_options(x, b, "TBLPROPERTIES (", t->properties, t->n_properties));
-    if (t->is_view && sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) sc_put_fmt(b, "WITH SCHEMA %s\n", sc_run_view_mode(t));
+    if (t->is_view && sc_table_catalog_has(t, SC_CATALOG_VIEW_MODES) && sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) sc_put_fmt(b, "WITH SCHEMA %s\n", sc_run_view_mode(t));
     if (t->is_view) sc_put_fmt(b, "AS " SC_STR_FMT "\n", SC_STR_ARG(t->view_text));
     return NULL;
 }

@@ -82,7 +82,7 @@ static struct sc_error *tables(struct sc_run *x, const struct sc_metadata_reques
         return e ? e : table_row(x, t);
     }
     SC_TRY(sc_run_find_namespace(x, &what->name, &ns));
-    SC_TRY(ns.catalog->ops->list_tables(x, &ns, &v, &n));
+    SC_TRY(sc_namespace_list(x, &ns, what->kind == SC_METADATA_VIEWS, &v, &n));
     for (uint32_t i = 0; i < n + x->s->temporary.n; i++) {
         t = i < n ? v[i] : x->s->temporary.v[i - n];
         if (matches(what, t->name) && (what->kind == SC_METADATA_TABLES || t->is_view || t->temporary))

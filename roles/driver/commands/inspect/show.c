@@ -53,7 +53,7 @@ static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statem
     SC_TRY(sc_run_columns(x, (const char *const[]){first, views ? "viewName" : "tableName", "?isTemporary", s->show.extended ? "information" : NULL, NULL}));
     x->r->style = s->show.extended ? SC_RESULT_ROWS : SC_RESULT_NAMES;
     SC_TRY(sc_run_find_namespace(x, &s->show.schema, &ns));
-    SC_TRY(ns.catalog->ops->list_tables(x, &ns, &v, &n));
+    SC_TRY(sc_namespace_list(x, &ns, views, &v, &n));
     for (uint32_t i = 0; i < n + x->s->temporary.n; i++) {
         const struct sc_table *t = i < n ? v[i] : x->s->temporary.v[i - n];
         if (!wanted(s, t->name) || (views && !t->is_view && !t->temporary)) continue;

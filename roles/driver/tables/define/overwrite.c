@@ -1,4 +1,4 @@
-/* What an overwrite of files may remove. */
+/* What an overwrite may remove. */
 #include "define.h"
 #include "roles/common/serde/forms.h"
 
@@ -18,9 +18,12 @@ struct sc_error *sc_run_overwrites_dynamically(struct sc_run *x, const struct sc
 /* Spark refuses to replace what it reads. */
 struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t) {
     const char *name = sc_table_name(x->a, t);
+    struct sc_name_parts whole;
     SC_TRY_ALLOC(name);
+    SC_TRY(sc_table_name_parts(x->a, t, &whole));
     for (size_t i = 0; i < x->facts.n; i++)
-        if (x->facts.v[i].kind == SC_FACT_RELATION && sc_str_eqc(x->facts.v[i].relation->name, name))
+        if (x->facts.v[i].kind == SC_FACT_RELATION &&
+            (sc_str_eqc(x->facts.v[i].relation->name, name) || sc_name_parts_eq(x->facts.v[i].full_name, whole)))
             return SC_ERR(OVERWRITE_READ, {"table", name});
     return NULL;
 }

@@ -55,7 +55,7 @@ static struct sc_error *check_creatable(struct sc_run *x, const struct sc_output
     SC_TRY(sc_txn_schema(&x->txn, t->schema, &schema));
     if (!t->external)
         SC_TRY(sc_run_managed_path(x, t->schema, t->name, &path));
-    return (other && !o->supersedes) || sc_str_eq(path, t->path)
+    return (other && !o->supersedes) || sc_str_eq(sc_path_parent(path), sc_path_parent(t->path))
                ? NULL
                : conflict(x, t, "the location of its schema was changed");
 }

@@ -21,6 +21,16 @@ struct sc_jdbc_typing {
     bool prefers_ntz;   /* the option preferTimestampNTZ */
 };
 
+/* For JDBCTableCatalog. Queries return names, and a question mark stands for a schema's. */
+struct sc_jdbc_catalog_sql {
+    const char *schemas;         /* NULL: the database has none */
+    const char *tables;          /* of a schema */
+    const char *default_tables;  /* those that need no schema in their names */
+    const char *contents;        /* of a schema, where DROP SCHEMA would remove them all; else NULL */
+    bool renames_across_schemas; /* and so the new name needs its schema */
+    bool modifies_columns;       /* MODIFY COLUMN takes the place of ALTER COLUMN */
+};
+
 /* One for each row of net/database/backends.def. Every method but `compares` may be NULL. */
 struct sc_jdbc_dialect {
     char quote; /* around an identifier, and doubled within it */
@@ -33,6 +43,7 @@ struct sc_jdbc_dialect {
     bool has_if_not_exists;     /* for CREATE TABLE */
     bool has_like_classes;      /* [a-z] may be a wildcard in LIKE */
     bool lacks_escapes;         /* neither the server nor its client library knows those of JDBC, such as {d '...'} */
+    const struct sc_jdbc_catalog_sql *catalog; /* NULL: by the standard information_schema */
 
     /* The dialect for this address, if the backend serves several databases. `product` is as in struct sc_db. */
     const struct sc_jdbc_dialect *(*refine)(const struct sc_db_address *address, const char *product);

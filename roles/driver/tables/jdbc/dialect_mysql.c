@@ -71,10 +71,19 @@ static void put_string(struct sc_buf *sql, struct sc_str text) {
     sc_put_u8(sql, '\'');
 }
 
+#define TABLES "SELECT table_name FROM information_schema.tables WHERE table_schema = "
+
+static const struct sc_jdbc_catalog_sql catalog = {"SELECT schema_name FROM information_schema.schemata",
+                                                   TABLES "? AND table_type <> 'VIEW'",
+                                                   TABLES "database() AND table_type <> 'VIEW'",
+                                                   TABLES "?",
+                                                   .renames_across_schemas = true,
+                                                   .modifies_columns = true};
+
 #define COMMON_MEMBERS                                                                                              \
     .quote = '`', .limit = SC_JDBC_LIMIT, .truncate = "TRUNCATE TABLE", .comment_table = "ALTER TABLE",             \
     .comment_is = "COMMENT =", .has_if_not_exists = true, .spark_type = spark_type, .database_type = database_type, \
-    .put_string = put_string
+    .put_string = put_string, .catalog = &catalog
 
 /* The server does not know that its zero dates are read as other values. */
 static const struct sc_jdbc_dialect *refine(const struct sc_db_address *address, const char *product) {

@@ -63,6 +63,16 @@ static struct sc_error *db2_type(struct sc_arena *a, const struct sc_type *type,
     return NULL;
 }
 
+static const struct sc_jdbc_catalog_sql sqlite_catalog = {
+    .default_tables = "SELECT name FROM sqlite_master WHERE type = 'table' AND substr(name, 1, 7) <> 'sqlite_'"};
+static const struct sc_jdbc_catalog_sql oracle_catalog = {"SELECT username FROM all_users",
+                                                          "SELECT table_name FROM all_tables WHERE owner = ?",
+                                                          "SELECT table_name FROM user_tables"};
+static const struct sc_jdbc_catalog_sql db2_catalog = {
+    "SELECT rtrim(schemaname) FROM syscat.schemata",
+    "SELECT tabname FROM syscat.tables WHERE type = 'T' AND tabschema = ?",
+    "SELECT tabname FROM syscat.tables WHERE type = 'T' AND tabschema = CURRENT SCHEMA"};
+
 /* With jdbc:odbc:, it may be any database. */
 #define GENERIC_MEMBERS '"', SC_JDBC_NO_LIMIT, "DELETE FROM", .has_like_classes = true
 
@@ -73,7 +83,8 @@ static const struct sc_jdbc_dialect *refine(const struct sc_db_address *address,
     } products[] = {
         {"sqlite",
          "SQLite",
-         {'"', SC_JDBC_LIMIT, "DELETE FROM", .has_transactional_ddl = true, .compares = sqlite_compares}},
+         {'"', SC_JDBC_LIMIT, "DELETE FROM", .has_transactional_ddl = true, .catalog = &sqlite_catalog,
+          .compares = sqlite_compares}},
         {"sqlserver",
          NULL,
          {'"', SC_JDBC_NO_LIMIT, "TRUNCATE TABLE", .has_transactional_ddl = true, .has_like_classes = true,
@@ -81,12 +92,15 @@ static const struct sc_jdbc_dialect *refine(const struct sc_db_address *address,
         {"oracle",
          NULL,
          {'"', SC_JDBC_FETCH_FIRST, "TRUNCATE TABLE", .can_cascade = true, .comment_table = "COMMENT ON TABLE",
-          .comment_is = "IS", .spark_type = oracle_spark_type, .database_type = oracle_type, .compares = compares}},
+          .comment_is = "IS", .catalog = &oracle_catalog, .spark_type = oracle_spark_type, .database_type = oracle_type,
+          .compares = compares}},
         {"db2",
          NULL,
          {'"', SC_JDBC_FETCH_FIRST, "DELETE FROM", .comment_table = "COMMENT ON TABLE", .comment_is = "IS",
-          .has_transactional_ddl = true, .database_type = db2_type, .compares = compares}},
-        {"", "Oracle", {GENERIC_MEMBERS, .spark_type = oracle_spark_type, .compares = compares}},
+          .has_transactional_ddl = true, .catalog = &db2_catalog, .database_type = db2_type, .compares = compares}},
+        {"",
+         "Oracle",
+         {GENERIC_MEMBERS, .catalog = &oracle_catalog, .spark_type = oracle_spark_type, .compares = compares}},
     };
     for (size_t i = 0; i < SC_COUNTOF(products); i++)
         if (!strcmp(products[i].subprotocol, address->subprotocol) ||

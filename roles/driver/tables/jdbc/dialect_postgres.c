@@ -52,6 +52,14 @@ static void put_string(struct sc_buf *sql, struct sc_str text) {
     sc_db_postgres.put_literal(sql, &(struct sc_db_parameter){.type.kind = SC_DB_STRING, .value.s = text});
 }
 
+#define TABLES                                                                                                      \
+    "SELECT relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p') " \
+    "AND "
+
+static const struct sc_jdbc_catalog_sql catalog = {
+    "SELECT nspname::text FROM pg_namespace WHERE nspname !~ '^pg_(toast|temp_)'", TABLES "nspname = ?",
+    TABLES "nspname = current_schema()"};
+
 const struct sc_jdbc_dialect sc_jdbc_dialect_postgres = {
     .quote = '"',
     .limit = SC_JDBC_LIMIT,
@@ -61,6 +69,7 @@ const struct sc_jdbc_dialect sc_jdbc_dialect_postgres = {
     .comment_is = "IS",
     .has_transactional_ddl = true,
     .lacks_escapes = true,
+    .catalog = &catalog,
     .spark_type = spark_type,
     .database_type = database_type,
     .compares = compares,

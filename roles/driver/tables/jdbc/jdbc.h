@@ -96,5 +96,11 @@ struct sc_error *sc_jdbc_plan_scan(struct sc_run *x, const struct sc_scan_reques
                                    struct sc_scan_reply *reply);
 struct sc_error *sc_jdbc_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
                                      struct sc_table_write **ret);
+/* Creates o->table without rows, as a write would. The dialect is adapted already, and `columns` is changed. */
+struct sc_error *sc_jdbc_create_table(struct sc_run *x, const struct sc_jdbc_options *o, struct sc_schema columns,
+                                      bool replaces);
+/* Sets that of o->table, or warns that the database has none. */
+struct sc_error *sc_jdbc_put_comment(struct sc_run *x, const struct sc_jdbc_options *o, struct sc_db *db,
+                                     struct sc_str comment);
 
 #endif

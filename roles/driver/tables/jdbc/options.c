@@ -122,23 +122,6 @@ static void take_inert(struct reading *r) {
         r->error = SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a JDBC connectionProvider other than basic"});
 }
 
-/* They count as properties of the lowest rank, and so reach executors that have another environment. */
-static struct sc_error *add_variables(struct sc_arena *a, struct sc_db_address *address) {
-    for (const char *const *name = address->backend->variables; name && *name; name++) {
-        const char *value = getenv(*name);
-        if (!value || !*value || sc_db_property(address, *name))
-            continue;
-        struct sc_db_property *all = SC_NEW_N(a, struct sc_db_property, (size_t)address->n_properties + 1);
-        SC_TRY_ALLOC(all);
-        for (uint32_t i = 0; i < address->n_properties; i++)
-            all[i] = address->properties[i];
-        all[address->n_properties] = (struct sc_db_property){*name, value};
-        address->properties = all;
-        address->n_properties++;
-    }
-    return NULL;
-}
-
 static struct sc_error *translate(struct sc_arena *a, const char **sql) {
     struct sc_buf out = {0};
     struct sc_str text;
@@ -181,7 +164,7 @@ static struct sc_error *take_rest(struct sc_run *x, struct reading *r, const cha
     }
     SC_TRY(r->error);
     SC_TRY(sc_db_parse_url(x->a, sc_str_c(url), properties.v, (uint32_t)properties.n, &o->address));
-    SC_TRY(add_variables(x->a, &o->address));
+    SC_TRY(sc_db_add_variables(x->a, &o->address));
     o->dialect = sc_jdbc_dialect_of(&o->address, "");
     if (o->dialect->lacks_escapes)
         SC_TRY(translate_escapes(x->a, o));

@@ -12,7 +12,8 @@ struct jdbc_write {
     const struct sc_logical *input;
     struct sc_run *x;
     struct sc_jdbc_options o;
-    struct sc_schema schema; /* of the rows; for an existing table, with its spelling of the names */
+    struct sc_schema schema;         /* of the rows; for an existing table, with its spelling of the names */
+    const struct sc_type **declared; /* of its columns, with the lengths of CHAR and VARCHAR */
     const struct sc_db_type *types;
     struct sc_db *db;
 };
@@ -59,7 +60,7 @@ static struct sc_error *define_table(struct jdbc_write *w, struct sc_str *ret) {
     SC_TRY_ALLOC(types);
     for (uint32_t c = 0; c < columns.n; c++) {
         columns.fields[c] = w->schema.fields[c];
-        columns.fields[c].type = sc_run_declared_type(w->input, c);
+        columns.fields[c].type = w->declared[c];
     }
     SC_TRY(sc_jdbc_override_types(w->x, "createTableColumnTypes", w->o.create_column_types, true, &columns));
     for (uint32_t c = 0; c < columns.n; c++)
@@ -74,20 +75,23 @@ static struct sc_error *define_table(struct jdbc_write *w, struct sc_str *ret) {
     return sc_jdbc_keep(a, &sql, ret);
 }
 
-static struct sc_error *add_comment(struct jdbc_write *w) {
-    const struct sc_jdbc_dialect *d = w->o.dialect;
+struct sc_error *sc_jdbc_put_comment(struct sc_run *x, const struct sc_jdbc_options *o, struct sc_db *db,
+                                     struct sc_str comment) {
+    const struct sc_jdbc_dialect *d = o->dialect;
     const struct sc_jdbc_dialect standard = {.quote = '\''};
     struct sc_buf sql = {0};
+    struct sc_str text;
     if (!d->comment_table) {
-        sc_warn(w->x->s->env.warner, "The option tableComment is ignored for %s.", w->o.address.shown);
+        sc_warn(x->s->env.warner, "The option tableComment is ignored for %s.", o->address.shown);
         return NULL;
     }
-    sc_put_fmt(&sql, "%s %s %s ", d->comment_table, w->o.table, d->comment_is);
+    sc_put_fmt(&sql, "%s %s %s ", d->comment_table, o->table, d->comment_is);
     if (d->put_string)
-        d->put_string(&sql, sc_str_c(w->o.comment));
+        d->put_string(&sql, comment);
     else
-        sc_jdbc_put_identifier(&sql, &standard, sc_str_c(w->o.comment));
-    return execute(w, &sql);
+        sc_jdbc_put_identifier(&sql, &standard, comment);
+    SC_TRY(sc_jdbc_keep(x->a, &sql, &text));
+    return db->backend->execute(db, text.p);
 }
 
 /* A new name in the schema of `table`, short enough for Oracle. */
@@ -152,7 +156,7 @@ static struct sc_error *create_table(struct jdbc_write *w, bool replaces) {
     }
     SC_TRY(execute_on(w, "CREATE TABLE", w->o.table, definition.p));
     if (w->o.comment)
-        SC_TRY(add_comment(w));
+        SC_TRY(sc_jdbc_put_comment(w->x, &w->o, w->db, sc_str_c(w->o.comment)));
     if (!is_transaction)
         return NULL;
     SC_TRY(check_insert(w, w->o.table));
@@ -219,25 +223,46 @@ static struct sc_error *add_insert(struct jdbc_write *w) {
     return sc_options_append(a, &w->rows.options, &w->rows.n_options, SC_STR(SC_JDBC_INSERT), text);
 }
 
-static struct sc_error *list_columns(struct jdbc_write *w) {
+static struct sc_error *list_columns(struct jdbc_write *w, struct sc_schema given) {
     struct sc_arena *a = w->x->a;
-    struct sc_db_type *types = SC_NEW_N(a, struct sc_db_type, w->input->n_out);
+    struct sc_db_type *types = SC_NEW_N(a, struct sc_db_type, given.n);
     SC_TRY_ALLOC(w->types = types);
-    SC_TRY_ALLOC(w->schema.fields = SC_NEW_N(a, struct sc_field, w->input->n_out));
-    if (!w->input->n_out)
+    SC_TRY_ALLOC(w->declared = SC_NEW_N(a, const struct sc_type *, given.n));
+    w->schema.fields = given.fields;
+    if (!given.n)
         return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot write to a database"}, {"reason", "the rows have no columns"});
-    for (const struct sc_attr *c = w->input->out; w->schema.n < w->input->n_out; c++) {
+    for (struct sc_field *c = given.fields; w->schema.n < given.n; c++, w->schema.n++) {
         const char *unused;
         if (sc_jdbc_find_column(w->x, w->schema.fields, w->schema.n, c->name) < w->schema.n)
             return SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`%.*s`", SC_STR_ARG(c->name))});
         if (c->name.n && memchr(c->name.p, 0, c->name.n))
             return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot write to a database"},
                           {"reason", "the name of a column has a NUL character"});
+        w->declared[w->schema.n] = w->input ? sc_run_declared_type(w->input, w->schema.n) : c->type;
+        if (c->type->id == SC_T_CHAR || c->type->id == SC_T_VARCHAR)
+            c->type = sc_type_of(SC_T_STRING);
         SC_TRY(sc_jdbc_database_type(w->o.dialect, a, c->type, &unused));
         SC_TRY(sc_jdbc_value_type(a, c->type, &types[w->schema.n]));
-        w->schema.fields[w->schema.n++] = (struct sc_field){.name = c->name, .type = c->type, .nullable = c->nullable};
     }
     return NULL;
+}
+
+struct sc_error *sc_jdbc_create_table(struct sc_run *x, const struct sc_jdbc_options *o, struct sc_schema columns,
+                                      bool replaces) {
+    struct jdbc_write w = {.x = x, .o = *o};
+    SC_TRY(list_columns(&w, columns));
+    SC_TRY(sc_db_connect(&w.o.address, &w.o.db, &w.db));
+    struct sc_error *e = create_table(&w, replaces);
+    sc_db_close(w.db);
+    return e;
+}
+
+static struct sc_error *list_input(struct jdbc_write *w) {
+    struct sc_schema columns = {0, SC_NEW_N(w->x->a, struct sc_field, w->input->n_out)};
+    SC_TRY_ALLOC(columns.fields);
+    for (const struct sc_attr *c = w->input->out; columns.n < w->input->n_out; c++)
+        columns.fields[columns.n++] = (struct sc_field){.name = c->name, .type = c->type, .nullable = c->nullable};
+    return list_columns(w, columns);
 }
 
 struct sc_error *sc_jdbc_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
@@ -252,7 +277,7 @@ struct sc_error *sc_jdbc_begin_write(struct sc_run *x, const struct sc_logical *
     if (w->o.is_query)
         return sc_jdbc_option_error("query", "it cannot be written to; specify dbtable");
     w->o.init_sql = NULL; /* as in Spark, it is for reading */
-    SC_TRY(list_columns(w));
+    SC_TRY(list_input(w));
     if (w->o.partitions) {
         w->coalesce = (struct sc_logical){
             .op = SC_L_REPARTITION, .n_out = rows->n_out, .out = rows->out, .n_children = 1, .children = &w->input};

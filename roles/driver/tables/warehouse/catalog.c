@@ -182,7 +182,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
         return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, other)});
     if (old->is_view || old->external || sc_table_format_has(old->format, SC_TABLE_FIXED_LOCATION))
         return sc_txn_commit(&x->txn, &change);
-    SC_TRY(sc_run_managed_path(x, old->schema, t.name, &t.path));
+    SC_TRY(sc_warehouse_directory(x, old->schema, t.name, &t.path));
     SC_TRY(sc_warehouse_vacate(x, t.path, &occupied));
     if (occupied) {
         SC_TRY(sc_run_check_empty(x, &t));

@@ -17,7 +17,7 @@ static struct sc_error *claim(struct sc_run *x, const struct sc_ast_create *c, s
         return sc_run_store(x, t, false, c->if_not_exists);
     if (t->external)
         return NULL;
-    SC_TRY(sc_run_managed_path(x, t->schema, t->name, &t->path));
+    SC_TRY(sc_warehouse_directory(x, t->schema, t->name, &t->path));
     SC_TRY(sc_warehouse_remove_leftovers(x, t->path));
     return sc_run_check_empty(x, t);
 }
@@ -54,7 +54,7 @@ static struct sc_error *replace_as(struct sc_run *x, struct sc_table *t, const s
     if (old)
         SC_TRY(sc_run_check_unread(x, old));
     if (!t->external)
-        SC_TRY(sc_run_managed_path(x, t->schema, t->name, &t->path));
+        SC_TRY(sc_warehouse_directory(x, t->schema, t->name, &t->path));
     if (!t->external && (!old || old->external || !sc_str_eq(old->path, t->path))) {
         SC_TRY(sc_warehouse_remove_leftovers(x, t->path));
         SC_TRY(sc_run_check_empty(x, t));

@@ -56,3 +56,26 @@ struct sc_error *sc_warehouse_move(struct sc_run *x, struct sc_str from, struct 
         s->sync(s->self, sc_path_parent(to))); /* it has happened, so the catalog must follow whatever this says */
     return NULL;
 }
+
+static bool is_held(const struct sc_table **tables, uint32_t n, struct sc_str name, struct sc_str path) {
+    for (uint32_t i = 0; i < n; i++)
+        if (!tables[i]->external && sc_str_eq(tables[i]->path, path) && !sc_str_ieq(tables[i]->name, name))
+            return true;
+    return false;
+}
+
+struct sc_error *sc_warehouse_directory(struct sc_run *x, struct sc_str schema, struct sc_str name,
+                                        struct sc_str *ret) {
+    const struct sc_table **tables;
+    uint32_t n = 0;
+    bool exists = false;
+    SC_TRY(sc_run_managed_path(x, schema, name, ret));
+    const struct sc_str usual = *ret;
+    if (!x->txn.external) /* there such tables are external */
+        SC_TRY(sc_path_exists(x->reader.storage, usual, &exists));
+    if (exists)
+        SC_TRY(sc_txn_tables(&x->txn, &x->r->hold, schema, &tables, &n));
+    for (uint32_t i = 1; n && is_held(tables, n, name, *ret); i++)
+        SC_TRY_ALLOC((*ret = sc_str_c(sc_arena_printf(x->a, SC_STR_FMT "-%u", SC_STR_ARG(usual), i))).p);
+    return NULL;
+}

@@ -4,7 +4,7 @@
 
 static struct sc_error *create_managed(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *entry) {
     bool is_occupied;
-    SC_TRY(sc_run_managed_path(x, entry->schema, entry->name, &entry->path));
+    SC_TRY(sc_warehouse_directory(x, entry->schema, entry->name, &entry->path));
     SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(sc_warehouse_vacate(x, entry->path, &is_occupied));
     if (is_occupied)

@@ -21,13 +21,15 @@ bool sc_can_store(const struct sc_type *from, const struct sc_type *to) { return
 
 static struct sc_error *changed(struct sc_an *an, const struct sc_fact *f, uint32_t column) {
     const struct sc_str *parts = f->what.parts + 3 - f->what.n_parts;
-    return SC_ERR(VIEW_SCHEMA_CHANGED, {"viewName", sc_an_quote(an, parts, f->what.n_parts)}, {"colName", SC_F(SC_STR_FMT, SC_STR_ARG(f->promise[column].source))},
+    const struct sc_view_column *c = &f->promise[column];
+    return SC_ERR(VIEW_SCHEMA_CHANGED, {"viewName", sc_an_quote(an, parts, f->what.n_parts)}, {"colName", SC_F(SC_STR_FMT, SC_STR_ARG(c->source.n ? c->source : c->name))},
                   {"expectedNum", "1"}, {"actualCols", "[]"}, {"suggestion", SC_F("CREATE OR REPLACE VIEW … AS " SC_STR_FMT, SC_STR_ARG(f->view_text))});
 }
 
 /* The query's column for column i of the view: of several with its name, the one at the same place among them. */
 static uint32_t source_of(const struct sc_an *an, const struct sc_fact *f, uint32_t i, const struct sc_source *s) {
     uint32_t before = 0;
+    if (!f->promise[i].source.n) return i < s->n ? i : UINT32_MAX;
     for (uint32_t k = 0; k < i; k++) before += sc_an_name_means(an, SC_NAMES(f->promise, i + 1, source), k, f->promise[i].source);
     for (uint32_t k = 0; k < s->n; k++)
         if (sc_an_name_means(an, SC_NAMES(s->cols, s->n, attr.name), k, f->promise[i].source) && before-- == 0) return k;

@@ -309,6 +309,18 @@ static struct sc_error *swap_file(struct sc_run *x, const struct sc_namespace *n
     return sc_iceberg_directory_swap(x, swap);
 }
 
+/* As in Iceberg, the file is copied to the table's directory, and the other files stay where they are. */
+static struct sc_error *register_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                       struct sc_iceberg_version *v, struct sc_iceberg_metadata *ret) {
+    struct sc_iceberg_version base = *v;
+    struct sc_iceberg_swap swap = {x->a, &base, ret};
+    SC_TRY(sc_iceberg_read_registered(x, v, ret));
+    SC_TRY(stage(x, ns, t, SC_STR(""), SC_STR(""), &base));
+    struct sc_error *e = sc_iceberg_directory_swap(x, &swap);
+    x->txn.outcome = swap.outcome;
+    return e;
+}
+
 static const struct sc_catalog_ops ops = {
     .capabilities = SC_CATALOG_ALTERS,
     .list_namespaces = list_namespaces,
@@ -324,4 +336,4 @@ static const struct sc_catalog_ops ops = {
     .rename_table = rename_table,
 };
 
-const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog = {&ops, load, stage, swap_file};
+const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog = {&ops, load, stage, swap_file, register_table};

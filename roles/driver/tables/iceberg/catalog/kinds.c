@@ -18,7 +18,7 @@ static const struct row {
     {"hive", "org.apache.iceberg.hive.HiveCatalog", &sc_iceberg_hive_catalog},
     {"glue", "org.apache.iceberg.aws.glue.GlueCatalog", &sc_iceberg_glue_catalog},
     {"nessie", "org.apache.iceberg.nessie.NessieCatalog", NULL},
-    {"jdbc", "org.apache.iceberg.jdbc.JdbcCatalog", NULL},
+    {"jdbc", "org.apache.iceberg.jdbc.JdbcCatalog", &sc_iceberg_jdbc_catalog},
 };
 
 struct sc_str sc_iceberg_catalog_option(const struct sc_open_catalog *catalog, const char *key) {
@@ -65,7 +65,12 @@ struct sc_error *sc_iceberg_catalog_open(struct sc_open_catalog *catalog) {
     struct sc_str type;
     SC_TRY(find_kind(catalog, &type, &kind));
     if (!kind)
-        return unsupported(catalog, "the type ", type);
+        return SC_ERR(
+            UNSUPPORTED_FEATURE,
+            {"feature",
+             SC_F("the type " SC_STR_FMT
+                  " for the Iceberg catalog %s; it can be rest, which Nessie serves too, hive, glue, jdbc or hadoop",
+                  SC_STR_ARG(type), catalog->name.p)});
     catalog->kind = kind;
     catalog->ops = kind->ops;
     catalog->format = SC_STR(SC_ICEBERG_FORMAT);

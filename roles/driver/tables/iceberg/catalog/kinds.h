@@ -6,6 +6,9 @@
 #include "pointer.h"
 #include "roles/driver/session/catalogs.h"
 
+struct sc_iceberg_pointers;    /* entries.h */
+struct sc_iceberg_view_change; /* views.h */
+
 /* The functions are pointer.h's, for the table t of `ns`. `v` comes with its selector, options and storage. */
 struct sc_iceberg_catalog_kind {
     const struct sc_catalog_ops *ops;
@@ -15,6 +18,14 @@ struct sc_iceberg_catalog_kind {
                               struct sc_str wanted, struct sc_str metadata, struct sc_iceberg_version *v);
     struct sc_error *(*swap)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                              struct sc_iceberg_swap *swap);
+    /* `v` has the path of the file, and *ret the table's name. Sets x->txn.outcome; if that is SC_NOT_COMMITTED without
+     * an error, the name is taken. */
+    struct sc_error *(*register_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                       struct sc_iceberg_version *v, struct sc_iceberg_metadata *ret);
+    /* With SC_CATALOG_VIEWS; `load` then takes views too. As `swap`. */
+    struct sc_error *(*swap_view)(struct sc_run *x, const struct sc_namespace *ns,
+                                  struct sc_iceberg_view_change *change);
+    const struct sc_iceberg_pointers *pointers; /* for the functions of entries.h */
     /* Optional: the catalog with the options that its server adds or overrides. */
     struct sc_error *(*configured)(struct sc_run *x, const struct sc_open_catalog *catalog,
                                    struct sc_open_catalog *ret);
@@ -26,6 +37,9 @@ struct sc_error *sc_iceberg_create_table(struct sc_run *x, const struct sc_names
 struct sc_error *sc_iceberg_alter_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                         const struct sc_ast_statement *s, const char *operation);
 
+/* For `register_table` (pointer.c): reads v->path into *m, which has its name. */
+struct sc_error *sc_iceberg_read_registered(struct sc_run *x, struct sc_iceberg_version *v,
+                                            struct sc_iceberg_metadata *m);
 /* For `swap` (pointer.c): the base without its snapshots' summaries, in swap->a. That of a new table has no document.
  */
 struct sc_error *sc_iceberg_swap_base(const struct sc_iceberg_swap *swap, struct sc_iceberg_metadata *ret);
@@ -35,7 +49,12 @@ enum sc_commit_outcome sc_iceberg_find_commit(const struct sc_json_tree *base, c
                                               const struct sc_json_tree *now);
 
 extern const struct sc_iceberg_catalog_kind sc_iceberg_hadoop_catalog, sc_iceberg_rest_catalog, sc_iceberg_hive_catalog,
-    sc_iceberg_glue_catalog;
+    sc_iceberg_glue_catalog, sc_iceberg_jdbc_catalog;
+
+/* The Iceberg tables in the metastore of spark_catalog are those of a hive catalog. */
+static inline const struct sc_iceberg_catalog_kind *sc_iceberg_kind_of(const struct sc_namespace *ns) {
+    return ns->catalog->kind ? ns->catalog->kind : &sc_iceberg_hive_catalog;
+}
 
 /* Sets ops, kind and format by the options `type` and `catalog-impl`. UNSUPPORTED_FEATURE names a kind that is missing.
  */

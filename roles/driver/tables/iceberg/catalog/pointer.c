@@ -69,7 +69,7 @@ static struct sc_iceberg_version version_of(struct sc_arena *a, const struct sc_
 static struct sc_error *open_catalog(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ns,
                                      const struct sc_iceberg_catalog_kind **ret) {
     SC_TRY(sc_run_namespace_of(x, t, ns));
-    *ret = t->in_metastore ? &sc_iceberg_hive_catalog : ns->catalog->kind; /* which then uses that of spark_catalog */
+    *ret = sc_iceberg_kind_of(ns);
     return NULL;
 }
 
@@ -106,7 +106,35 @@ struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, str
     return kind->swap(x, &ns, t, swap);
 }
 
+struct sc_error *sc_iceberg_register(struct sc_run *x, const struct sc_table *t, struct sc_str file,
+                                     struct sc_iceberg_metadata *ret) {
+    const char *name = sc_table_name(x->a, t);
+    const struct sc_iceberg_catalog_kind *kind;
+    struct sc_iceberg_version v = version_of(x->a, t);
+    struct sc_namespace ns;
+    SC_TRY_ALLOC(name);
+    if (is_by_path(t))
+        return SC_ERR(ICEBERG_OPERATION, {"operation", "register"}, {"tableName", name},
+                      {"reason", "its catalog keeps directories. Use CREATE TABLE … USING iceberg LOCATION"});
+    SC_TRY(open_catalog(x, t, &ns, &kind));
+    SC_TRY(sc_iceberg_catalog_storage(x, ns.catalog, &v));
+    SC_TRY(sc_run_locate(x, &file));
+    SC_TRY(sc_path_normalize(x->a, &file));
+    SC_TRY_ALLOC((v.path = sc_arena_str(x->a, file)).p);
+    *ret = (struct sc_iceberg_metadata){.name = name};
+    x->txn.outcome = SC_NOT_COMMITTED;
+    SC_TRY(kind->register_table(x, &ns, t, &v, ret));
+    return x->txn.outcome == SC_COMMITTED ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", name});
+}
+
 /* ---- for the kinds of catalogs ---- */
+
+struct sc_error *sc_iceberg_read_registered(struct sc_run *x, struct sc_iceberg_version *v,
+                                            struct sc_iceberg_metadata *m) {
+    SC_TRY(sc_iceberg_read_metadata(x, v, NULL));
+    SC_TRY(sc_iceberg_metadata_parse(x->a, v->path.p, m->name, v->json, m));
+    return sc_iceberg_metadata_finish(x->a, m);
+}
 
 struct sc_error *sc_iceberg_swap_base(const struct sc_iceberg_swap *swap, struct sc_iceberg_metadata *ret) {
     const struct sc_json_tree *tree;

@@ -49,6 +49,10 @@ struct sc_iceberg_swap {
  * first. It maintains "metadata-log" and removes old metadata files, as the table's properties say. */
 struct sc_error *sc_iceberg_swap(struct sc_run *x, const struct sc_table *t, struct sc_iceberg_swap *swap);
 
+/* Makes t, which does not exist, a name of the table that has this metadata file. */
+struct sc_error *sc_iceberg_register(struct sc_run *x, const struct sc_table *t, struct sc_str file,
+                                     struct sc_iceberg_metadata *ret);
+
 /* The catalog's table-default.* or table-override.*, without the prefix: properties that a new or replaced table gets
  * unless its statement has them, or in any case. A table by path has none. */
 struct sc_error *sc_iceberg_catalog_properties(struct sc_run *x, const struct sc_table *t, bool overrides,

@@ -1,5 +1,6 @@
 #include "private.h"
 #include "roles/driver/tables/files/write.h"
+#include "roles/driver/tables/iceberg/catalog/views.h"
 
 /* ---- databases ---- */
 
@@ -40,7 +41,7 @@ struct sc_error *sc_iceberg_database_find(const struct sc_iceberg_database *d, s
     SC_TRY_ALLOC((name = sc_arena_lower(m->env.a, name)).p);
     if (d->name.n && sc_metastore_is_name(name))
         SC_TRY(m->ops->get_table(m, d->name, name, ret));
-    if (*ret && !sc_metastore_is_iceberg(*ret))
+    if (*ret && !sc_metastore_is_iceberg(*ret) && !sc_iceberg_is_view_entry(*ret))
         *ret = NULL;
     return NULL;
 }
@@ -169,20 +170,26 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespa
 
 /* ---- tables ---- */
 
-static struct sc_error *list_tables(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
-                                    uint32_t *ret_n) {
+static struct sc_error *list(struct sc_run *x, const struct sc_namespace *ns, bool wants_views,
+                             const struct sc_table ***ret, uint32_t *ret_n) {
     struct sc_metastore_tables all = {0};
     struct sc_metastore_names names = {0};
     struct sc_iceberg_database d;
     SC_TRY(list_all(x, ns, &d, &all));
     for (size_t i = 0; i < all.n; i++)
-        if (sc_metastore_is_iceberg(&all.v[i]))
+        if ((wants_views ? sc_iceberg_is_view_entry : sc_metastore_is_iceberg)(&all.v[i]))
             SC_TRY_ALLOC(sc_vec_push(x->a, &names, all.v[i].name));
-    sc_metastore_names_sort(&names);
-    SC_TRY_ALLOC(*ret = SC_NEW_N(x->a, const struct sc_table *, names.n));
-    for (*ret_n = 0; *ret_n < names.n; ++*ret_n)
-        SC_TRY(sc_namespace_table(x, ns, names.v[*ret_n], &(*ret)[*ret_n]));
-    return NULL;
+    return sc_namespace_tables(x, ns, names.v, names.n, wants_views, ret, ret_n);
+}
+
+static struct sc_error *list_tables(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
+                                    uint32_t *ret_n) {
+    return list(x, ns, false, ret, ret_n);
+}
+
+static struct sc_error *list_views(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
+                                   uint32_t *ret_n) {
+    return list(x, ns, true, ret, ret_n);
 }
 
 static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
@@ -192,6 +199,8 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *
     *ret = NULL;
     SC_TRY(sc_iceberg_database_open(x, ns, &d));
     SC_TRY(sc_iceberg_database_find(&d, name, &stored));
+    if (stored && sc_iceberg_is_view_entry(stored))
+        return sc_iceberg_find_view(x, ns, name, ret);
     return stored ? sc_namespace_table(x, ns, name, ret) : NULL;
 }
 
@@ -206,11 +215,12 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
                                    bool purge) {
     const struct sc_metastore_table *stored = NULL;
     struct sc_iceberg_database d;
-    if (purge)
+    if (purge && !t->is_view)
         return sc_provider_iceberg.purge(x, t);
     SC_TRY(find_again(x, ns, t, &d, &stored));
     sc_run_forget_table(x, stored->storage.location);
-    return sc_metastore_drop_table(d.metastore, stored, false, &x->txn.outcome);
+    SC_TRY(sc_metastore_drop_table(d.metastore, stored, false, &x->txn.outcome));
+    return sc_iceberg_remove_view_file(x, ns, t);
 }
 
 static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
@@ -228,22 +238,18 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     return sc_error_at(sc_metastore_rename_table(d.metastore, stored, &renamed, &x->txn.outcome), name->at);
 }
 
-static const struct sc_catalog_ops ops = {
-    .capabilities = SC_CATALOG_ALTERS,
-    .list_namespaces = list_namespaces,
-    .describe_namespace = describe_namespace,
-    .create_namespace = create_namespace,
-    .alter_namespace = alter_namespace,
-    .drop_namespace = drop_namespace,
-    .list_tables = list_tables,
-    .find_table = find_table,
-    .create_table = sc_iceberg_create_table,
-    .alter_table = sc_iceberg_alter_table,
-    .drop_table = drop_table,
-    .rename_table = rename_table,
-};
+#define METHODS                                                                                                 \
+    .list_namespaces = list_namespaces, .describe_namespace = describe_namespace,                               \
+    .create_namespace = create_namespace, .alter_namespace = alter_namespace, .drop_namespace = drop_namespace, \
+    .list_tables = list_tables, .find_table = find_table, .create_table = sc_iceberg_create_table,              \
+    .alter_table = sc_iceberg_alter_table, .drop_table = drop_table, .rename_table = rename_table
 
-const struct sc_iceberg_catalog_kind sc_iceberg_hive_catalog = {&ops, sc_iceberg_metastore_load,
-                                                                sc_iceberg_metastore_stage, sc_iceberg_metastore_swap};
-const struct sc_iceberg_catalog_kind sc_iceberg_glue_catalog = {&ops, sc_iceberg_metastore_load,
-                                                                sc_iceberg_metastore_stage, sc_iceberg_metastore_swap};
+/* Iceberg defines no views for Glue. */
+static const struct sc_catalog_ops hive_ops = {SC_CATALOG_ALTERS | SC_CATALOG_VIEWS, METHODS,
+                                               .put_view = sc_iceberg_put_view, .list_views = list_views};
+static const struct sc_catalog_ops glue_ops = {SC_CATALOG_ALTERS, METHODS};
+
+const struct sc_iceberg_catalog_kind sc_iceberg_hive_catalog = {
+    &hive_ops, .stage = sc_iceberg_metastore_stage, SC_ICEBERG_ENTRY_METHODS(sc_iceberg_metastore_pointers)};
+const struct sc_iceberg_catalog_kind sc_iceberg_glue_catalog = {
+    &glue_ops, .stage = sc_iceberg_metastore_stage, SC_ICEBERG_ENTRY_METHODS(sc_iceberg_metastore_pointers)};

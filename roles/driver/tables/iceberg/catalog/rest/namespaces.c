@@ -33,7 +33,7 @@ struct sc_error *sc_iceberg_rest_list_namespaces(struct sc_run *x, const struct 
         if (name.n)
             SC_TRY_ALLOC(sc_vec_push(x->a, &names, name));
     }
-    *ret = sc_iceberg_rest_sorted(names.v, names.n);
+    *ret = sc_sorted_names(names.v, names.n);
     return NULL;
 }
 

@@ -108,20 +108,6 @@ void sc_iceberg_rest_write_namespace(struct sc_buf *out, struct sc_name_parts na
     sc_json_close(out, ']');
 }
 
-static int by_text(const void *a, const void *b) {
-    return sc_str_cmp(*(const struct sc_str *)a, *(const struct sc_str *)b);
-}
-
-struct sc_name_parts sc_iceberg_rest_sorted(struct sc_str *names, size_t n) {
-    uint32_t kept = 0;
-    if (n)
-        qsort(names, n, sizeof *names, by_text);
-    for (size_t i = 0; i < n; i++)
-        if (!kept || !sc_str_eq(names[i], names[kept - 1]))
-            names[kept++] = names[i];
-    return (struct sc_name_parts){names, kept};
-}
-
 /* ---- sending ---- */
 
 static struct sc_error *outcome_unknown(const struct sc_iceberg_rest *r, struct sc_error *cause) {

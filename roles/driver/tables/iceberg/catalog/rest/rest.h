@@ -4,8 +4,7 @@
 
 #include "base/remote.h"
 #include "net/store/web_service.h"
-#include "roles/driver/tables/iceberg/catalog/kinds.h"
-#include "roles/driver/tables/iceberg/metadata/document.h"
+#include "roles/driver/tables/iceberg/catalog/views.h"
 
 #define SC_ICEBERG_REST_DELEGATION_HEADER "x-iceberg-access-delegation"
 
@@ -79,8 +78,6 @@ struct sc_iceberg_rest_items { /* as SC_VEC */
 struct sc_error *sc_iceberg_rest_list(const struct sc_iceberg_rest *r, const struct sc_namespace *ns,
                                       struct sc_web_service_request request, const char *member,
                                       struct sc_iceberg_rest_items *ret);
-/* Sorts them, and drops repetitions. */
-struct sc_name_parts sc_iceberg_rest_sorted(struct sc_str *names, size_t n);
 
 /* ---- namespaces.c and tables.c: those of sc_catalog_ops ---- */
 
@@ -108,6 +105,15 @@ struct sc_error *sc_iceberg_rest_stage(struct sc_run *x, const struct sc_namespa
                                        struct sc_str wanted, struct sc_str metadata, struct sc_iceberg_version *v);
 struct sc_error *sc_iceberg_rest_swap(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                       struct sc_iceberg_swap *swap);
+
+/* ---- views.c ---- */
+
+bool sc_iceberg_rest_has_views(const struct sc_iceberg_rest *r);
+/* For `load` and `swap_view` of sc_iceberg_catalog_kind. */
+struct sc_error *sc_iceberg_rest_load_view(struct sc_iceberg_rest *r, const struct sc_namespace *ns,
+                                           const struct sc_table *view, struct sc_iceberg_version *v);
+struct sc_error *sc_iceberg_rest_swap_view(struct sc_run *x, const struct sc_namespace *ns,
+                                           struct sc_iceberg_view_change *change);
 
 /* ---- updates.c ---- */
 

@@ -2,11 +2,12 @@
 #include "base/remote.h"
 #include "rest.h"
 #include "roles/common/serde/forms.h"
+#include "roles/driver/metastore/objects.h"
 
 #define TABLES "tables"
+#define VIEWS "views"
 #define LOAD_ACTION "load a table of"
 #define HEAD_TABLE "HEAD /v1/{prefix}/namespaces/{namespace}/tables/{table}"
-#define GET_VIEW "GET /v1/{prefix}/namespaces/{namespace}/views/{view}"
 
 struct sc_setting sc_iceberg_rest_delegation(const struct sc_iceberg_rest *r) {
     if (sc_option_find(r->catalog.options, r->catalog.n_options, "header." SC_ICEBERG_REST_DELEGATION_HEADER))
@@ -43,14 +44,14 @@ struct sc_error *sc_iceberg_rest_fetch_table(const struct sc_iceberg_rest *r, co
     return take_table(r, &reply, ret);
 }
 
-static struct sc_error *list_tables(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
-                                    uint32_t *ret_n) {
-    struct sc_web_service_request request = {"list the tables of", "GET"};
+static struct sc_error *list(struct sc_run *x, const struct sc_namespace *ns, bool wants_views,
+                             const struct sc_table ***ret, uint32_t *ret_n) {
+    struct sc_web_service_request request = {wants_views ? "list the views of" : "list the tables of", "GET"};
     struct sc_iceberg_rest_items items = {0};
     struct sc_iceberg_rest r;
     SC_TRY(sc_iceberg_rest_open(x, ns->catalog, &r));
-    if (ns->name.n) {
-        SC_TRY(sc_iceberg_rest_resource(&r, ns->name, TABLES, NULL, &request.resource));
+    if (ns->name.n && (!wants_views || sc_iceberg_rest_has_views(&r))) {
+        SC_TRY(sc_iceberg_rest_resource(&r, ns->name, wants_views ? VIEWS : TABLES, NULL, &request.resource));
         SC_TRY(sc_iceberg_rest_list(&r, ns, request, "identifiers", &items));
     }
     struct sc_str *listed = SC_NEW_N(x->a, struct sc_str, items.n);
@@ -58,27 +59,17 @@ static struct sc_error *list_tables(struct sc_run *x, const struct sc_namespace 
     for (size_t i = 0; i < items.n; i++)
         if (!(listed[i] = sc_json_get_text(items.v[i], "name")).n)
             return sc_iceberg_rest_failure(&r, request.action, "a table in the response has no name");
-    const struct sc_name_parts names = sc_iceberg_rest_sorted(listed, items.n);
-    SC_TRY_ALLOC(*ret = SC_NEW_N(x->a, const struct sc_table *, names.n));
-    for (*ret_n = 0; *ret_n < names.n; ++*ret_n)
-        SC_TRY(sc_namespace_table(x, ns, names.v[*ret_n], &(*ret)[*ret_n]));
-    return NULL;
+    return sc_namespace_tables(x, ns, listed, items.n, wants_views, ret, ret_n);
 }
 
-/* Whoever may not see views is told what is true for them: that there is no such table. */
-static struct sc_error *refuse_view(const struct sc_iceberg_rest *r, const struct sc_namespace *ns,
-                                    struct sc_str name) {
-    struct sc_iceberg_rest_reply reply;
-    if (!sc_iceberg_rest_has_endpoint(r, GET_VIEW))
-        return NULL;
-    struct sc_error *e =
-        send_to(r, ns, "views", name, (struct sc_web_service_request){"load a view of", "GET"}, &reply);
-    if (!e && sc_iceberg_rest_is_ok(&reply))
-        return sc_iceberg_rest_unsupported(r, SC_F("the view %.*s", (int)SC_MIN(name.n, (size_t)100), name.p));
-    if (e && e->cls != SC_E_STORAGE_DENIED)
-        return e;
-    sc_error_free(e);
-    return NULL;
+static struct sc_error *list_tables(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
+                                    uint32_t *ret_n) {
+    return list(x, ns, false, ret, ret_n);
+}
+
+static struct sc_error *list_views(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table ***ret,
+                                   uint32_t *ret_n) {
+    return list(x, ns, true, ret, ret_n);
 }
 
 /* The answer to HEAD has no body that would tell a missing table from a missing server, so only its yes counts. */
@@ -102,7 +93,9 @@ static struct sc_error *ask_for_table(struct sc_run *x, struct sc_arena *scratch
     if (reply.response.status == 400 && ns->name.n > 1 && sc_is_table_selector(name))
         return NULL;
     SC_TRY(take_table(&r, &reply, &found));
-    return found ? sc_namespace_table(x, ns, name, ret) : refuse_view(&r, ns, name);
+    if (found)
+        return sc_namespace_table(x, ns, name, ret);
+    return sc_iceberg_rest_has_views(&r) ? sc_iceberg_find_view(x, ns, name, ret) : NULL;
 }
 
 static struct sc_error *find_table(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
@@ -119,6 +112,7 @@ static struct sc_error *not_found(struct sc_run *x, const struct sc_table *t) {
 
 static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                    bool purge) {
+    purge &= !t->is_view;
     const struct sc_web_service_request request = {"drop a table of", "DELETE",
                                                    .query = purge ? "purgeRequested=true" : NULL, .is_change = true};
     const struct sc_json_tree *found = NULL;
@@ -130,7 +124,7 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     if (sc_str_ieqc(sc_json_get_text(sc_json_get(sc_json_get(found, "metadata"), "properties"), "gc.enabled"), "false"))
         return sc_iceberg_rest_unsupported(&r,
                                            "PURGE of a table with gc.enabled=false, whose files may belong to others,");
-    SC_TRY(send_to(&r, ns, TABLES, t->name, request, &reply));
+    SC_TRY(send_to(&r, ns, t->is_view ? VIEWS : TABLES, t->name, request, &reply));
     if (sc_iceberg_rest_is_missing(&reply))
         return not_found(x, t);
     return sc_iceberg_rest_is_ok(&reply) ? NULL : sc_iceberg_rest_refused(&r, request.action, &reply);
@@ -156,7 +150,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     SC_TRY(sc_iceberg_rest_open(x, ns->catalog, &r));
     SC_TRY(sc_iceberg_rest_resource(&r, to->name, TABLES, &last, &reachable));
     SC_TRY(sc_namespace_table(x, to, last, &target));
-    SC_TRY_ALLOC(request.resource = sc_arena_printf(x->a, "%s/tables/rename", r.root));
+    SC_TRY_ALLOC(request.resource = sc_arena_printf(x->a, "%s/%s/rename", r.root, t->is_view ? VIEWS : TABLES));
     sc_json_open(&b, NULL, '{');
     write_identifier(&b, "source", ns, t->name);
     write_identifier(&b, "destination", to, last);
@@ -167,7 +161,8 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
         return sc_error_at(SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, target)}), name->at);
     if (sc_str_eqc(reply.response.type, "NoSuchNamespaceException"))
         return sc_error_at(sc_namespace_error(x, SC_E_SCHEMA_NOT_FOUND, to), name->at);
-    if (sc_str_eqc(reply.response.type, "NoSuchTableException"))
+    if (sc_str_eqc(reply.response.type, "NoSuchTableException") ||
+        sc_str_eqc(reply.response.type, "NoSuchViewException"))
         return not_found(x, t);
     return sc_iceberg_rest_is_ok(&reply) ? NULL : sc_iceberg_rest_refused(&r, request.action, &reply);
 }
@@ -191,9 +186,36 @@ static struct sc_error *load(struct sc_run *x, const struct sc_namespace *ns, co
     struct sc_iceberg_rest r;
     SC_TRY(sc_iceberg_rest_open(x, ns->catalog, &r));
     r.replies = &scratch;
-    struct sc_error *e = take_version(&r, ns, t, v);
+    struct sc_error *e = (t->is_view ? sc_iceberg_rest_load_view : take_version)(&r, ns, t, v);
     sc_arena_free(&scratch);
     return e;
+}
+
+/* The server reads the file, which sparkc may have no credentials for. */
+static struct sc_error *register_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                       struct sc_iceberg_version *v, struct sc_iceberg_metadata *ret) {
+    struct sc_web_service_request request = {"register a table in", "POST", .is_change = true};
+    const struct sc_str location = sc_metastore_location(x->a, v->path);
+    struct sc_iceberg_rest_reply reply;
+    struct sc_buf b = {0};
+    struct sc_iceberg_rest r;
+    SC_TRY_ALLOC(location.p);
+    SC_TRY(sc_iceberg_rest_open(x, ns->catalog, &r));
+    SC_TRY(sc_iceberg_rest_resource(&r, ns->name, "register", NULL, &request.resource));
+    sc_json_open(&b, NULL, '{');
+    sc_json_str(&b, "name", t->name);
+    sc_json_str(&b, "metadata-location", location);
+    sc_json_close(&b, '}');
+    SC_TRY(sc_buf_finish(&b, x->a, &request.json));
+    SC_TRY(sc_iceberg_rest_send(&r, &request, &reply));
+    if (reply.response.status == 409)
+        return NULL;
+    if (sc_str_eqc(reply.response.type, "NoSuchNamespaceException"))
+        return sc_namespace_error(x, SC_E_SCHEMA_NOT_FOUND, ns);
+    if (!sc_iceberg_rest_is_ok(&reply))
+        return sc_iceberg_rest_refused(&r, request.action, &reply);
+    x->txn.outcome = SC_COMMITTED;
+    return sc_iceberg_metadata_of(x->a, v->path.p, ret->name, sc_json_get(reply.json, "metadata"), ret);
 }
 
 static struct sc_error *configured(struct sc_run *x, const struct sc_open_catalog *catalog,
@@ -205,7 +227,7 @@ static struct sc_error *configured(struct sc_run *x, const struct sc_open_catalo
 }
 
 static const struct sc_catalog_ops ops = {
-    .capabilities = SC_CATALOG_ALTERS,
+    .capabilities = SC_CATALOG_ALTERS | SC_CATALOG_VIEWS,
     .list_namespaces = sc_iceberg_rest_list_namespaces,
     .describe_namespace = sc_iceberg_rest_describe_namespace,
     .create_namespace = sc_iceberg_rest_create_namespace,
@@ -217,7 +239,14 @@ static const struct sc_catalog_ops ops = {
     .alter_table = sc_iceberg_alter_table,
     .drop_table = drop_table,
     .rename_table = rename_table,
+    .put_view = sc_iceberg_put_view,
+    .list_views = list_views,
 };
 
-const struct sc_iceberg_catalog_kind sc_iceberg_rest_catalog = {&ops, load, sc_iceberg_rest_stage, sc_iceberg_rest_swap,
-                                                                configured};
+const struct sc_iceberg_catalog_kind sc_iceberg_rest_catalog = {&ops,
+                                                                load,
+                                                                sc_iceberg_rest_stage,
+                                                                sc_iceberg_rest_swap,
+                                                                register_table,
+                                                                sc_iceberg_rest_swap_view,
+                                                                .configured = configured};
