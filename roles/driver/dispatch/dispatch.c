@@ -5,10 +5,12 @@
 #include "facts.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/commands/commands.h"
+#include "roles/driver/compiler/explain.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/scripting/scripting.h"
 #include "roles/driver/session/catalogs.h"
 #include "roles/driver/session/dispatcher.h"
+#include "roles/driver/tables/warehouse/warehouse.h"
 
 static void begin(struct sc_run *x) {
     x->cache_clock = sc_cache_clock(x->s->env.runner->cache);
@@ -32,7 +34,15 @@ static struct sc_error *call(struct sc_run *x, const struct sc_ast_statement *s)
         s->call.name.at);
 }
 
-static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) {
+static struct sc_error *explain(struct sc_run *x, const struct sc_ast_statement *s) {
+    const struct sc_ast_statement *of = s->explain.of;
+    if (s->explain.mode == SC_EXPLAIN_ANALYZE || (of->kind != SC_S_INSERT && of->kind != SC_S_MODIFY))
+        return sc_run_explain(x, s);
+    SC_TRY(sc_run_names(x, &of));
+    return (of->kind == SC_S_INSERT ? sc_run_explain_insert : sc_run_explain_modify)(x, of, s->explain.mode);
+}
+
+static struct sc_error *choose(struct sc_run *x, const struct sc_ast_statement *s) {
     SC_TRY(sc_run_names(x, &s));
     switch (s->kind) {
     case SC_S_QUERY:
@@ -70,7 +80,7 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
     case SC_S_DESCRIBE:
         return sc_run_describe(x, s);
     case SC_S_EXPLAIN:
-        return sc_run_explain(x, s);
+        return explain(x, s);
     case SC_S_SET:
         return sc_run_set(x, s);
     case SC_S_RESET:
@@ -96,6 +106,10 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
     default:
         return SC_ERR(INTERNAL_ERROR, {"message", "Unknown statement kind."});
     }
+}
+
+static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) {
+    return sc_warehouse_explain_error(x, choose(x, s));
 }
 
 struct sc_error *sc_session_new(const struct sc_session_env *env, struct sc_session **ret) {

@@ -11,6 +11,7 @@
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/pinning/pinning.h"
 #include "roles/driver/tables/provider.h"
+#include "target.h"
 #include "topology.h"
 
 static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed, enum sc_read_mode mode,
@@ -114,7 +115,6 @@ struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q) {
 static const struct sc_ast_query *query_of(const struct sc_ast_statement *s) {
     if (s->kind == SC_S_QUERY) return s->query;
     if (s->kind == SC_S_DESCRIBE) return s->describe.query;
-    if (s->kind == SC_S_INSERT) return s->insert.query;
     return s->kind == SC_S_CREATE_VIEW || s->kind == SC_S_CREATE_TABLE ? s->create.query : NULL;
 }
 
@@ -152,14 +152,19 @@ static const char *columns_text(struct sc_arena *a, const struct sc_logical *pla
 
 struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_query *q = query_of(s->explain.of);
-    const struct sc_logical *analyzed, *optimized;
-    struct sc_query physical = {0};
-    uint8_t mode = s->explain.mode;
-    const struct sc_parts *shared;
-    const char *text = "", *before = "", *after = "";
-    SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
-    if (!q || (mode == SC_EXPLAIN_ANALYZE && s->explain.of->kind != SC_S_QUERY)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "EXPLAIN of commands"});
+    const struct sc_logical *analyzed;
+    if (!q || (s->explain.mode == SC_EXPLAIN_ANALYZE && s->explain.of->kind != SC_S_QUERY))
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", q || s->explain.of->kind == SC_S_INSERT || s->explain.of->kind == SC_S_MODIFY ? "EXPLAIN ANALYZE of commands; leave out ANALYZE" : "EXPLAIN of commands without a query"});
     SC_TRY(sc_run_analyze(x, q, &analyzed));
+    return sc_run_explain_plan(x, s->explain.mode, analyzed, NULL);
+}
+
+struct sc_error *sc_run_explain_plan(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed, const char *target) {
+    const struct sc_logical *optimized;
+    struct sc_query physical = {0};
+    const struct sc_parts *shared;
+    const char *text = "", *before = "", *after = "", *files = "";
+    SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
     SC_TRY(plan(x, analyzed, mode == SC_EXPLAIN_ANALYZE ? SC_READ_FILL : SC_READ_AS_IS, &optimized, &shared, &physical));
     if (mode == SC_EXPLAIN_CODEGEN) { /* what Spark says when it generates none */
         text = "Found 0 WholeStageCodegen subtrees.\n";
@@ -180,6 +185,8 @@ struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement 
     if (!text || !before) return sc_error_no_memory();
     if (mode != SC_EXPLAIN_CODEGEN)
         SC_TRY(sc_reuse_explain(x, shared, &after));
-    SC_TRY_ALLOC(text = sc_arena_printf(x->a, "%s%s%s", before, text, after));
+    if (target && mode != SC_EXPLAIN_CODEGEN)
+        SC_TRY(sc_explain_target(x, target, analyzed, &files));
+    SC_TRY_ALLOC(text = sc_arena_printf(x->a, "%s%s%s%s", before, text, after, files));
     return sc_run_row(x, &(struct sc_str){text, strlen(text)});
 }

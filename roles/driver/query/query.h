@@ -12,6 +12,9 @@ struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q);
 struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to,
                             const struct sc_buckets *buckets, struct sc_cursor **ret);
 struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement *s);
+/* The result of EXPLAIN for a plan. `target` says what a statement does with its rows; NULL for a query. */
+struct sc_error *sc_run_explain_plan(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed,
+                                     const char *target);
 
 /* ---- dataframe.c ---- */
 /* Runs it. The result holds df, and its schema is df's. */

@@ -2,6 +2,7 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/commands/shared.h"
 
+#include "roles/common/conf/security/redact.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
@@ -219,4 +220,25 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
         return s->truncate.n_partition == t->n_partition ? sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, t, s->truncate.partition, s->truncate.n_partition) : NULL;
     }
     return truncate(x, t, there, n);
+}
+
+struct sc_error *sc_run_explain_insert(struct sc_run *x, const struct sc_ast_statement *s, uint8_t mode) {
+    const struct sc_ast_insert *in = &s->insert;
+    const char *verb = in->replace || in->replace_where ? "INSERT … REPLACE in" : in->overwrite ? "INSERT OVERWRITE" : "INSERT INTO";
+    const struct sc_logical *plan;
+    const struct sc_table *t = NULL;
+    struct sc_target to;
+    if (in->name.n) SC_TRY(writable(x, &in->name, "INSERT", &t));
+    if (t && !sc_table_format_of(x->s, t->format)) { /* a table format matches the columns by its own rules */
+        SC_TRY(sc_run_target(x, t, &to));
+        SC_TRY(sc_run_analyze_insert(x, s, &to, &plan));
+    } else {
+        SC_TRY(sc_run_analyze(x, in->query, &plan));
+    }
+    const char *name = t ? sc_table_name(x->a, t) : sc_redact_copy(x->a, in->directory, 1000);
+    SC_TRY_ALLOC(name);
+    const char *target = sc_arena_printf(x->a, "%s %s%s (" SC_STR_FMT ")%s", verb, t ? "" : "DIRECTORY ", name, SC_STR_ARG(t ? t->format : in->format),
+                                         in->more ? "\nThe further INSERT clauses are not shown." : "");
+    SC_TRY_ALLOC(target);
+    return sc_run_explain_plan(x, mode, plan, target);
 }

@@ -178,7 +178,9 @@ static struct sc_error *join_inputs(struct planner *p, const struct stored_sourc
                                                                  : SC_JOIN_INNER;
     const struct sc_logical *inputs[2] = {0};
     SC_TRY(read_target(p, &inputs[p->match == SC_NOT_MATCHED]));
-    SC_TRY(read_source(p, stored, &inputs[p->match != SC_NOT_MATCHED]));
+    inputs[p->match != SC_NOT_MATCHED] = p->source;
+    if (stored->relation)
+        SC_TRY(read_source(p, stored, &inputs[p->match != SC_NOT_MATCHED]));
     if (stored->hint && p->match != SC_NOT_MATCHED) /* an anti-join cannot broadcast the side that it returns */
         SC_TRY_ALLOC(inputs[1] = sc_opt_with_children(&p->o, stored->hint, &inputs[1]));
     SC_TRY_ALLOC(*ret = sc_opt_join(&p->o, type, inputs[0], inputs[1], p->rows->join.condition));
@@ -213,7 +215,7 @@ static struct sc_error *plan_branch(struct planner *p, const struct stored_sourc
     struct sc_arena *a = p->o.a;
     struct projection items = {0};
     const struct sc_expr *clause;
-    SC_TRY(stored->relation ? join_inputs(p, stored, ret) : filter_target(p, ret));
+    SC_TRY(p->source ? join_inputs(p, stored, ret) : filter_target(p, ret));
     SC_TRY(choose_clause(p, ret, &clause));
     SC_TRY(add_named(p, &items, SC_MODIFY_CLAUSE, clause));
     for (uint32_t i = 0; i < p->branch->values.n; i++)
@@ -227,23 +229,30 @@ static struct sc_error *plan_branch(struct planner *p, const struct stored_sourc
     return sc_modify_compute_rows(p->m, p->match, ret);
 }
 
-struct sc_error *sc_modify_store_changes(struct sc_modify *m) {
-    const struct sc_logical *plan = NULL, *branch;
+struct sc_error *sc_modify_plan_changes(struct sc_modify *m, bool stores_source, const struct sc_logical **ret) {
+    const struct sc_logical *branch;
     struct planner planners[SC_MATCH_KINDS];
     struct stored_source source = {0};
     size_t n = 0;
     for (enum sc_ast_match match = SC_MATCHED; match < SC_MATCH_KINDS; match++)
         if (m->branches[match].plan)
             SC_TRY(begin(m, match, &planners[n++]));
-    SC_TRY(sc_modify_make_scratch(m));
     const sc_ms begun_ms = sc_now(m->x->s->env.clock);
-    if (n && planners->source)
+    if (n && planners->source && stores_source)
         SC_TRY(store_source(planners, n, &source));
     m->change->source_ms = sc_now(m->x->s->env.clock) - begun_ms;
+    *ret = NULL;
     for (size_t i = 0; i < n; i++) {
         SC_TRY(plan_branch(&planners[i], &source, &branch));
-        SC_TRY(sc_select_union(m->x, branch, &plan));
+        SC_TRY(sc_select_union(m->x, branch, ret));
     }
+    return NULL;
+}
+
+struct sc_error *sc_modify_store_changes(struct sc_modify *m) {
+    const struct sc_logical *plan;
+    SC_TRY(sc_modify_make_scratch(m));
+    SC_TRY(sc_modify_plan_changes(m, true, &plan));
     struct sc_error *e =
         sc_materialize_once(m->x, SC_STR("the changed rows"), plan, &m->scratch, &m->change->rows, NULL);
     const bool is_of_own_cast =

@@ -1,5 +1,6 @@
 #include "modify.h"
 #include "roles/driver/commands/commands.h"
+#include "roles/driver/query/query.h"
 #include "roles/driver/session/vended.h"
 
 /* Attempts whose rows executors hold. Each starts from nothing, so none of them is progress. */
@@ -19,28 +20,38 @@ static struct sc_error *refuse(struct sc_modify *m) {
                                                       : "UPDATE TABLE"});
 }
 
-static struct sc_error *change_rows(struct sc_modify *m) {
-    const struct sc_logical *whole_files;
+static struct sc_error *analyze(struct sc_modify *m, const struct sc_logical **ret_whole_files) {
     m->name = m->change->name;
     m->x->facts.n = 0; /* a source that reads the table must not see an older version than the one that is changed */
     SC_TRY(sc_modify_analyze(m));
     SC_TRY(sc_modify_assign(m));
-    SC_TRY(sc_modify_whole_files(m, &whole_files));
+    return sc_modify_whole_files(m, ret_whole_files);
+}
+
+static struct sc_error *change_rows(struct sc_modify *m) {
+    const struct sc_logical *whole_files;
+    SC_TRY(analyze(m, &whole_files));
     if (!whole_files)
         SC_TRY(sc_modify_store_changes(m));
     SC_TRY(whole_files ? sc_modify_remove_files(m, whole_files) : sc_modify_remove_rows(m));
     return m->operations->write(m->change);
 }
 
-static struct sc_error *attempt(struct sc_modify *m) {
-    const struct sc_table *table;
-    SC_TRY(sc_modify_find_target(m, &table));
+/* If that sets m->change, the format's `end` must follow. */
+static struct sc_error *begin(struct sc_modify *m, enum sc_access access, const struct sc_table **ret) {
+    SC_TRY(sc_modify_find_target(m, ret));
+    const struct sc_table *table = *ret;
     const struct sc_provider *format = table->is_view ? NULL : sc_table_format_of(m->x->s, table->format);
     if (!format || !(m->operations = format->row_operations))
         return refuse(m);
     sc_txn_unlock(&m->x->txn);
-    SC_TRY(sc_run_vend(m->x, SC_ACCESS_WRITE, &table));
-    SC_TRY(m->operations->begin(m->x, table, m->s, &m->change));
+    SC_TRY(sc_run_vend(m->x, access, &table));
+    return m->operations->begin(m->x, table, m->s, &m->change);
+}
+
+static struct sc_error *attempt(struct sc_modify *m) {
+    const struct sc_table *table;
+    SC_TRY(begin(m, SC_ACCESS_WRITE, &table));
     return m->change ? m->operations->end(m->change, change_rows(m)) : NULL;
 }
 
@@ -68,4 +79,42 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
             return e;
         sc_error_free(e);
     }
+}
+
+/* ---- EXPLAIN ---- */
+
+static struct sc_error *explain(struct sc_modify *m, const struct sc_table *table, uint8_t mode) {
+    const char *name = m->name;
+    const struct sc_logical *plan;
+    SC_TRY(analyze(m, &plan));
+    const char *note = plan ? "\nWhole files are removed."
+                       : m->s->source
+                           ? "\nThe source is computed once and stored, after which the joins are planned again."
+                           : "";
+    if (!plan)
+        SC_TRY(sc_modify_plan_changes(m, false, &plan));
+    const char *target = sc_arena_printf(m->a, "%s %s (" SC_STR_FMT ")%s",
+                                         m->s->source             ? "MERGE INTO"
+                                         : m->s->clauses->deletes ? "DELETE FROM"
+                                                                  : "UPDATE",
+                                         name, SC_STR_ARG(table->format), note);
+    SC_TRY_ALLOC(target);
+    return sc_run_explain_plan(m->x, mode, plan, target);
+}
+
+struct sc_error *sc_run_explain_modify(struct sc_run *x, const struct sc_ast_statement *s, uint8_t mode) {
+    struct sc_modify m = {x, x->a, &s->modify};
+    const struct sc_table *table;
+    SC_TRY(begin(&m, SC_ACCESS_READ, &table));
+    if (!m.change) {
+        SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
+        return sc_run_row(x, &SC_STR("The table records that this statement was committed, so it would be skipped.\n"));
+    }
+    struct sc_error *e = explain(&m, table, mode);
+    struct sc_error *ended =
+        m.operations->end(m.change, e ? e : sc_error_no_memory()); /* any error keeps it from committing */
+    if (e)
+        return ended;
+    sc_error_free(ended);
+    return NULL;
 }

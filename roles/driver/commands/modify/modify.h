@@ -71,7 +71,8 @@ struct sc_error *sc_modify_compute_rows(struct sc_modify *m, enum sc_ast_match m
 struct sc_error *sc_modify_make_scratch(struct sc_modify *m);
 void sc_modify_remove_scratch(const struct sc_modify *m);
 
-/* change_set.c */
+/* change_set.c. Only storing the source runs a job; otherwise each branch of the plan has the source's. */
+struct sc_error *sc_modify_plan_changes(struct sc_modify *m, bool stores_source, const struct sc_logical **ret);
 struct sc_error *sc_modify_store_changes(struct sc_modify *m);
 /* For a DELETE whose condition uses only partition columns, the SC_ROW_FILE of each row that meets it; else NULL. */
 struct sc_error *sc_modify_whole_files(struct sc_modify *m, const struct sc_logical **ret);

@@ -1,0 +1,44 @@
+"""EXPLAIN of INSERT, MERGE, UPDATE and DELETE."""
+
+import re
+
+import pytest
+
+ROWS = "PARTITIONED BY (p) AS SELECT id, id % 4 AS p FROM range(0, 100, 1, 1)"
+MERGE = "MERGE INTO t USING s ON t.id = s.id AND t.p = 2 WHEN MATCHED THEN UPDATE SET * WHEN NOT MATCHED THEN INSERT *"
+# The target's verb, and how many of the four files of the target and the source are read.
+STATEMENTS = {
+    "INSERT INTO t SELECT * FROM s WHERE p = 1": ("INSERT INTO", {"s": 1}),
+    "INSERT OVERWRITE t SELECT * FROM s WHERE p < 3": ("INSERT OVERWRITE", {"s": 3}),
+    "DELETE FROM t WHERE p = 1": ("DELETE FROM", {"t": 1}),
+    "DELETE FROM t WHERE id > 1000": ("DELETE FROM", {"t": 0}),
+    "UPDATE t SET id = 0 WHERE p > 0 AND id IN (SELECT id FROM s WHERE p > 1)": ("UPDATE", {"t": 3, "s": 2}),
+    MERGE: ("MERGE INTO", {"t": 1, "s": 4}),
+}
+
+
+@pytest.mark.parametrize("form", ["delta", "iceberg"])
+def test_the_target_and_the_skipped_files_are_shown_and_nothing_changes(spark, tmp_path, form):
+    spark.sql(f"CREATE TABLE t USING {form} LOCATION '{tmp_path}/t' {ROWS}")
+    spark.sql(f"CREATE TABLE s USING parquet LOCATION '{tmp_path}/s' {ROWS}")
+    before = sorted(tmp_path.rglob("*"))
+    for statement, (verb, read) in STATEMENTS.items():
+        for mode in ("", "EXTENDED", "FORMATTED"):
+            plan = spark.sql(f"EXPLAIN {mode} {statement}").first()[0]
+            assert f"== Target ==\n{verb} `spark_catalog`.`default`.`t` ({form})" in plan, plan
+            counts = re.findall(r"(\w)`[^`\n]*: (\d) of 4 read, (\d) skipped", plan)
+            assert {name: (int(n), int(skipped)) for name, n, skipped in counts} == {
+                name: (n, 4 - n) for name, n in read.items()
+            }, plan
+    for statement, error in [
+        ("EXPLAIN ANALYZE DELETE FROM t", "leave out ANALYZE"),
+        ("EXPLAIN UPDATE t SET missing = 1", "UNRESOLVED_COLUMN"),
+        ("EXPLAIN INSERT INTO missing VALUES (1)", "TABLE_OR_VIEW_NOT_FOUND"),
+        ("EXPLAIN INSERT INTO s VALUES (1)", "INSERT_COLUMN_ARITY_MISMATCH"),
+        ("EXPLAIN DELETE FROM s", "TABLE_OPERATION"),
+    ]:
+        with pytest.raises(Exception, match=error):
+            spark.sql(statement).collect()
+    assert sorted(tmp_path.rglob("*")) == before
+    for name in "ts":
+        spark.sql(f"DROP TABLE {name}")
