@@ -137,3 +137,24 @@ def test_a_rest_catalog_gets_the_files_and_the_name_mapping(spark, rest, tmp_pat
     spark.sql("DROP TABLE to_send")
     for table in T, "ice.db.u":
         assert spark.table(table).orderBy("id").collect() == spark.sql(ROWS).collect()
+
+
+@pytest.mark.parametrize("is_external", [False, True])
+def test_migrate_replaces_the_entry_and_keeps_a_backup(spark, tmp_path, is_external):
+    spark.conf.set("spark.sql.catalog.spark_catalog", "org.apache.iceberg.spark.SparkSessionCatalog")
+    location = f"LOCATION '{tmp_path}/plain'" if is_external else ""
+    spark.sql(f"CREATE TABLE moving USING parquet PARTITIONED BY (p) {location} AS {ROWS}")
+    spark.sql("CREATE TABLE taken USING csv AS SELECT 1 AS n")
+    for arguments, message in ("'moving', backup_table_name => 'taken'", "ALREADY_EXISTS"), ("'taken'", "Parquet"):
+        with pytest.raises(PySparkException, match=message):
+            spark.sql(f"CALL system.migrate({arguments})")
+    assert spark.sql(f"CALL system.snapshot('moving', 'trial_{is_external}')").first()[0] == 3
+    assert spark.sql("CALL system.migrate('default.moving', map('k', 'v'))").first()[0] == 3
+    assert dict(spark.sql("SHOW TBLPROPERTIES moving").collect()).items() >= {("k", "v"), ("migrated", "true")}
+    spark.sql("UPDATE moving SET id = 10 WHERE id = 0")
+    for table in f"trial_{is_external}", "moving_backup_":
+        assert spark.table(table).orderBy("id").collect() == spark.sql(ROWS).collect()
+        spark.sql(f"DROP TABLE {table}")
+    assert spark.sql("SELECT sum(id) FROM moving").first()[0] == 25
+    for table in "moving", "taken":
+        spark.sql(f"DROP TABLE {table}")

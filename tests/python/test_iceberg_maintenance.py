@@ -60,10 +60,16 @@ def test_a_live_file_under_another_prefix_is_no_orphan(call, tmp_path):
     call.sql(f"REFRESH TABLE {T}")
     age(tmp_path)
     schemes, authorities = "equal_schemes => map('x, hdfs', 'file')", "equal_authorities => map('old', '')"
-    for arguments in [], [schemes], [authorities]:
+    strict = "prefix_mismatch_mode => 'ERROR'"
+    for arguments in [strict], [strict, schemes], [strict, authorities]:
         with pytest.raises(PySparkException, match="prefix_mismatch_mode"):
             call("remove_orphan_files", *arguments)
-    for arguments in [schemes, authorities], ["prefix_mismatch_mode => 'IGNORE'"], ["prefix_mismatch_mode => 'DELETE'"]:
+    for arguments in (
+        [],
+        [strict, schemes, authorities],
+        ["prefix_mismatch_mode => 'IGNORE'"],
+        ["prefix_mismatch_mode => 'DELETE'"],
+    ):
         assert call("remove_orphan_files", *arguments) == []
     assert statistics.exists()
 

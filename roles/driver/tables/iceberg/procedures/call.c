@@ -10,13 +10,16 @@
 static const struct procedure {
     const char *name, *parameters, *columns;
     struct sc_error *(*run)(struct sc_iceberg_invocation *c);
-    bool creates;
+    enum { CHANGES_TABLE, CREATES_TABLE, TAKES_NAME } kind;
 } procedures[] = {
 #define SC_PROCEDURE(name, parameters, columns) \
     {#name, "`table` STRING NOT NULL" parameters, columns, sc_iceberg_##name},
-#define SC_CREATING_PROCEDURE(name, parameters, columns) {#name, parameters, columns, sc_iceberg_##name, true},
+#define SC_CREATING_PROCEDURE(name, parameters, columns) {#name, parameters, columns, sc_iceberg_##name, CREATES_TABLE},
+#define SC_PLAIN_PROCEDURE(name, parameters, columns) \
+    {#name, "`table` STRING NOT NULL" parameters, columns, sc_iceberg_##name, TAKES_NAME},
 #include "procedures.def"
 #undef SC_CREATING_PROCEDURE
+#undef SC_PLAIN_PROCEDURE
 #undef SC_PROCEDURE
 };
 
@@ -128,15 +131,17 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_ast_name *n
     return sc_run_require_whole(x, *ret, "CALL");
 }
 
-/* In spark_catalog, only CREATE TABLE can commit a table together with its entry. */
-static struct sc_error *name_new_table(struct sc_run *x, const struct sc_ast_name *name, const struct sc_table **ret) {
-    struct sc_namespace ns;
-    if (!sc_run_is_named_table(x, name))
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "a procedure that creates a table at a path or in " SC_CATALOG_NAME
-                                  "; create the Iceberg table and call add_files"});
-    SC_TRY(sc_run_namespace_for(x, name, &ns));
-    return sc_namespace_table(x, &ns, name->parts[name->n - 1], ret);
+static struct sc_error *begin_change(struct sc_iceberg_invocation *c) {
+    c->change.kind = SC_CHANGE_MAINTAIN;
+    SC_TRY(find_table(c->x, &c->table_name, &c->change.table));
+    sc_txn_unlock(&c->x->txn);
+    return sc_iceberg_begin(c->x, &c->change, &c->t);
+}
+
+static struct sc_error *begin_creation(struct sc_iceberg_invocation *c) {
+    const struct sc_value *location = sc_iceberg_argument(c, "location");
+    SC_TRY(sc_iceberg_name_new_table(c, location->null ? SC_STR("") : location->s));
+    return sc_iceberg_begin(c->x, &c->change, &c->t);
 }
 
 static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
@@ -146,8 +151,6 @@ static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
         {"compute_partition_stats", "query the metadata table `partitions` instead"},
         {"compute_table_stats",
          "plans use the counts and bounds in the manifests; for distinct values, query approx_count_distinct"},
-        {"migrate", "call snapshot or add_files, or copy the rows with CREATE TABLE … AS SELECT"},
-        {"register_table", "read the table as iceberg.`PATH` of its metadata file"},
         {"rewrite_table_path", "copy the rows with CREATE TABLE … LOCATION … AS SELECT"},
     };
     const struct sc_str name = call->name.parts[call->name.n - 1];
@@ -163,22 +166,17 @@ static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
 struct sc_error *sc_iceberg_call(struct sc_run *x, const struct sc_namespace *ns,
                                  const struct sc_ast_procedure_call *call) {
     const struct procedure *p = procedures, *end = procedures + SC_COUNTOF(procedures);
-    struct sc_table_change change = {SC_CHANGE_MAINTAIN};
-    struct sc_ast_name name;
     while (p < end && !sc_str_ieqc(call->name.parts[call->name.n - 1], p->name))
         p++;
     if (p == end || ns->name.n != 1 || !sc_str_ieqc(ns->name.v[0], "system"))
         return not_found(call);
-    struct sc_iceberg_invocation c = {.name = p->name};
+    struct sc_iceberg_invocation c = {.t.a = x->a, .x = x, .name = p->name};
     SC_TRY(sc_parse_schema(x->a, NULL, sc_str_c(p->parameters), &c.parameters));
     SC_TRY(sc_parse_schema(x->a, NULL, sc_str_c(p->columns), &c.columns));
     SC_TRY(bind(x, call, &c));
-    SC_TRY(qualify(x, ns->catalog, sc_iceberg_argument(&c, "table")->s, &name));
-    if (p->creates)
-        change = (struct sc_table_change){SC_CHANGE_CREATE, .create = &c.create};
-    SC_TRY((p->creates ? name_new_table : find_table)(x, &name, &change.table));
-    sc_txn_unlock(&x->txn);
-    SC_TRY(sc_iceberg_begin(x, &change, &c.t));
+    SC_TRY(qualify(x, ns->catalog, sc_iceberg_argument(&c, "table")->s, &c.table_name));
+    if (p->kind != TAKES_NAME)
+        SC_TRY(p->kind == CREATES_TABLE ? begin_creation(&c) : begin_change(&c));
     SC_TRY(p->run(&c));
     const struct sc_schema columns = {c.columns->n_fields, (struct sc_field *)(uintptr_t)c.columns->fields};
     return sc_run_result(x, columns, c.rows.v, c.rows.n);

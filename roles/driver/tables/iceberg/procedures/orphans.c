@@ -51,6 +51,7 @@ static struct sc_error *choose_directories(const struct sc_iceberg_invocation *c
 static struct sc_error *read_mode(struct search *s) {
     static const char *const names[MISMATCH_MODES] = {"ERROR", "IGNORE", "DELETE"};
     const struct sc_value *mode = sc_iceberg_argument(s->c, "prefix_mismatch_mode");
+    s->mode = mode->null ? MISMATCH_DELETE : MISMATCH_ERROR; /* which warns. Spark's default would fail jobs that run */
     while (!mode->null && s->mode < MISMATCH_MODES && !sc_str_ieqc(mode->s, names[s->mode]))
         s->mode++;
     return s->mode < MISMATCH_MODES ? NULL
@@ -231,7 +232,7 @@ struct sc_error *sc_iceberg_remove_orphan_files(struct sc_iceberg_invocation *c)
     SC_TRY(view->null ? search_storage(&s) : search_view(&s, view->s));
     if (s.n_mismatches && s.mode == MISMATCH_DELETE)
         sc_warn(t->x->reader.warner,
-                "%zu files of %s are kept despite prefix_mismatch_mode DELETE: they differ from "
+                "%zu files of %s are kept, since they differ from "
                 "live files only in their scheme or authority.",
                 s.n_mismatches, t->name);
     SC_TRY(sc_iceberg_spare(t, &s.live, &s.orphans));
