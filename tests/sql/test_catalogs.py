@@ -46,6 +46,18 @@ def add_table(directory, path, properties=None):
     return metadata.parent
 
 
+def a_forgotten_table_names_the_setting_that_keeps_tables(directory):
+    setting = "spark.sql.catalogImplementation=hive"
+    answers(directory, "CREATE TABLE t AS SELECT 1 a; CREATE SCHEMA s; CREATE TABLE s.d USING delta AS SELECT 1 a")
+    for script in ("TABLE T", "INSERT INTO s.d VALUES (1)", "DESCRIBE spark_catalog.default.t"):
+        fails(directory, script, "TABLE_OR_VIEW_NOT_FOUND", setting)
+    fails(directory, "DROP TABLE IF EXISTS t; CREATE TABLE t (a INT)", "LOCATION_ALREADY_EXISTS", setting)
+    fails(directory, "CREATE SCHEMA s; CREATE TABLE s.d (a INT) USING delta", "NON_EMPTY_LOCATION", setting)
+    for script, settings in (("TABLE other", {}), ("TABLE ice.t", HADOOP), ("TABLE t", dict([setting.split("=")]))):
+        done = run(directory, script, settings)
+        assert "TABLE_OR_VIEW_NOT_FOUND" in done.stderr and setting not in done.stderr, done.stderr
+
+
 def namespaces_are_directories(directory):
     answers(directory, "SHOW NAMESPACES IN ice; CREATE NAMESPACE ice.a.b; CREATE NAMESPACE ice.a.`B.c`")
     assert sorted(p.name for p in (directory / "lake/a").iterdir()) == ["B.c", "b"]
@@ -182,6 +194,7 @@ def only_unknown_options_warn(directory):
 
 def main():
     for test in (
+        a_forgotten_table_names_the_setting_that_keeps_tables,
         namespaces_are_directories,
         names_stay_in_the_warehouse,
         use_changes_the_current_catalog,

@@ -7,9 +7,11 @@ static struct sc_error *create_managed(struct sc_run *x, const struct sc_ast_cre
     SC_TRY(sc_warehouse_directory(x, entry->schema, entry->name, &entry->path));
     SC_TRY(sc_txn_lock(&x->txn));
     SC_TRY(sc_warehouse_vacate(x, entry->path, &is_occupied));
-    if (is_occupied)
-        SC_TRY(sc_run_check_no_files(x, entry));
-    return sc_run_define(x, c, entry, true);
+    struct sc_error *e = is_occupied ? sc_run_check_no_files(x, entry) : NULL;
+    if (e && !sc_catalog_lasts(x->s->env.catalog))
+        sc_warn(x->s->env.warner, "Tables end with their application, and their files stay, unless it sets "
+                                  "spark.sql.catalogImplementation=hive.");
+    return e ? e : sc_run_define(x, c, entry, true);
 }
 
 /* As in Spark, CREATE OR REPLACE without a query empties only a table that the catalog has. */
