@@ -1,44 +1,103 @@
 #!/usr/bin/env python3
-"""Builds the project in dbt/ twice with dbt-spark's session method, and reads its tables with `sparkc sql`."""
+"""Builds projects twice with dbt-spark's session method: dbt/ on Parquet, and dbt/lake on Delta and Iceberg, where Spark
+builds it too. It takes the names of some of its checks."""
 
-import os
+import json
+import shlex
 import shutil
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "support"))
-from harness import WAIT_S, environment
+import servers  # isort: skip (it finds tests/support)
+import check_delta
+import databases
+import storage_cases as cases
+from catalog_scenarios import ICEBERG_CLASS, settings
+from harness import environment
 
-BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
+PROJECT, PYTHON = Path(__file__).resolve().with_name("dbt"), servers.BUILD / "dbt-venv/bin/python"
 TABLES = "SELECT * FROM shop.totals ORDER BY 1; SELECT * FROM shop.daily ORDER BY 1"
 # The second build replaces the view and the table, and appends to the incremental model.
 BUILDS = [
     ("2024-01-01", "ada 10.5 bob 4.0 2024-01-01 2"),
     ("2024-01-03", "ada 13.0 bob 4.0 cy 7.0 2024-01-01 2 2024-01-02 1 2024-01-03 1"),
 ]
+SPARK = {
+    "spark.master": "local[1]",
+    "spark.ui.enabled": "false",
+    "spark.driver.host": "127.0.0.1",
+    "spark.log.level": "OFF",
+}
 
 
-def main():
-    with tempfile.TemporaryDirectory(prefix="sc-dbt-") as directory:
-        project = shutil.copytree(HERE / "dbt", Path(directory, "shop"))
-        (project / "run_dbt.py").write_text("from dbt.cli.main import cli\ncli()\n")
-        env = environment(directory) | {"PYSPARK_PYTHON": str(BUILD / "dbt-venv/bin/python")}
-
-        def sparkc(*words):
-            command = [BUILD / "sparkc", *words]
-            return subprocess.run(command, cwd=project, env=env, capture_output=True, text=True, timeout=WAIT_S)
-
-        for until, expected in BUILDS:
-            built = sparkc("submit", "run_dbt.py", "build", "--no-version-check", "--vars", f"until: '{until}'")
-            read = sparkc("sql", "--conf", "spark.sql.catalogImplementation=hive", "-e", TABLES)
-            if built.returncode or read.stdout.split() != expected.split():
-                print(f"not ok dbt build until {until}:\n{built.stdout}{built.stderr}{read.stdout}{read.stderr}")
-                return 1
-            print(f"ok dbt build until {until}")
-    return 0
+def run(project, *command, **variables):
+    env = environment(project) | {"PYSPARK_PYTHON": str(PYTHON), "SPARK_LOCAL_IP": "127.0.0.1"} | variables
+    done = subprocess.run(command, cwd=project, env=env, capture_output=True, text=True, timeout=check_delta.TIMEOUT_S)
+    assert not done.returncode, done.stdout[-5000:] + done.stderr[-3000:]
+    return done.stdout
 
 
-sys.exit(main())
+def options(conf):
+    return [word for key, value in conf.items() for word in ("--conf", f"{key}={value}")]
+
+
+def parquet(_):
+    project = shutil.copytree(PROJECT, Path("shop").resolve(), ignore=shutil.ignore_patterns("lake"))
+    (project / "run_dbt.py").write_text("from dbt.cli.main import cli\ncli()\n")
+    sparkc = servers.BUILD / "sparkc"
+    for until, expected in BUILDS:
+        run(project, sparkc, "submit", "run_dbt.py", "build", "--no-version-check", "--vars", f"until: '{until}'")
+        read = run(project, sparkc, "sql", "--conf", "spark.sql.catalogImplementation=hive", "-e", TABLES)
+        assert read.split() == expected.split(), read
+
+
+def build_twice(directory, *command, **variables):
+    project = shutil.copytree(PROJECT / "lake", Path(directory).resolve())
+    shutil.copy(PROJECT / "profiles.yml", project)
+    for build in "12":
+        run(project, *command, "build_and_read.py", build, **variables)
+        yield json.loads((project / "rows.json").read_text())
+
+
+def compare(form, conf_of, pyspark, class_path):
+    """conf_of(engine) gives each engine a catalog of its own."""
+    common = {"spark.sql.sources.partitionOverwriteMode": "dynamic", "spark.sql.session.timeZone": "UTC"}
+    ours = list(
+        build_twice(
+            f"{form}-sparkc", servers.BUILD / "sparkc", "submit", *options(common | conf_of("sparkc")), FORMAT=form
+        )
+    )
+    quick = {key: value for key, value in check_delta.SETTINGS.items() if "elta." not in value}
+    conf = quick | SPARK | common | conf_of("spark") | {"spark.driver.extraClassPath": class_path}
+    submit = shlex.join([*options(conf), "pyspark-shell"])
+    theirs = list(
+        build_twice(f"{form}-spark", PYTHON, FORMAT=form, PYTHONPATH=str(pyspark), PYSPARK_SUBMIT_ARGS=submit)
+    )
+    assert len(ours[1]["appended"]) == len(ours[1]["by_time"]) == 5, ours
+    assert ours == theirs, (ours, theirs)
+
+
+def delta(_):
+    conf = {key: value for key, value in check_delta.SETTINGS.items() if "elta." in value}
+    compare("delta", lambda _: conf, servers.delta_pyspark(), servers.delta_class_path())
+
+
+def iceberg(_):
+    def conf_of(engine):
+        catalog = {"type": "jdbc", "uri": server.url, "jdbc.user": databases.USER, "jdbc.password": databases.PASSWORD}
+        catalog |= {
+            "warehouse": Path(f"lake-{engine}").resolve(),
+            "jdbc.schema-version": "V1",
+            "cache-enabled": "false",
+        }
+        extensions = {"spark.sql.extensions": "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions"}
+        return settings(engine, ICEBERG_CLASS, catalog) | extensions | {"spark.sql.defaultCatalog": engine}
+
+    with databases.started(databases.PostgreSQL) as server:
+        compare(
+            "iceberg", conf_of, servers.iceberg_pyspark(), f"{servers.iceberg_class_path()}:{databases.driver_jars()}"
+        )
+
+
+sys.exit(cases.run(cases.Store("", {}, None), [parquet, delta, iceberg]))

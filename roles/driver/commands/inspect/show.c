@@ -24,6 +24,17 @@ static struct sc_error *show_partition(struct sc_run *x, const struct sc_ast_sta
     return sc_run_row(x, (struct sc_str[]){t->schema, t->name, SC_STR("false"), information});
 }
 
+static struct sc_error *with_columns(struct sc_run *x, const struct sc_table *t, const struct sc_table **ret) {
+    struct sc_table *copy = SC_NEW(x->a, struct sc_table);
+    const struct sc_table_column *columns = t->columns;
+    SC_TRY_ALLOC(copy);
+    *copy = sc_table_borrow(t);
+    if (!t->n_columns && sc_table_is_provided(t)) SC_TRY(sc_run_table_columns(x, t, &columns, &copy->n_columns));
+    copy->columns = (struct sc_table_column *)(uintptr_t)columns; /* not written */
+    *ret = copy;
+    return NULL;
+}
+
 /* Replaces *t, of a named catalog's listing, with its definition; NULL if it has been dropped since. One that cannot be read stays as it is:
  * dbt takes a failure of the statement for an empty schema, and then replaces the tables that it should add to. */
 static struct sc_error *describe_listed(struct sc_run *x, const struct sc_table **t) {
@@ -32,7 +43,7 @@ static struct sc_error *describe_listed(struct sc_run *x, const struct sc_table 
     char reason[512];
     SC_TRY(sc_table_name_parts(x->a, *t, &name));
     struct sc_error *e = sc_run_find_described(x, &(struct sc_ast_name){.n = name.n, .parts = name.v}, &described);
-    if (!e) *t = described;
+    if (!e) e = with_columns(x, described, t);
     if (!e || e->cls == SC_E_OUT_OF_MEMORY) return e;
     sc_error_message(e, reason, sizeof reason);
     if (e->cls == SC_E_TABLE_NOT_FOUND || (sc_error_is_no_table(e) && !sc_table_catalog_has(*t, SC_CATALOG_DESCRIBES))) *t = NULL;
