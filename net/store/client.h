@@ -15,6 +15,7 @@ struct sc_store_backend;
 struct sc_credential_cache;
 struct sc_element;
 struct sc_stores;
+struct sc_vended_client;
 
 struct sc_retry_limit {
     uint32_t attempts; /* 0: as many as there is time for */
@@ -46,7 +47,8 @@ struct sc_remote_client {
     struct sc_route route;
     struct sc_retry_policy retries;
     bool ignores_versions;
-    const char *unwritable; /* why nothing may be created under these settings; NULL: it may */
+    const struct sc_vended_client *vended; /* NULL unless a catalog renews its credential */
+    const char *unwritable;                /* why nothing may be created under these settings; NULL: it may */
     /* For messages. */
     const char *endpoint_setting, *credential_settings;
 
@@ -87,6 +89,8 @@ struct sc_remote_call {
     enum sc_retry retry;    /* what the last failure calls for */
     uint32_t attempts;      /* of the last operation */
     uint64_t credential;    /* generation of the one that was used */
+    bool is_rejected;       /* that credential was */
+    bool has_doubted_key;   /* a refusal without a reason has been taken for an expiry */
     uint32_t endpoint;      /* the backend's note of where the last attempt went */
     int64_t server_time_us; /* of the last response; 0: it had none */
     bool ignores_ranges;    /* a read was answered with the whole file */

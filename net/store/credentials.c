@@ -21,6 +21,9 @@ struct sc_credential_cache {
     bool is_rejected, is_fetching;
     struct sc_error *failure; /* of the last fetch */
     int64_t failed_at_us;
+    bool was_optional;            /* that fetch was, so it was hardly retried */
+    sc_credential_source *source; /* of a cache that was seeded; constant */
+    uint32_t n_sharers;           /* besides the first client; under the lock of the table of clients */
 };
 
 struct sc_credential_cache *sc_credential_cache_new(void) {
@@ -32,8 +35,13 @@ struct sc_credential_cache *sc_credential_cache_new(void) {
     return cache;
 }
 
+struct sc_credential_cache *sc_credential_cache_share(struct sc_credential_cache *cache) {
+    cache->n_sharers++;
+    return cache;
+}
+
 void sc_credential_cache_free(struct sc_credential_cache *cache) {
-    if (!cache)
+    if (!cache || cache->n_sharers--)
         return;
     sc_error_free(cache->failure);
     sc_arena_free(&cache->text.mem);
@@ -52,8 +60,28 @@ static struct sc_credential copy(struct sc_text *t, struct sc_credential from) {
     return from;
 }
 
-static bool is_usable(const struct sc_credential_cache *cache, int64_t now) {
-    return cache->generation && !cache->is_rejected && (!cache->value.expires_us || now < cache->value.expires_us);
+/* `value` lies in cache->text. */
+static void keep(struct sc_credential_cache *cache, struct sc_credential value, int64_t now) {
+    cache->value = value;
+    cache->generation++;
+    cache->is_rejected = false;
+    cache->renew_at_us =
+        value.expires_us ? value.expires_us - SC_MIN((value.expires_us - now) / 2, MARGIN_MAX_US) : INT64_MAX;
+}
+
+struct sc_error *sc_credential_cache_seed(struct sc_credential_cache *cache, struct sc_credential first,
+                                          sc_credential_source *source) {
+    cache->source = source;
+    keep(cache, copy(&cache->text, first), now_us());
+    return cache->text.failed ? sc_error_no_memory() : NULL;
+}
+
+/* A store's answer does not always tell an expired key from a missing right. So a vended one counts as rejected only
+ * for the request that was refused, and the others keep it if it cannot be renewed. */
+static bool is_usable(const struct sc_remote_call *c, int64_t now) {
+    const struct sc_credential_cache *cache = c->client->credentials;
+    const bool is_rejected = cache->source ? c->is_rejected && c->credential == cache->generation : cache->is_rejected;
+    return cache->generation && !is_rejected && (!cache->value.expires_us || now < cache->value.expires_us);
 }
 
 /* Under the lock, which it releases meanwhile. */
@@ -61,7 +89,8 @@ static struct sc_error *renew(struct sc_remote_call *c, sc_credential_source *fe
     struct sc_credential_cache *cache = c->client->credentials;
     struct sc_remote_call own = sc_store_call_for_key(c, c->key);
     struct sc_credential fresh = {0};
-    if (is_usable(cache, now_us()))
+    const bool is_optional = is_usable(c, now_us());
+    if (is_optional)
         own.purpose = SC_CALL_OPTIONAL;
     cache->is_fetching = true;
     pthread_mutex_unlock(&cache->lock);
@@ -79,6 +108,7 @@ static struct sc_error *renew(struct sc_remote_call *c, sc_credential_source *fe
         sc_error_free(cache->failure);
         cache->failure = e;
         cache->failed_at_us = now;
+        cache->was_optional = is_optional;
         return NULL;
     }
     /* In an outage EC2 hands out an expired credential, which S3 still accepts. If not, it is rejected and replaced. */
@@ -86,11 +116,7 @@ static struct sc_error *renew(struct sc_remote_call *c, sc_credential_source *fe
         fresh.expires_us = now + EXPIRED_USE_US;
     sc_arena_free(&cache->text.mem);
     cache->text = own.text;
-    cache->value = fresh;
-    cache->generation++;
-    cache->is_rejected = false;
-    cache->renew_at_us =
-        fresh.expires_us ? fresh.expires_us - SC_MIN((fresh.expires_us - now) / 2, MARGIN_MAX_US) : INT64_MAX;
+    keep(cache, fresh, now);
     return NULL;
 }
 
@@ -100,9 +126,9 @@ static struct sc_error *make_current(struct sc_remote_call *c, sc_credential_sou
     for (uint64_t seen = cache->generation; seen == cache->generation;) {
         int64_t now = now_us();
         bool has_failed = cache->failure && now - cache->failed_at_us < FAILURE_KEPT_US;
-        if (is_usable(cache, now) && (now < cache->renew_at_us || cache->is_fetching || has_failed))
+        if (is_usable(c, now) && (now < cache->renew_at_us || cache->is_fetching || has_failed))
             return NULL;
-        if (has_failed)
+        if (has_failed && !cache->was_optional)
             return sc_store_call_fail(c, cache->failure->cls, "%s", sc_error_param(cache->failure, SC_STR("reason")));
         SC_TRY(sc_cancel_check(c->cancel));
         if (cache->is_fetching)
@@ -116,9 +142,10 @@ static struct sc_error *make_current(struct sc_remote_call *c, sc_credential_sou
 struct sc_error *sc_credential_get(struct sc_remote_call *c, sc_credential_source *fetch, struct sc_credential *ret) {
     struct sc_credential_cache *cache = c->client->credentials;
     pthread_mutex_lock(&cache->lock);
-    struct sc_error *e = make_current(c, fetch);
+    struct sc_error *e = make_current(c, cache->source ? cache->source : fetch);
     *ret = copy(&c->text, cache->value);
     c->credential = cache->generation;
+    c->is_rejected = false;
     pthread_mutex_unlock(&cache->lock);
     return e;
 }
@@ -135,6 +162,7 @@ void sc_credential_expire(struct sc_remote_call *c) {
     pthread_mutex_lock(&cache->lock);
     cache->is_rejected |= c->credential == cache->generation;
     pthread_mutex_unlock(&cache->lock);
+    c->is_rejected = true;
 }
 
 /* ---- for sources ---- */

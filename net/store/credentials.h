@@ -20,7 +20,12 @@ struct sc_credential {
 typedef struct sc_error *sc_credential_source(struct sc_remote_call *c, struct sc_credential *ret);
 
 struct sc_credential_cache *sc_credential_cache_new(void); /* NULL: out of memory */
+/* One more reference, for another client. Both are called under the lock of the table of clients. */
+struct sc_credential_cache *sc_credential_cache_share(struct sc_credential_cache *cache);
 void sc_credential_cache_free(struct sc_credential_cache *cache);
+/* Before any use: it begins with a copy of `first`, and `source` takes the place of every caller's `fetch`. */
+struct sc_error *sc_credential_cache_seed(struct sc_credential_cache *cache, struct sc_credential first,
+                                          sc_credential_source *source);
 
 /* A copy in c->text. */
 struct sc_error *sc_credential_get(struct sc_remote_call *c, sc_credential_source *fetch, struct sc_credential *ret);

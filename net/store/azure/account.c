@@ -2,6 +2,7 @@
 #include "azure.h"
 #include "base/uri.h"
 #include "net/store/protection.h"
+#include "net/store/vended_client.h"
 
 #define SERVICE_UMASK 027u /* of what the Blob API creates in a hierarchical namespace */
 
@@ -87,6 +88,17 @@ static struct sc_error *read_umask(struct sc_remote_call *c) {
     return NULL;
 }
 
+static struct sc_error *open_vended(struct sc_remote_call *c, const struct sc_azure *z) {
+    if (!sc_str_ieqc(sc_str_c(sc_azure_setting(c->client, "fs.azure.account.auth.type")), "SAS"))
+        return NULL;
+    for (size_t i = 0; i < SC_COUNTOF(z->hosts); i++) {
+        const char *key = SC_F("fs.azure.sas.%s.%s", z->container, z->hosts[i]);
+        if (sc_remote_setting(c->client, key))
+            return sc_vended_open(c, key);
+    }
+    return NULL;
+}
+
 struct sc_error *sc_azure_open(struct sc_remote_call *c) {
     struct sc_remote_client *client = c->client;
     struct sc_azure *z = SC_NEW(&client->text.mem, struct sc_azure);
@@ -108,5 +120,6 @@ struct sc_error *sc_azure_open(struct sc_remote_call *c) {
     SC_TRY(read_umask(c));
     SC_TRY(sc_retry_read_keys(c, sc_azure_setting, "", &retries, &client->retries.failed));
     client->retries.throttled = client->retries.failed;
+    SC_TRY(open_vended(c, z));
     return read_endpoint(c, z);
 }

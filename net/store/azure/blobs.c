@@ -1,6 +1,7 @@
 /* The operations of Azure's Blob service. An upload is a blob's uncommitted blocks, which no listing shows and the
  * service discards after a week; there is no request that aborts one. */
 #include "azure.h"
+#include "net/store/vended_client.h"
 #include "net/http/client/xml.h"
 
 #define BLOCK_BYTES ((size_t)8 << 20)
@@ -11,6 +12,8 @@ static struct sc_error *judge(struct sc_remote_call *c, const struct sc_remote_o
     const char *code = sc_text_copy(&c->text, sc_response_header(r, "x-ms-error-code"));
     if (sc_response_is_ok(r))
         return NULL;
+    if (c->client->vended && !strcmp(code, "AuthenticationFailed")) /* also the answer to an expired signature */
+        return sc_vended_rejected(c, code);
     if (!strcmp(code, "ContainerNotFound"))
         return sc_store_call_fail(c, SC_E_STORAGE_SETTING, "the container %s does not exist; check its name, %s",
                                   ((const struct sc_azure *)c->client->state)->container, c->client->endpoint_setting);

@@ -3,6 +3,8 @@
 #include "gcs.h"
 #include "net/http/client/crypto.h"
 #include "net/store/protection.h"
+#include "net/store/store.h"
+#include "net/store/vended_client.h"
 
 #define ENDPOINT "https://storage.googleapis.com"
 #define KEY_BYTES 32u
@@ -79,5 +81,6 @@ struct sc_error *sc_gcs_open(struct sc_remote_call *c) {
     SC_TRY(sc_retry_read_keys(c, sc_remote_setting, "", &retries, &client->retries.failed));
     client->retries.throttled = client->retries.failed;
     SC_TRY(read_encryption(c, g));
+    SC_TRY(sc_vended_open(c, SC_STORE_GCS_TOKEN));
     return read_payer(c, g);
 }

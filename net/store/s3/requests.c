@@ -1,7 +1,10 @@
 /* Addressing and signing a request to a bucket, and what its errors mean. */
 #include "net/loop/loop.h"
 #include "net/http/client/crypto.h"
+#include "net/store/vended_client.h"
 #include "s3.h"
+
+#define INVALID_TOKEN_CODES "ExpiredToken InvalidToken TokenRefreshRequired InvalidTokenId"
 
 struct sc_remote_operation sc_s3_operation(struct sc_remote_call *c, const char *method, struct sc_str key,
                                            const char *query) {
@@ -107,7 +110,7 @@ static struct sc_error *explain(struct sc_remote_call *c, const struct sc_remote
     if (sc_text_is_one_of(code, "NoSuchBucket InvalidBucketName"))
         return sc_store_call_fail(c, SC_E_STORAGE_SETTING, "the bucket %s does not exist; check its name, %s",
                                   c->client->authority, c->client->endpoint_setting);
-    if (sc_text_is_one_of(code, "ExpiredToken InvalidToken TokenRefreshRequired InvalidTokenId")) {
+    if (sc_text_is_one_of(code, INVALID_TOKEN_CODES)) {
         c->retry = SC_RETRY_CREDENTIAL;
         return sc_store_call_fail(c, SC_E_STORAGE_DENIED,
                                   "the session token has expired or is not valid (%s); renew "
@@ -125,6 +128,19 @@ static struct sc_error *explain(struct sc_remote_call *c, const struct sc_remote
     return fail_by_code(c, r, code, detail);
 }
 
+/* Other stores than Amazon's forget a key that has expired. The answer to HEAD has no code, so it gets one more try. */
+static bool may_have_expired(struct sc_remote_call *c, const struct sc_remote_operation *o, struct sc_str code) {
+    const struct sc_remote_response *r = &o->response;
+    const struct sc_str region = sc_response_header(r, "x-amz-bucket-region");
+    if (strcmp(o->request.method, "HEAD") != 0)
+        return sc_text_is_one_of(code, INVALID_TOKEN_CODES " InvalidAccessKeyId");
+    if (c->has_doubted_key || (r->status != 400 && r->status != 403) ||
+        (region.n && !sc_str_eqc(region, sc_s3_region(c))))
+        return false;
+    c->has_doubted_key = true;
+    return true;
+}
+
 /* Any request for a document may fail after the status 200 was sent. */
 static struct sc_error *judge(struct sc_remote_call *c, const struct sc_remote_operation *o) {
     const struct sc_remote_response *r = &o->response;
@@ -133,7 +149,12 @@ static struct sc_error *judge(struct sc_remote_call *c, const struct sc_remote_o
     if (!is_ok && !root)
         SC_TRY(sc_element_parse(c->client->libraries, &c->text, r->body, &root));
     const struct sc_element *error = root && !strcmp(root->name, "Error") ? root : NULL;
-    return is_ok && !error ? NULL : explain(c, r, error);
+    if (is_ok && !error)
+        return NULL;
+    const struct sc_str code = sc_element_text(error, "Code");
+    if (c->client->vended && may_have_expired(c, o, code))
+        return sc_vended_rejected(c, code.n ? code.p : SC_F("HTTP %ld", r->status));
+    return explain(c, r, error);
 }
 
 static const char *right_for(const struct sc_remote_call *c, const struct sc_remote_operation *o) {

@@ -2,6 +2,7 @@
 #include "base/json_writer.h"
 #include "base/uri.h"
 #include "net/store/protection.h"
+#include "net/store/vended_client.h"
 #include "s3.h"
 
 #define DEFAULT_REGION "us-east-1"
@@ -289,5 +290,8 @@ struct sc_error *sc_s3_open(struct sc_remote_call *c) {
     if (strcmp(client->scheme, "s3a") != 0) /* EMR's file system has the schemes s3 and s3n */
         SC_TRY(sc_store_call_refuse_settings(c, sc_remote_setting, "", SC_PROTECTS_EMRFS));
     SC_TRY(read_retries(c));
+    const char *providers = sc_s3_setting(client, "aws.credentials.provider");
+    if (providers && !strcmp(sc_class_name(providers), "SimpleAWSCredentialsProvider"))
+        SC_TRY(sc_vended_open(c, SC_F("fs.s3a.bucket.%s.access.key", s->bucket)));
     return read_route(c);
 }

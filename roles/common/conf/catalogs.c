@@ -62,8 +62,14 @@ static bool is_among(struct sc_str word, const char *const *words, size_t n) {
 }
 
 static bool is_rest_option(struct sc_str option) {
-    static const char *const known[] = {"audience",
+    static const char *const known[] = {"adls.refresh-credentials-enabled",
+                                        "adls.refresh-credentials-endpoint",
+                                        "audience",
+                                        "client.refresh-credentials-enabled",
+                                        "client.refresh-credentials-endpoint",
                                         "credential",
+                                        "gcs.oauth2.refresh-credentials-enabled",
+                                        "gcs.oauth2.refresh-credentials-endpoint",
                                         "namespace-separator",
                                         "oauth2-server-uri",
                                         "prefix",

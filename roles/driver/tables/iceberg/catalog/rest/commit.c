@@ -122,7 +122,7 @@ struct sc_error *sc_iceberg_rest_stage(struct sc_run *x, const struct sc_namespa
                       {"feature", SC_F("a catalog that gives a new table another %s than was asked for", misfit)});
     SC_TRY_ALLOC((v->path = sc_arena_str(x->a, sc_json_get_text(staged, "location"))).p);
     SC_TRY(sc_json_tree_text(x->a, staged, &v->staged));
-    return sc_iceberg_rest_table_storage(&r, t, reply.json, v);
+    return sc_iceberg_rest_table_storage(&r, ns, t, reply.json, v);
 }
 
 /* The server knows the table by the UUID that it has staged, and has the last word on its properties. */

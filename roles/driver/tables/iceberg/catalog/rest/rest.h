@@ -129,7 +129,8 @@ struct sc_error *sc_iceberg_rest_compare(struct sc_arena *a, const char *table_n
 /* ---- vended.c ---- */
 
 /* Sets the options and storage of `v` for a LoadTableResult, whose configuration also goes into r->catalog. */
-struct sc_error *sc_iceberg_rest_table_storage(struct sc_iceberg_rest *r, const struct sc_table *t,
-                                               const struct sc_json_tree *result, struct sc_iceberg_version *v);
+struct sc_error *sc_iceberg_rest_table_storage(struct sc_iceberg_rest *r, const struct sc_namespace *ns,
+                                               const struct sc_table *t, const struct sc_json_tree *result,
+                                               struct sc_iceberg_version *v);
 
 #endif

@@ -177,7 +177,7 @@ static struct sc_error *take_version(struct sc_iceberg_rest *r, const struct sc_
     const struct sc_str path = sc_json_get_text(result, "metadata-location");
     SC_TRY_ALLOC((v->path = sc_arena_str(a, path.n ? path : sc_str_c(r->service.name))).p);
     SC_TRY(sc_json_tree_text(v->a, sc_json_get(result, "metadata"), &v->json));
-    return sc_iceberg_rest_table_storage(r, t, result, v);
+    return sc_iceberg_rest_table_storage(r, ns, t, result, v);
 }
 
 static struct sc_error *load(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,

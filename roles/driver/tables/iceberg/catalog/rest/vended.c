@@ -1,13 +1,15 @@
 /* The credentials that a server sends with a table become the keys of one bucket or container, which take precedence
  * over those that the session has for it. */
 #include "net/store/store.h"
-#include "rest.h"
+#include "renewal.h"
 #include "roles/common/conf/catalogs.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 
 #define ACTION "use the credentials of"
 #define SIGNING_OPTION "s3.remote-signing-enabled"
+#define SAS "adls.sas-token"
+#define SAS_EXPIRY SAS "-expires-at-ms"
 #define CREDENTIALS_MAX 100u
 #define AUTHORITY_BYTES_MAX 160u /* so that its keys fit SC_F */
 #define SETTINGS_PROVIDER "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider"
@@ -15,9 +17,10 @@
 struct vending {
     struct sc_iceberg_rest *rest;
     struct sc_iceberg_version *v;
-    const struct sc_json_tree *result;
+    struct sc_iceberg_rest_loaded loaded;
     uint32_t n_given;               /* of v's options, which come first */
     const struct sc_json_tree *own; /* the properties of the prefix in hand; may be NULL */
+    const char *path;               /* the directory or prefix in hand */
     bool is_needed;                 /* the table writes there */
 };
 
@@ -27,20 +30,11 @@ static bool is_s3(struct sc_str scheme) {
     return sc_str_ieqc(scheme, "s3") || sc_str_ieqc(scheme, "s3a") || sc_str_ieqc(scheme, "s3n");
 }
 
-/* A prefix may be as short as "s3". */
-static bool covers(struct sc_str prefix, struct sc_str path) {
-    const char *p = memchr(prefix.p, ':', prefix.n), *q = memchr(path.p, ':', path.n);
-    const size_t n = p ? (size_t)(p - prefix.p) : prefix.n, m = q ? (size_t)(q - path.p) : 0;
-    if (is_s3(sc_str_sub(prefix, 0, n)) && is_s3(sc_str_sub(path, 0, m)))
-        return sc_str_starts(sc_str_sub(path, m, path.n), sc_str_sub(prefix, n, prefix.n));
-    return sc_str_starts(path, prefix);
-}
-
 static const struct sc_json_tree *longest_prefix(const struct sc_json_tree *result, struct sc_str path) {
     const struct sc_json_tree *best = NULL;
     SC_JSON_EACH(credential, result, "storage-credentials") {
         const struct sc_str prefix = sc_json_get_text(credential, "prefix");
-        if (prefix.n > sc_json_get_text(best, "prefix").n && covers(prefix, path))
+        if (prefix.n > sc_json_get_text(best, "prefix").n && sc_vended_covers(prefix, path))
             best = credential;
     }
     return sc_json_get(best, "config");
@@ -50,7 +44,7 @@ static const struct sc_json_tree *longest_prefix(const struct sc_json_tree *resu
 
 /* The properties that have `key`, whose companions must come from the same place; NULL if none. */
 static const struct sc_json_tree *source_of(const struct vending *d, const char *key) {
-    const struct sc_json_tree *config = sc_json_get(d->result, "config");
+    const struct sc_json_tree *config = sc_json_get(d->loaded.result, "config");
     return sc_json_get_text(d->own, key).n ? d->own : sc_json_get_text(config, key).n ? config : NULL;
 }
 
@@ -66,6 +60,18 @@ static struct sc_error *put(const struct vending *d, const char *key, struct sc_
     if (earlier < v->options + d->n_given || !d->is_needed || sc_str_eq(earlier->value, value))
         return NULL;
     return sc_iceberg_rest_unsupported(d->rest, "different credentials for a table's data and metadata in one bucket");
+}
+
+/* Not if the key is the user's, or that of an earlier prefix in the same bucket. */
+static struct sc_error *add_renewal(const struct vending *d, const char *property,
+                                    struct sc_iceberg_rest_credential c) {
+    const struct sc_option *kept = sc_option_find(d->v->options, d->v->n_options, c.key);
+    c.source = source_of(d, property);
+    c.path = d->path;
+    if (!c.source || !kept || kept < d->v->options + d->n_given ||
+        !sc_str_eq(kept->value, sc_json_get_text(c.source, property)))
+        return NULL;
+    return sc_iceberg_rest_add_renewal(&d->loaded, &c, d->v);
 }
 
 /* A server's offer, unlike the user's demand, gives way to the user's own key. */
@@ -101,18 +107,27 @@ static struct sc_error *vend_s3(const struct vending *d, const char *bucket) {
         if ((from = source_of(d, key)))
             SC_TRY(put(d, SC_F("fs.s3a.bucket.%s.%s", bucket, places[i][1]), sc_json_get_text(from, key)));
     }
-    return NULL;
+    const struct sc_vended_parts properties = {keys[0][0], keys[1][0], keys[2][0], "s3.session-token-expires-at-ms"};
+    const char *access_key = SC_F("fs.s3a.bucket.%s.%s", bucket, keys[0][1]);
+    return add_renewal(d, keys[0][0], (struct sc_iceberg_rest_credential){access_key, "client.", properties});
 }
 
 /* Servers name an account by its host, or by the first part of that. */
 static struct sc_error *vend_azure(const struct vending *d, const char *container, const char *host) {
-    const char *const keys[] = {SC_F("adls.sas-token.%s", host),
-                                SC_F("adls.sas-token.%.*s", (int)strcspn(host, "."), host), "adls.sas-token"};
+    const char *account = SC_F("%.*s", (int)strcspn(host, "."), host);
+    const char *const keys[] = {SC_F(SAS ".%s", host), SC_F(SAS ".%s", account), SAS};
+    const struct sc_vended_parts properties = {
+        sc_arena_printf(d->rest->x->a, "%s %s %s", keys[0], keys[1], keys[2]),
+        .expiry = sc_arena_printf(d->rest->x->a, SAS_EXPIRY ".%s " SAS_EXPIRY ".%s " SAS_EXPIRY, host, account)};
+    const char *signature = SC_F("fs.azure.sas.%s.%s", container, host);
+    if (!properties.id || !properties.expiry)
+        return sc_error_no_memory();
     for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
         const struct sc_json_tree *from = source_of(d, keys[i]);
         if (!from)
             continue;
-        SC_TRY(put(d, SC_F("fs.azure.sas.%s.%s", container, host), sc_json_get_text(from, keys[i])));
+        SC_TRY(put(d, signature, sc_json_get_text(from, keys[i])));
+        SC_TRY(add_renewal(d, keys[i], (struct sc_iceberg_rest_credential){signature, "adls.", properties}));
         return put(d, SC_F("fs.azure.account.auth.type.%s", host), SC_STR("SAS"));
     }
     return NULL;
@@ -124,7 +139,8 @@ static struct sc_error *vend_gcs(const struct vending *d) {
     for (size_t i = 0; i < SC_COUNTOF(keys); i++)
         if (source_of(d, keys[i][0]))
             SC_TRY(put(d, keys[i][1], sc_json_get_text(source_of(d, keys[i][0]), keys[i][0])));
-    return NULL;
+    const struct sc_vended_parts properties = {.token = keys[0][0], .expiry = "gcs.oauth2.token-expires-at"};
+    return add_renewal(d, keys[0][0], (struct sc_iceberg_rest_credential){keys[0][1], "gcs.oauth2.", properties});
 }
 
 static struct sc_error *vend(struct vending *d, const char *path) {
@@ -135,7 +151,8 @@ static struct sc_error *vend(struct vending *d, const char *path) {
     if (uri.authority.n > AUTHORITY_BYTES_MAX)
         return sc_iceberg_rest_failure(d->rest, ACTION, "the name of a bucket is too long");
     const char *host = SC_F(SC_STR_FMT, SC_STR_ARG(uri.host));
-    d->own = longest_prefix(d->result, sc_str_c(path));
+    d->path = path;
+    d->own = longest_prefix(d->loaded.result, sc_str_c(path));
     if (is_s3(uri.scheme))
         return vend_s3(d, host);
     if (sc_str_ieqc(uri.scheme, "gs"))
@@ -160,10 +177,12 @@ static struct sc_error *check_planning(const struct sc_iceberg_rest *r) {
     return is_required ? sc_iceberg_rest_unsupported(r, "server-side scan planning") : NULL;
 }
 
-struct sc_error *sc_iceberg_rest_table_storage(struct sc_iceberg_rest *r, const struct sc_table *t,
-                                               const struct sc_json_tree *result, struct sc_iceberg_version *v) {
+struct sc_error *sc_iceberg_rest_table_storage(struct sc_iceberg_rest *r, const struct sc_namespace *ns,
+                                               const struct sc_table *t, const struct sc_json_tree *result,
+                                               struct sc_iceberg_version *v) {
     const struct sc_json_tree *metadata = sc_json_get(result, "metadata");
-    struct vending d = {r, v, result, t->n_options, .is_needed = true};
+    const struct sc_iceberg_rest unmerged = *r;
+    struct vending d = {r, v, {&unmerged, ns, t, result}, t->n_options, .is_needed = true};
     struct sc_arena *a = r->x->a;
     if (sc_json_count(sc_json_get_first(result, "storage-credentials")) > CREDENTIALS_MAX)
         return sc_iceberg_rest_failure(r, ACTION, SC_F("it has sent more than %u for one table", CREDENTIALS_MAX));
