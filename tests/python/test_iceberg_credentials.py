@@ -300,6 +300,16 @@ def test_two_tables_of_a_bucket_and_procedures(spark):
     assert ids(spark) == list(range(5)) and spark.table(f"{T}.snapshots").count() == 1
 
 
+def test_a_cached_table_outlasts_its_keys(spark):
+    rest = attach(spark)
+    rest.vends_revoked = True
+    spark.sql(f"CACHE TABLE {T}")
+    assert "InMemory" in spark.table(T)._explain_string() and ids(spark) == [0, 1, 2]
+    spark.sql(f"INSERT INTO {T} VALUES (3)")
+    assert ids(spark) == [0, 1, 2, 3]
+    spark.catalog.clearCache()
+
+
 def test_a_stream_outlasts_its_keys_and_the_catalogs_token(spark, tmp_path):
     rest = attach(spark)
     rest.vends_revoked = True

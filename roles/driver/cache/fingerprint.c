@@ -4,6 +4,7 @@
 
 #include <xxhash.h>
 
+#include "net/store/vended.h"
 #include "roles/common/conf/storage.h"
 #include "roles/driver/session/vended.h"
 #include "roles/common/plan/dataset.h"
@@ -166,6 +167,13 @@ static uint64_t hash_files(const struct sc_relation *r) {
     return h;
 }
 
+static bool has_vended_credentials(const struct sc_relation *r) {
+    for (uint32_t i = 0; i < r->n_options; i++)
+        if (sc_str_starts(r->options[i].key, SC_STR(SC_VENDED_RENEWAL_PREFIX)))
+            return true;
+    return sc_options_are_vended(r->options, r->n_options);
+}
+
 static void put_relation(struct scope *s) {
     const struct sc_relation *r = s->node->relation.rel;
     if (!sc_str_eqc(r->format, SC_DATASET_FORMAT)) /* a dataset is identified by an option */
@@ -179,7 +187,7 @@ static void put_relation(struct scope *s) {
     }
     sc_put_str(&s->bytes, r->format);
     sc_put_varint(&s->bytes, r->n_options);
-    const bool is_vended = sc_options_are_vended(r->options, r->n_options);
+    const bool is_vended = has_vended_credentials(r);
     for (uint32_t i = 0; i < r->n_options; i++) {
         if (is_vended && sc_is_file_system_key(r->options[i].key)) /* each statement has other credentials */
             continue;
