@@ -91,36 +91,48 @@ def test_ebpf_counts_what_a_python_worker_starts(app, request):
     assert MIB <= totals["networkReceivedBytes"] <= MIB + 4096, totals
 
 
-def findings(app, df):
-    return {found["cause"]: found["text"] for stage in app.run(df) if (found := stage.get("sparkcFinding"))}
+def finding(app, cause, query):
+    """`query(weight)` has a delay. On a busy machine contention is the true cause, until the delay outweighs it."""
+    for weight in 1, 3, 9:
+        found = {f["cause"]: f["text"] for stage in app.run(query(weight)) if (f := stage.get("sparkcFinding"))}
+        if cause in found or "CPU contention" not in found:
+            break
+    assert cause in found, found
+    return found[cause]
 
 
 def test_a_slow_function_is_named_with_what_it_does(app):
-    @F.udf("long")
-    def look_up(value):
-        time.sleep(0.25)
-        return value
+    def waiting(weight):
+        @F.udf("long")
+        def look_up(value):
+            time.sleep(0.25 * weight)
+            return value
 
-    @F.pandas_udf("long")
-    def score(values):
-        end = time.process_time() + 1.5
-        while time.process_time() < end:
-            pass
-        return values
+        return app.spark.range(8).repartition(8).select(look_up("id"))
 
-    found = findings(app, app.spark.range(8).repartition(8).select(look_up("id")))
-    assert "function look_up, which mostly waits" in found["slow Python function"], found
-    found = findings(app, app.spark.range(0, 1, 1, 1).select(score("id")))
-    assert "function score, which computes" in found["slow Python function"], found
+    def computing(weight):
+        @F.pandas_udf("long")
+        def score(values):
+            end = time.process_time() + 1.5 * weight
+            while time.process_time() < end:
+                pass
+            return values
+
+        return app.spark.range(0, 1, 1, 1).select(score("id"))
+
+    assert "function look_up, which mostly waits" in finding(app, "slow Python function", waiting)
+    assert "function score, which computes" in finding(app, "slow Python function", computing)
 
 
 @pytest.mark.parametrize("app", ["cluster"], indirect=True)
 def test_a_large_group_is_skew(app):
-    def slow(group):
-        time.sleep(4 if len(group) > 500_000 else 0)  # it must outweigh the other tasks on a busy machine too
-        return group.head(1)
+    def skewed(weight):
+        def slow(group):
+            time.sleep(4 * weight if len(group) > 500_000 else 0)
+            return group.head(1)
+
+        return rows.groupBy("k").applyInPandas(slow, "k long, v string")
 
     until("two executors", lambda: "Exchange" in app.spark.range(3_000_000).agg(F.sum("id"))._explain_string())
     rows = app.spark.range(0, 1_200_000, 1, 4).selectExpr("IF(id % 5 > 0, 0, id % 55) AS k", "md5(string(id)) AS v")
-    found = findings(app, rows.groupBy("k").applyInPandas(slow, "k long, v string"))
-    assert "skew" in found, found
+    finding(app, "skew", skewed)
