@@ -16,7 +16,11 @@ OTHER_SOURCE = "Use a built-in format (docs/data-sources.md), or write a Python 
 NO_JAR = "Remove it if sparkc has the feature built in, as it has Kafka and S3. Functions in it need no change."
 CATALOG_PREFIX = "spark.sql.catalog."
 CATALOG_KIND = re.compile(re.escape(CATALOG_PREFIX) + r"([^.]+)\.(type|catalog-impl)")
-CATALOG_CLASSES = ("org.apache.iceberg.spark.SparkCatalog", "io.unitycatalog.spark.UCSingleCatalog")
+CATALOG_CLASSES = (
+    "org.apache.iceberg.spark.SparkCatalog",
+    "io.unitycatalog.spark.UCSingleCatalog",
+    "org.apache.spark.sql.execution.datasources.v2.jdbc.JDBCTableCatalog",
+)
 JAR_SETTINGS = ("spark.jars", "spark.jars.packages")
 
 
@@ -129,7 +133,7 @@ class Judge:
 
     def catalog(self, use: Use, name: str) -> None:
         if HOLE not in name and name not in self._catalogs:
-            message = f"The checked files do not set `{name}` to be an Iceberg catalog or a Unity Catalog."
+            message = f"The checked files do not set `{name}` to be an Iceberg catalog, a Unity Catalog or a database."
             remedy = f"Set spark.sql.catalog.{name}, or name tables as schema.table or by their path."
             # In a named catalog, it may be the first part of a nested namespace.
             self._add(use, "unchecked" if self._catalogs else "blocker", "catalog", message, remedy)
