@@ -124,7 +124,7 @@ def test_the_watermark_policy_of_the_first_run_stays(spark, tmp_path):
         source = stream(spark, tmp_path / "in").selectExpr("timestamp_seconds(n) AS t")
         both = source.withWatermark("t", "1 second").union(source.withWatermark("t", "50 seconds"))
         finish(writer(both, tmp_path).start(f"{tmp_path}/out"))
-    assert json.loads((tmp_path / "checkpoint/offsets/1").read_text().split("\n")[1])["conf"] == {key: "max"}
+    assert json.loads((tmp_path / "checkpoint/offsets/1").read_text().split("\n")[1])["conf"][key] == "max"
     assert (tmp_path / "checkpoint/commits/1").read_text() == 'v1\n{"nextBatchWatermarkMs":100000}'
 
 

@@ -13,6 +13,7 @@
 
 #define REPORTS_MAX 100000
 #define WATERMARK_POLICY "spark.sql.streaming.multipleWatermarkPolicy"
+#define SHUFFLE_PARTITIONS "spark.sql.shuffle.partitions"
 
 struct sc_error *sc_stream_set_offset(char **to, struct sc_str offset) {
     char *copy = NULL;
@@ -156,6 +157,14 @@ static struct sc_error *keep_watermark_policy(struct sc_stream_query *q, const s
     return sc_stream_checkpoint_keep(q->checkpoint, policy);
 }
 
+/* Spark replays an unfinished batch only if it and the one before have this setting, with one value. */
+static struct sc_error *keep_shuffle_partitions(struct sc_stream_query *q, const struct sc_offset_entry *last) {
+    const struct sc_option *logged = sc_option_find(last->conf, last->n_conf, SHUFFLE_PARTITIONS);
+    const struct sc_str key = SC_STR(SHUFFLE_PARTITIONS);
+    const struct sc_option given = {key, sc_str_c(sc_conf_shown(&q->session->conf, key))};
+    return sc_stream_checkpoint_keep(q->checkpoint, logged ? *logged : given);
+}
+
 /* An earlier run may have ended between a batch that moved the watermark and the one that acts on it. */
 static bool owes_batch(const struct sc_stream_query *q, const struct sc_stream_recovery *r) {
     return r->is_committed && q->runs_empty_batches && q->spec.trigger != SC_TRIGGER_ONCE &&
@@ -190,6 +199,7 @@ static struct sc_error *open_checkpoint(struct sc_run *x, void *query) {
     SC_TRY(sc_stream_order_sources(x, q, recovery.last.batch_id < 0));
     SC_TRY(resume(q, &recovery));
     SC_TRY(keep_watermark_policy(q, &recovery.last));
+    SC_TRY(keep_shuffle_partitions(q, &recovery.last));
     SC_TRY(below_checkpoint(q, "state", &state.directory));
     state.has_commits = q->at.batch.id > 0;
     SC_TRY(sc_stateful_new(x, &state, &q->stateful));
