@@ -18,6 +18,8 @@ IDS = f"SELECT id FROM {T} ORDER BY id"
 OBJECT_STORES = [stores.s3, stores.azure, stores.gcs]
 DYNAMIC = "SET spark.sql.sources.partitionOverwriteMode=dynamic; "
 ONCE = "SET spark.databricks.delta.write.txnAppId=a; SET spark.databricks.delta.write.txnVersion=1; "
+REPLACE_USING = f"INSERT INTO {T} REPLACE USING ({{}}) SELECT 5L id, 0L p"
+REPLACE_ON = f"INSERT INTO {T} t REPLACE ON t.id = s.id (SELECT 5L id, 0L p) s"
 
 
 def local(directory):
@@ -76,6 +78,11 @@ def test_eight_writers_lose_no_commit(tmp_path):
         (f"INSERT OVERWRITE {T} VALUES (5, 0)", append(6, 2), "ConcurrentAppendException", "016"),
         (f"INSERT INTO {T} SELECT (SELECT max(id) FROM {T}), 0", append(6), "ConcurrentAppendException", "016"),
         (f"ALTER TABLE {T} ADD CONSTRAINT c CHECK (id < 5)", append(6), "ConcurrentAppendException", "016"),
+        (REPLACE_USING.format("p"), append(6, 1), "", "156"),
+        (REPLACE_USING.format("p"), append(6), "ConcurrentAppendException", "016"),
+        (REPLACE_USING.format("id"), append(5, 1), "ConcurrentAppendException", "015"),
+        (REPLACE_USING.format("id, p"), f"DELETE FROM {T} WHERE p = 0", "ConcurrentDeleteReadException", "1"),
+        (REPLACE_ON, REPLACE_ON, "ConcurrentAppendException", "015"),
         (overwrite(5, 0), f"TRUNCATE TABLE {T}", "ConcurrentDeleteReadException", ""),
         (append(5), f"ALTER TABLE {T} SET TBLPROPERTIES ('product' = 'a', 'comment' = 'b')", "", "015"),
         (overwrite(5, 0), f"ALTER TABLE {T} SET TBLPROPERTIES ('product' = 'a')", "MetadataChangedException", "01"),
@@ -93,6 +100,55 @@ def test_conflicts(tmp_path, ours, winner, error, ids):
     assert done.returncode == bool(error) and error in done.stderr, done.stderr
     assert store.sql(IDS) == list(ids)
     assert_no_orphans(store)
+
+
+VECTORS = "TBLPROPERTIES (delta.enableDeletionVectors = true)"
+DROP_VECTORS = f"ALTER TABLE {T} DROP FEATURE deletionVectors"
+MASK = f"DELETE FROM {T} WHERE id = 0"
+REENABLE = f"ALTER TABLE {T} SET {VECTORS}; {MASK}"
+
+
+# Version 1 of the drop turns the property off, 2 to 4 get checkpoints, and 5 changes the protocol.
+@pytest.mark.parametrize(
+    ("ours", "winner", "version", "error", "ids"),
+    [
+        (DROP_VECTORS, MASK, 1, "", "123"),
+        (DROP_VECTORS, REENABLE, 2, "MetadataChangedException", "123"),
+        (DROP_VECTORS, REENABLE, 5, "MetadataChangedException", "123"),
+        (DROP_VECTORS, append(4), 5, "", "01234"),
+        (MASK, DROP_VECTORS, 1, "ChangedException", "0123"),
+    ],
+)
+def test_dropping_a_feature_among_other_writers(tmp_path, ours, winner, version, error, ids):
+    store = stores.s3(tmp_path)
+    store.sql(f"CREATE TABLE {T} USING delta {VECTORS} AS SELECT id, 0L p FROM range(0, 4, 1, 1)")
+    lose_to(store, winner, version)
+    done = store.attempt(ours)
+    assert done.returncode == bool(error) and error in done.stderr, done.stderr
+    assert store.sql(IDS) == list(ids)
+    is_dropped = "deletionVectors" not in actions(store, "protocol")[-1].get("writerFeatures", [])
+    assert is_dropped == (winner != REENABLE)
+    assert not (is_dropped and actions(store, "add")[-1].get("deletionVector"))
+
+
+VECTOR = {"storageType": "u", "pathOrInlineDv": "0" * 20, "offset": 1, "sizeInBytes": 34, "cardinality": 1}
+MASKED = {"path": "x", "partitionValues": {}, "size": 9, "modificationTime": 0, "dataChange": True}
+
+
+@pytest.mark.parametrize(
+    ("feature", "version", "action"),
+    [
+        ("domainMetadata", 1, {"domainMetadata": {"domain": "other", "configuration": "{}", "removed": False}}),
+        ("deletionVectors", 4, {"add": MASKED | {"deletionVector": VECTOR}}),
+    ],
+)
+def test_a_feature_that_another_engine_uses_meanwhile_stays(tmp_path, feature, version, action):
+    store = stores.s3(tmp_path)
+    store.sql(CREATE.format(f"TBLPROPERTIES ('delta.feature.{feature}' = 'supported')"))
+    commit = {f"t/_delta_log/{version:020}.json": json.dumps(action).encode()}
+    at_commit(store, lambda _: store.mock.objects.update(commit), version)
+    assert "DELTA_FEATURE_DROP_CONFLICT" in store.attempt(f"ALTER TABLE {T} DROP FEATURE {feature}").stderr
+    assert len(actions(store, "protocol")) == 1
 
 
 def test_a_dataframe_of_the_table_is_a_read(tmp_path):

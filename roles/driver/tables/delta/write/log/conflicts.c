@@ -7,7 +7,8 @@ struct winners {
     struct sc_delta_visitor visitor;
     struct sc_delta_transaction *t;
     struct sc_data_files added;
-    struct sc_map removed; /* by key */
+    struct sc_map removed;    /* by key */
+    const char *used_feature; /* that the transaction drops; NULL: none */
     /* Of the commit at hand. */
     size_t first_added;
     bool is_blind_append, has_metadata;
@@ -91,8 +92,20 @@ static bool can_follow_metadata(const struct sc_delta_transaction *t, const stru
            has_delta_properties_of(before, now);
 }
 
+/* These two features can be used without a change of the metadata, which would conflict by itself. */
+static void note_dropped_feature(struct winners *w, const struct sc_json_tree *action) {
+    const bool has_vector = sc_str_eqc(action->key, "add") && sc_json_get_first(action, "deletionVector");
+    const bool has_domain =
+        sc_str_eqc(action->key, "domainMetadata") && !sc_str_eqc(sc_json_get_text(action, "removed"), "true");
+    const enum sc_delta_feature_id used =
+        has_vector ? SC_DELTA_FEATURE_DELETION_VECTORS : SC_DELTA_FEATURE_DOMAIN_METADATA;
+    if ((has_vector || has_domain) && !(w->t->features >> used & 1) && !strcmp(w->t->operation, "DROP FEATURE"))
+        w->used_feature = sc_delta_features[used].name;
+}
+
 static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_tree *action) {
     struct winners *w = SC_CONTAINER_OF(v, struct winners, visitor);
+    note_dropped_feature(w, action);
     if (sc_str_eqc(action->key, "add") || sc_str_eqc(action->key, "remove"))
         return sc_delta_is_blind_append(w->t) ? NULL : visit_file(w, action);
     if (sc_str_eqc(action->key, "protocol"))
@@ -148,6 +161,8 @@ struct sc_error *sc_delta_rebase(struct sc_delta_transaction *t, const struct sc
         return conflict(t, SC_E_DELTA_PROTOCOL_CHANGED, 0, 0);
     SC_TRY(sc_delta_commit_range(log, t->version, log->latest, &commits));
     SC_TRY(sc_delta_read_commits(&w.visitor, commits, (size_t)(log->latest + 1 - t->version)));
+    if (w.used_feature)
+        return SC_DELTA_ERR(t, DROP_CONFLICT, w.used_feature);
     SC_TRY(would_read(t, w.added, &is_read));
     if (is_read)
         return conflict(t, SC_E_DELTA_CONCURRENT_APPEND, t->version, log->latest);
