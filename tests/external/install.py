@@ -33,6 +33,7 @@ INSTALLERS = {
     "azure": [servers.azurite_program],
     "clients": [clients],
     "delta": [servers.delta_class_path, servers.delta_pyspark],
+    "delta_tracking": [servers.delta_class_path, servers.delta_pyspark],
     "gcs": [servers.fake_gcs_program],
     "ha": [released_binary],
     "hdfs": [servers.hadoop_jars],

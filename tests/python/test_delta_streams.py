@@ -125,7 +125,7 @@ def test_options(t, read, options, expected):
         ({"startingVersion": 0, "startingTimestamp": "2000-01-01"}, "BOTH_SET"),
         ({"versionAsOf": 0}, "DELTA_UNSUPPORTED_TIME_TRAVEL_VIEWS"),
         ({"schema": "other long"}, "DELTA_READ_SOURCE_SCHEMA_CONFLICT"),
-        ({"schemaTrackingLocation": "x"}, "UNSUPPORTED_FEATURE"),
+        ({"schemaTrackingLocation": "x"}, "SCHEMA_LOCATION_NOT_UNDER_CHECKPOINT"),
         ({"withEventTimeOrder": True}, "UNSUPPORTED_FEATURE"),
     ],
 )

@@ -8,6 +8,7 @@
 
 #include "base/buf.h"
 #include "roles/common/column/loops.h"
+#include "roles/common/value/string/java_hash.h"
 
 enum { EMPTY = 5, LG_MIN = 3, ROOM_LG_MIN = 5 };
 
@@ -27,23 +28,6 @@ static uint8_t mark_of(const struct sc_type *t) {
 
 /* ---- values ---- */
 
-/* String.hashCode: over units of UTF-16. */
-static int32_t code_of_text(struct sc_str s) {
-    uint32_t h = 0;
-    const unsigned char *p = (const unsigned char *)s.p, *end = p + s.n;
-    while (p < end) {
-        unsigned more = *p < 0xc0 ? 0 : *p < 0xe0 ? 1 : *p < 0xf0 ? 2 : 3;
-        uint32_t c = more ? *p & (0x3fu >> more) : *p;
-        for (p++; more && p < end; more--) c = c << 6 | (*p++ & 0x3f);
-        if (c >= 0x10000) {
-            h = 31 * h + (0xd7c0 + (c >> 10));
-            c = 0xdc00 | (c & 0x3ff);
-        }
-        h = 31 * h + c;
-    }
-    return (int32_t)h;
-}
-
 /* Counts from outside may be of any size. */
 static int64_t plus(int64_t a, int64_t b) {
     int64_t sum;
@@ -55,7 +39,7 @@ static int32_t fold(uint64_t v) { return (int32_t)(uint32_t)(v ^ v >> 32); }
 static int32_t code_of(const struct sc_type *t, struct sc_str s) {
     uint64_t v = 0;
     enum sc_phys phys = sc_phys_of(t);
-    if (phys == SC_P_STR) return code_of_text(s);
+    if (phys == SC_P_STR) return sc_java_string_hash(s);
     memcpy(&v, s.p, SC_MIN(s.n, sizeof v));
     if (phys == SC_P_BOOL) return v ? 1231 : 1237;
     if (phys == SC_P_I8) return (int8_t)v;

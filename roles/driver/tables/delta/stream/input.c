@@ -22,19 +22,47 @@ static bool *flag_named(struct sc_delta_input *in, struct sc_str key) {
     return sc_str_ieqc(key, "failOnDataLoss") ? &in->fails_on_loss : NULL;
 }
 
-static struct sc_error *check_implemented(struct sc_option o) {
-    static const char *const missing[] = {"schemaTrackingLocation",    "schemaLocation",
-                                          "streamingSourceTrackingId", "allowSourceColumnRename",
-                                          "allowSourceColumnDrop",     "allowSourceColumnTypeChange",
-                                          "withEventTimeOrder"};
-    const char *remedy = sc_str_ieqc(o.key, "withEventTimeOrder")
-                             ? "read the table's first rows in one batch, with a large maxFilesPerTrigger"
-                             : "after such a change of columns, use a new checkpoint and startingVersion";
-    for (size_t i = 0; i < SC_COUNTOF(missing); i++)
-        if (sc_str_ieqc(o.key, missing[i]))
-            return SC_ERR(UNSUPPORTED_FEATURE,
-                          {"feature", SC_F("the option %s of streams from Delta tables; %s", missing[i], remedy)});
+static bool allows(struct sc_str key, enum sc_delta_change_kind kind) {
+    return sc_str_ieqc(key, sc_delta_consent_names[kind]) ||
+           (kind != SC_DELTA_RETYPED && sc_str_ieqc(key, SC_DELTA_RENAME_AND_DROP));
+}
+
+static struct sc_error *take_tracking_option(const struct sc_delta_table *d, struct sc_option o,
+                                             struct sc_delta_tracking *t, bool *is_taken) {
+    int64_t version;
+    *is_taken = true;
+    if (sc_str_ieqc(o.key, "streamingSourceTrackingId")) {
+        t->id = o.value;
+        return o.value.n && !memchr(o.value.p, '/', o.value.n) ? NULL : bad_option(d, o.key, "a name without slashes");
+    }
+    if (sc_str_ieqc(o.key, "schemaTrackingLocation") || sc_str_ieqc(o.key, "schemaLocation")) {
+        if (t->location.p && !sc_str_eq(t->location, o.value))
+            sc_warn(d->x->reader.warner,
+                    "The stream from %s has a schemaTrackingLocation, so schemaLocation is ignored.", d->path.p);
+        if (!t->location.p || sc_str_ieqc(o.key, "schemaTrackingLocation"))
+            t->location = o.value;
+        return o.value.n ? NULL : bad_option(d, o.key, "a directory under the checkpoint");
+    }
+    *is_taken = false;
+    for (int kind = 0; kind < SC_DELTA_CHANGE_KINDS; kind++) {
+        if (!allows(o.key, kind))
+            continue;
+        if (!sc_str_ieqc(o.value, "always") && (!sc_stream_parse_int(o.value, &version) || version < 0))
+            return bad_option(d, o.key, "always or a version");
+        if (!t->allowed[kind].p || !sc_str_ieqc(o.key, SC_DELTA_RENAME_AND_DROP))
+            t->allowed[kind] = o.value;
+        *is_taken = true;
+    }
     return NULL;
+}
+
+static void warn_if_untracked(const struct sc_delta_table *d, const struct sc_delta_tracking *t) {
+    const char *option = t->id.p ? "streamingSourceTrackingId" : NULL;
+    for (int kind = 0; kind < SC_DELTA_CHANGE_KINDS; kind++)
+        option = t->allowed[kind].p ? sc_delta_consent_names[kind] : option;
+    if (option && !t->location.p)
+        sc_warn(d->x->reader.warner,
+                "The option %s has no effect on the stream from %s without schemaTrackingLocation.", option, d->path.p);
 }
 
 static struct sc_error *check_pattern(const struct sc_delta_table *d, struct sc_option o) {
@@ -68,8 +96,13 @@ static struct sc_error *take_option(const struct sc_delta_table *d, struct sc_op
     }
     if (sc_str_ieqc(o.key, "withEventTimeOrder") && sc_str_ieqc(o.value, "false"))
         return NULL;
-    SC_TRY(check_implemented(o));
-    return sc_options_append(d->x->a, &in->table.options, &in->table.n_options, o.key, o.value);
+    if (sc_str_ieqc(o.key, "withEventTimeOrder"))
+        return SC_ERR(UNSUPPORTED_FEATURE,
+                      {"feature", "the option withEventTimeOrder of streams from Delta tables; read the table's first "
+                                  "rows in one batch, with a large maxFilesPerTrigger"});
+    bool is_taken;
+    SC_TRY(take_tracking_option(d, o, &in->tracking, &is_taken));
+    return is_taken ? NULL : sc_options_append(d->x->a, &in->table.options, &in->table.n_options, o.key, o.value);
 }
 
 static struct sc_error *check_range(const struct sc_delta_table *d) {
@@ -103,6 +136,7 @@ static struct sc_error *read_options(struct sc_run *x, const struct sc_stream_in
     in->fails_on_loss = true;
     for (uint32_t i = 0; i < t.n_options; i++)
         SC_TRY(take_option(&d, t.options[i], in));
+    warn_if_untracked(&d, &in->tracking);
     if (!in->max_files)
         in->max_files = in->max_bytes ? INT64_MAX : DEFAULT_MAX_FILES;
     if (!in->max_bytes)
@@ -126,6 +160,8 @@ static struct sc_error *describe(struct sc_run *x, struct sc_stream_input *input
     if (e && (e->cls == SC_E_PATH_NOT_FOUND || e->cls == SC_E_DELTA_TABLE_NOT_FOUND))
         return sc_error_because(SC_ERR(DELTA_SOURCE_MISSING, {"path", d.path.p}), e);
     SC_TRY(e);
+    if (in->tracking.location.p)
+        SC_TRY(sc_delta_describe_tracked(&d, in));
     if (!in->described->metadata.schema.n)
         return SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p});
     SC_TRY(sc_delta_relation(&d, in->described, d.reads_changes ? &none : NULL, &r));

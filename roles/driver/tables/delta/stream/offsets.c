@@ -5,15 +5,20 @@
 
 #define TRACKING_FORMAT 3          /* the sourceVersion of offsets that can point at changes of the schema */
 #define TRACKING_BASE_INDEX (-100) /* in those: no file is done */
+#define AT_CHANGE_INDEX (-20)
+#define AFTER_CHANGE_INDEX (-19)
 
 struct sc_error *sc_delta_offset_text(const struct sc_delta_stream *s, struct sc_arena *a, struct sc_delta_offset at,
                                       struct sc_str *ret) {
     struct sc_buf b = {0};
     sc_json_open(&b, NULL, '{');
-    sc_json_int(&b, "sourceVersion", 1);
+    sc_json_int(&b, "sourceVersion", at.barrier ? TRACKING_FORMAT : 1);
     sc_json_str(&b, "reservoirId", s->table_id);
     sc_json_int(&b, "reservoirVersion", at.version);
-    sc_json_int(&b, "index", at.n_done - 1);
+    sc_json_int(&b, "index",
+                at.barrier == SC_DELTA_AT_CHANGE ? AT_CHANGE_INDEX
+                : at.barrier                     ? AFTER_CHANGE_INDEX
+                                                 : at.n_done - 1);
     sc_json_bool(&b, "isStartingVersion", at.is_snapshot);
     sc_json_close(&b, '}');
     return sc_buf_finish(&b, a, ret);
@@ -27,7 +32,10 @@ struct sc_error *sc_delta_offset_parse(const struct sc_delta_stream *s, const st
     const int64_t format = sc_json_get_integer(o, "sourceVersion", 0);
     const int64_t version = sc_json_get_integer(o, "reservoirVersion", -1);
     int64_t index = sc_json_get_integer(o, "index", INT64_MIN);
-    if (format == TRACKING_FORMAT && index == TRACKING_BASE_INDEX)
+    const enum sc_delta_barrier barrier = index == AT_CHANGE_INDEX      ? SC_DELTA_AT_CHANGE
+                                          : index == AFTER_CHANGE_INDEX ? SC_DELTA_AFTER_CHANGE
+                                                                        : SC_DELTA_NO_BARRIER;
+    if (format == TRACKING_FORMAT && (barrier || index == TRACKING_BASE_INDEX))
         index = -1;
     if ((format != 1 && format != TRACKING_FORMAT) || !id.p || version < 0 || version > SC_DELTA_VERSION_MAX ||
         index < -1 || index > UINT32_MAX || (!sc_str_eqc(flag, "true") && !sc_str_eqc(flag, "false")))
@@ -35,9 +43,9 @@ struct sc_error *sc_delta_offset_parse(const struct sc_delta_stream *s, const st
     if (!sc_str_eq(id, s->table_id))
         return SC_ERR(DELTA_SOURCE_REPLACED, {"path", d->log.root.p}, {"name", s->table_id.p},
                       {"detail", SC_F(SC_STR_FMT, SC_STR_ARG(id))});
-    *ret = (struct sc_delta_offset){version, index + 1, sc_str_eqc(flag, "true")};
+    *ret = (struct sc_delta_offset){version, index + 1, sc_str_eqc(flag, "true"), barrier};
     /* If the log has lost its end, new commits would take numbers that the stream has passed. */
-    const int64_t needed = ret->n_done || ret->is_snapshot ? version : version - 1;
+    const int64_t needed = sc_delta_version_reached(*ret);
     return needed <= s->latest ? NULL : SC_ERR(DELTA_LOG_GAP, {"path", sc_delta_commit_path(&d->log, needed).p});
 }
 

@@ -74,13 +74,29 @@ static int64_t admit(struct budget *b, const struct sc_delta_version *v, int64_t
     return v->is_indivisible && !is_first && (b->files < 0 || b->bytes < 0) ? n_done : n;
 }
 
+/* Only the start of a batch can be inside the version, and the rows before that are committed. */
+static struct sc_error *stop_at_change(struct sc_delta_stream *s, const struct sc_delta_table *d,
+                                       struct sc_delta_offset *at) {
+    if (sc_delta_version_reached(*at) == at->version)
+        return sc_delta_evolve(s, d);
+    at->barrier = SC_DELTA_AT_CHANGE;
+    return NULL;
+}
+
 static struct sc_error *advance(struct sc_delta_stream *s, struct sc_delta_table *d, struct sc_delta_offset *at) {
+    if (at->barrier == SC_DELTA_AT_CHANGE) {
+        at->barrier = SC_DELTA_AFTER_CHANGE;
+        return NULL;
+    }
     const int64_t last = s->context->trigger == SC_TRIGGER_INTERVAL ? s->latest : s->opened;
     struct budget b = {s->in->max_files, s->in->max_bytes};
     if (s->context->trigger == SC_TRIGGER_ONCE)
         b = (struct budget){INT64_MAX, INT64_MAX};
     while (at->version <= last) { /* a full batch still passes versions without files, as in Delta */
         SC_TRY(sc_delta_load_version(s, d, at));
+        if (s->recent->change)
+            return stop_at_change(s, d, at);
+        at->barrier = SC_DELTA_NO_BARRIER;
         at->n_done = admit(&b, s->recent, at->n_done);
         if (at->n_done < (int64_t)s->recent->files.n)
             break;
@@ -90,7 +106,14 @@ static struct sc_error *advance(struct sc_delta_stream *s, struct sc_delta_table
 }
 
 static bool is_before(struct sc_delta_offset a, struct sc_delta_offset b) {
-    return a.version == b.version ? a.n_done < b.n_done : a.version < b.version;
+    if (a.version != b.version)
+        return a.version < b.version;
+    return a.n_done == b.n_done ? a.barrier < b.barrier : a.n_done < b.n_done;
+}
+
+/* The version whose definition the rows before this offset have. */
+static int64_t version_read(struct sc_delta_offset at) {
+    return at.n_done || at.is_snapshot ? at.version : at.version - 1;
 }
 
 static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x, struct sc_str start, sc_ms wait_ms,
@@ -106,6 +129,7 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
         ret->retry_ms = REMOTE_POLLING_MS;
     SC_TRY(follow_log(s, &d));
     SC_TRY(start.p ? sc_delta_offset_parse(s, &d, start, &from) : sc_delta_choose_start(s, &d, &from));
+    SC_TRY(sc_delta_begin_tracking(s, &d, start.p ? version_read(from) : SC_MIN(from.version, s->latest)));
     if (start.p)
         SC_TRY(sc_delta_check_resumable(s, &d, from));
     struct sc_delta_offset to = from;
@@ -138,11 +162,15 @@ static struct sc_error *collect_files(struct sc_delta_stream *s, struct sc_delta
     SC_TRY(start.p ? sc_delta_offset_parse(s, d, start, &at) : sc_delta_load_start(s, d, to, &at));
     if (is_before(to, at) || to.is_snapshot != (at.is_snapshot && at.version == to.version))
         return SC_ERR(DELTA_SOURCE_OFFSET, {"path", d->log.root.p}, {"name", SC_F(SC_STR_FMT, SC_STR_ARG(end))});
+    SC_TRY(sc_delta_begin_tracking(s, d, version_read(to)));
     for (; is_before(at, to); at = (struct sc_delta_offset){at.version + 1}) {
         SC_TRY(sc_delta_load_version(s, d, &at));
+        if (s->recent->change && is_before((struct sc_delta_offset){at.version, .barrier = SC_DELTA_AT_CHANGE}, to))
+            return sc_delta_evolve(s, d);
         if (s->recent->files.n)
             SC_TRY(sc_hold_add(&d->x->r->hold, sc_shared_ref(s->recent)));
-        for (; at.n_done < (int64_t)s->recent->files.n && is_before(at, to); at.n_done++)
+        const int64_t n_wanted = at.version < to.version ? INT64_MAX : at.version == to.version ? to.n_done : 0;
+        for (; at.n_done < SC_MIN((int64_t)s->recent->files.n, n_wanted); at.n_done++)
             SC_TRY(add_file(s, d, s->recent->files.v[at.n_done], ret));
     }
     return follow_log(s, d); /* the table may have been replaced meanwhile */
@@ -188,6 +216,9 @@ static struct sc_error *prepare(struct sc_delta_stream *s, struct sc_run *x) {
     SC_TRY(identify_table(s, &d));
     s->opened = s->latest;
     s->listed_at = sc_now(x->s->env.clock);
+    s->defined_at = s->in->described->version;
+    if (s->in->tracking.directory.p)
+        SC_TRY(sc_delta_open_tracking(s, &d));
     return s->in->excluded.p ? sc_regex_open(s->in->excluded, "excludeRegex", &s->excluded) : NULL;
 }
 

@@ -29,7 +29,7 @@ static struct sc_error *schema_changed(const struct sc_delta_table *d, int64_t v
 static struct sc_error *check_definition(const struct sc_delta_stream *s, const struct sc_delta_table *d,
                                          const struct sc_delta_metadata *m, int64_t version) {
     const struct sc_delta_metadata *own = &s->in->described->metadata;
-    const bool is_older = version < s->in->described->version;
+    const bool is_older = version < s->defined_at;
     const struct sc_delta_metadata *older = is_older ? m : own, *newer = is_older ? own : m;
     const struct sc_str dropped = find_missing(&older->columns, &newer->columns);
     if (dropped.p && (older->is_mapped || newer->is_mapped))
@@ -48,22 +48,43 @@ static struct sc_error *refuse_redefinition(struct sc_delta_visitor *v, const st
 }
 
 /* Commits can outlast the checkpoint before them. They have the definition of the next one, unless it has changed. */
-static struct sc_error *check_position(const struct sc_delta_stream *s, struct sc_delta_table *d, int64_t version) {
-    const struct sc_delta_snapshot *snapshot;
+struct sc_error *sc_delta_definition_at(struct sc_delta_table *d, int64_t version,
+                                        const struct sc_delta_snapshot **ret) {
     const struct sc_delta_commit *commits;
     SC_TRY(sc_delta_log_list(&d->log, 0));
     const int64_t known = SC_MAX(version, sc_delta_earliest(&d->log));
     SC_TRY(sc_delta_commit_range(&d->log, version + 1, known, &commits));
     SC_TRY(sc_delta_read_commits(&(struct sc_delta_visitor){refuse_redefinition, .log = &d->log}, commits,
                                  (size_t)(known - version)));
-    SC_TRY(sc_delta_table_snapshot(d, known, &snapshot));
-    return check_definition(s, d, &snapshot->metadata, known);
+    return sc_delta_table_snapshot(d, known, ret);
+}
+
+static struct sc_error *check_position(const struct sc_delta_stream *s, struct sc_delta_table *d, int64_t version) {
+    const struct sc_delta_snapshot *snapshot;
+    SC_TRY(sc_delta_definition_at(d, version, &snapshot));
+    return check_definition(s, d, &snapshot->metadata, snapshot->version);
+}
+
+/* With schema tracking. `m` is the definition of `v`, and lasts as long. */
+static struct sc_error *track_definition(const struct sc_delta_stream *s, const struct sc_delta_table *d,
+                                         const struct sc_delta_metadata *m, struct sc_delta_version *v) {
+    bool differs = false;
+    if (v->number > s->defined_at)
+        SC_TRY(sc_delta_definitions_differ(d->x->a, m, &s->in->described->metadata, &differs));
+    v->is_passed_over = v->number < s->defined_at && !v->files.n;
+    if (!differs)
+        return v->is_passed_over ? NULL : check_definition(s, d, m, v->number);
+    struct sc_delta_metadata *copy = SC_NEW(&v->shared.mem, struct sc_delta_metadata);
+    SC_TRY_ALLOC(v->change = copy);
+    *copy = *m;
+    v->files.n = 0;
+    return NULL;
 }
 
 struct sc_error *sc_delta_check_resumable(const struct sc_delta_stream *s, struct sc_delta_table *d,
                                           struct sc_delta_offset at) {
     const struct sc_delta_snapshot *last;
-    if (s->is_checked || at.n_done || at.is_snapshot || at.version > s->latest)
+    if (s->is_checked || s->n_entries || at.n_done || at.is_snapshot || at.version > s->latest)
         return NULL;
     SC_TRY(sc_delta_log_list(&d->log, 0));
     if (at.version <= sc_delta_earliest(&d->log) || !sc_delta_find_commit(&d->log, at.version - 1))
@@ -138,6 +159,20 @@ static struct sc_error *find_commit(const struct sc_delta_stream *s, struct sc_d
     return SC_DELTA_VERSION_ERR(d, DELTA_SOURCE_GAP, commit->version);
 }
 
+/* The schema log vouches for the definition before a commit, unless others were lost or ran without that log. */
+static struct sc_error *recall_definition(struct sc_delta_table *d, struct sc_delta_version *v, bool follows_gap,
+                                          struct commit_reader *r) {
+    const struct sc_delta_snapshot *snapshot;
+    SC_TRY(sc_delta_log_list(&d->log, 0));
+    if (!follows_gap && v->number < sc_delta_earliest(&d->log))
+        return NULL;
+    SC_TRY(sc_delta_definition_at(d, v->number, &snapshot));
+    SC_TRY(sc_hold_add(&v->hold, sc_shared_ref((void *)(uintptr_t)snapshot)));
+    r->metadata = snapshot->metadata;
+    r->is_redefined = true;
+    return NULL;
+}
+
 static struct sc_error *read_commit(const struct sc_delta_stream *s, struct sc_delta_table *d,
                                     struct sc_delta_version *v) {
     struct sc_delta_log log = {&v->shared.mem, d->log.env, d->log.root, d->log.directory};
@@ -145,18 +180,21 @@ static struct sc_error *read_commit(const struct sc_delta_stream *s, struct sc_d
     struct sc_delta_changes changes = {.snapshot = s->in->described};
     struct sc_delta_commit commit = {v->number};
     SC_TRY(find_commit(s, d, &log, &commit));
-    if (!s->is_checked || commit.version != v->number)
-        SC_TRY(check_position(s, d, commit.version));
+    const bool follows_gap = commit.version != v->number;
     v->number = commit.version;
+    if (!s->is_checked || follows_gap)
+        SC_TRY(s->n_entries ? recall_definition(d, v, follows_gap, &r) : check_position(s, d, v->number));
     SC_TRY(d->reads_changes ? sc_delta_changes_of_commit(&log, &commit, inspect, &r, &changes)
                             : sc_delta_read_commits(&r.visitor, &commit, 1));
     if (d->reads_changes)
         v->files = (struct sc_data_files){changes.files.v, changes.files.n};
     if (r.is_redefined)
         SC_TRY(sc_delta_metadata_parse(log.a, &log, &r.metadata));
-    if (r.metadata.action.tree != s->in->described->metadata.action.tree)
+    if (r.is_redefined && s->n_entries)
+        SC_TRY(track_definition(s, d, &r.metadata, v));
+    else if (r.metadata.action.tree != s->in->described->metadata.action.tree)
         SC_TRY(check_definition(s, d, &r.metadata, v->number));
-    return r.removes_rows ? accept_removal(s->in, d, v) : NULL;
+    return r.removes_rows && !v->change ? accept_removal(s->in, d, v) : NULL;
 }
 
 /* ---- either kind ---- */
@@ -167,9 +205,10 @@ static struct sc_error *read_snapshot(const struct sc_delta_stream *s, const str
     struct sc_delta_changes changes = {.snapshot = s->in->described};
     const struct sc_delta_snapshot *snapshot;
     SC_TRY(sc_delta_snapshot_get(d->x->s->env.catalog, &log, v->number, &v->hold, &snapshot));
-    SC_TRY(check_definition(s, d, &snapshot->metadata, v->number));
     v->files = (struct sc_data_files){snapshot->files, snapshot->n_files};
-    if (!d->reads_changes)
+    SC_TRY(s->n_entries ? track_definition(s, d, &snapshot->metadata, v)
+                        : check_definition(s, d, &snapshot->metadata, v->number));
+    if (!d->reads_changes || v->change)
         return NULL;
     SC_TRY(sc_delta_changes_of_snapshot(&log, snapshot, &changes));
     v->files.v = changes.files.v;
@@ -192,7 +231,7 @@ struct sc_error *sc_delta_load_version(struct sc_delta_stream *s, struct sc_delt
     sc_shared_unref(e ? v : s->recent);
     SC_TRY(e);
     s->recent = v;
-    s->is_checked = true;
+    s->is_checked = !v->is_passed_over;
     if (v->number != at->version)
         *at = (struct sc_delta_offset){v->number};
     return NULL;
