@@ -11,7 +11,10 @@
 
 struct sc_catalog_ops;
 struct sc_namespace;
-struct sc_vended; /* vended.h */
+struct sc_committer; /* these four are in vended.h */
+struct sc_proposal;
+struct sc_ratified;
+struct sc_vended;
 
 struct sc_open_catalog {
     const struct sc_catalog_ops *ops;
@@ -30,6 +33,13 @@ struct sc_namespace {
 };
 
 enum sc_access { SC_ACCESS_READ, SC_ACCESS_WRITE };
+
+/* What became of a request that has failed. */
+enum sc_delivery {
+    SC_UNDELIVERED, /* the server cannot have acted on it */
+    SC_ANSWERED,
+    SC_UNANSWERED, /* it may still be on its way */
+};
 
 enum sc_if_exists { SC_IF_EXISTS_CHANGE, SC_IF_EXISTS_FAIL, SC_IF_EXISTS_SKIP };
 
@@ -89,6 +99,13 @@ struct sc_catalog_ops {
      * is allowed. */
     struct sc_error *(*vend)(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name,
                              const struct sc_table *held, enum sc_access access, struct sc_vended *ret);
+    /* The last three are for tables with SC_VENDED_COMMITS. An error if the table has been dropped or replaced. */
+    struct sc_error *(*list_commits)(const struct sc_committer *c, struct sc_ratified *ret);
+    /* The atomic step. Any refusal is an error, also that another writer was first; *ret then says whether the caller
+     * must read the state. The same proposal may be sent again. */
+    struct sc_error *(*ratify)(const struct sc_committer *c, const struct sc_proposal *p, enum sc_delivery *ret);
+    /* All commits up to `version` are durably in the table's log, so the catalog may forget them. */
+    struct sc_error *(*note_published)(const struct sc_committer *c, int64_t version);
 };
 
 /* An empty name is spark_catalog. CATALOG_NOT_FOUND, or what is wrong with its settings. */

@@ -54,21 +54,31 @@ static struct sc_error *with_vended(struct sc_arena *a, const struct sc_vended *
     return NULL;
 }
 
-struct sc_error *sc_run_vend(struct sc_run *x, enum sc_access access, const struct sc_table **t) {
-    const int64_t now_ms = x->env.now_us / 1000;
+/* The catalog's settings may have changed since t was found. */
+static struct sc_error *find_owner(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ret_ns,
+                                   struct sc_str *ret_name) {
+    const struct sc_str whole = term(t, SC_VENDED_TABLE);
     struct sc_name_parts name;
-    struct sc_vended vended = {0};
-    struct sc_namespace ns;
-    if (!sc_table_is_vended(*t) || suffices(*t, access, now_ms))
-        return NULL;
-    const struct sc_str whole = term(*t, SC_VENDED_TABLE);
     SC_TRY(sc_name_split(x->a, whole, &name));
-    SC_TRY(sc_run_catalog(x, name.n > 1 ? name.v[0] : SC_STR(""), &ns.catalog));
-    if (name.n < 2 || !ns.catalog->ops->vend)
+    SC_TRY(sc_run_catalog(x, name.n > 1 ? name.v[0] : SC_STR(""), &ret_ns->catalog));
+    const struct sc_catalog_ops *ops = ret_ns->catalog->ops;
+    if (name.n < 2 || !ops->vend || (term(t, SC_VENDED_COMMITS).n && !ops->ratify))
         return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot get credentials for " SC_STR_FMT, SC_STR_ARG(whole))},
                       {"reason", "its catalog is no longer set to be one that vends them; read the table again"});
-    ns.name = (struct sc_name_parts){name.v + 1, name.n - 2};
-    SC_TRY(ns.catalog->ops->vend(x, &ns, name.v[name.n - 1], *t, access, &vended));
+    ret_ns->name = (struct sc_name_parts){name.v + 1, name.n - 2};
+    *ret_name = name.v[name.n - 1];
+    return NULL;
+}
+
+struct sc_error *sc_run_vend(struct sc_run *x, enum sc_access access, const struct sc_table **t) {
+    const int64_t now_ms = x->env.now_us / 1000;
+    struct sc_vended vended = {0};
+    struct sc_namespace ns;
+    struct sc_str name;
+    if (!sc_table_is_vended(*t) || suffices(*t, access, now_ms))
+        return NULL;
+    SC_TRY(find_owner(x, *t, &ns, &name));
+    SC_TRY(ns.catalog->ops->vend(x, &ns, name, *t, access, &vended));
     SC_TRY(add_terms(x->a, access, now_ms, &vended));
     return with_vended(x->a, &vended, t);
 }
@@ -96,5 +106,17 @@ struct sc_error *sc_table_remove_vended(struct sc_arena *a, struct sc_table *t) 
             kept[n++] = t->options[i];
     t->options = kept;
     t->n_options = n;
+    return NULL;
+}
+
+struct sc_error *sc_run_committer(struct sc_run *x, const struct sc_table *t, const struct sc_committer **ret) {
+    *ret = NULL;
+    if (!sc_table_is_vended(t) || !term(t, SC_VENDED_COMMITS).n)
+        return NULL;
+    struct sc_committer *c = SC_NEW(x->a, struct sc_committer);
+    SC_TRY_ALLOC(c);
+    *c = (struct sc_committer){x, .id = term(t, SC_VENDED_COMMITS), .options = t->options, .n_options = t->n_options};
+    SC_TRY(find_owner(x, t, &c->ns, &c->name));
+    *ret = c;
     return NULL;
 }

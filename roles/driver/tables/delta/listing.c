@@ -2,6 +2,7 @@
 #include "base/remote.h"
 #include "log.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/session/vended.h"
 
 #define VERSION_DIGITS 20u
 #define PART_DIGITS 10u
@@ -63,13 +64,17 @@ static struct sc_error *add_checkpoint(struct sc_delta_log *log, struct checkpoi
     return NULL;
 }
 
-struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from) {
+static void forget_listing(struct sc_delta_log *log) {
+    *log = (struct sc_delta_log){log->a, log->env, log->root, log->directory, log->committer, .latest = -1};
+}
+
+static struct sc_error *list_directory(struct sc_delta_log *log, int64_t from) {
     const struct sc_storage *s = log->env.storage;
     const struct sc_find how = {.prefix = SC_STR("0"), .after = sc_str_c(from ? SC_F("%020" PRId64, from) : "")};
     const bool is_remote = sc_storage_is_remote(s, log->directory);
     struct sc_listing files = {0};
-    *log = (struct sc_delta_log){log->a,         log->env,     log->root,
-                                 log->directory, .latest = -1, .is_whole = !from || !(is_remote || s->list_from)};
+    forget_listing(log);
+    log->is_whole = !from || !(is_remote || s->list_from);
     SC_TRY(is_remote ? s->remote->find(s->self, log->a, log->directory, &how, &files)
            : !from || !s->list_from
                ? sc_list_if_exists(log->a, s, log->directory, &files.v, &files.n)
@@ -88,8 +93,41 @@ struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from) {
     return NULL;
 }
 
+/* The catalog's file for a version counts, whatever the directory has under that version's name. */
+static struct sc_error *add_ratified(struct sc_delta_log *log, const struct sc_ratified *ratified) {
+    const int64_t published = ratified->latest - ratified->n_commits;
+    while (log->commits.n && log->commits.v[log->commits.n - 1].version > published)
+        log->commits.n--;
+    while (log->checkpoints.n && log->checkpoints.v[log->checkpoints.n - 1].version > ratified->latest)
+        log->checkpoints.n--;
+    log->latest = ratified->latest;
+    for (; log->n_staged < ratified->n_commits; log->n_staged++) {
+        const struct sc_staged_commit *c = &ratified->commits[log->n_staged];
+        const char *path = sc_arena_printf(log->a, "%s/" SC_DELTA_STAGED_DIRECTORY "/" SC_STR_FMT, log->directory.p,
+                                           SC_STR_ARG(c->file_name));
+        SC_TRY_ALLOC(path);
+        const struct sc_file_info file = {sc_str_c(path), c->size_bytes, c->modified_ms * 1000,
+                                          .version = SC_VERSION_IMMUTABLE};
+        SC_TRY_ALLOC(sc_vec_push(log->a, &log->commits, ((struct sc_delta_commit){c->version, file})));
+    }
+    return NULL;
+}
+
+/* The catalog is asked first, since it forgets a commit only after the directory has got it. */
+struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from) {
+    const struct sc_committer *c = log->committer;
+    struct sc_ratified ratified;
+    if (!c)
+        return list_directory(log, from);
+    SC_TRY(c->ns.catalog->ops->list_commits(c, &ratified));
+    SC_TRY(list_directory(log, from));
+    return add_ratified(log, &ratified);
+}
+
 struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from) {
-    *log = (struct sc_delta_log){log->a, log->env, log->root, log->directory, .latest = -1};
+    if (log->committer)
+        return sc_delta_log_list(log, from);
+    forget_listing(log);
     for (struct sc_delta_commit commit = {from};; log->latest = commit.version++) {
         const struct sc_str path = sc_delta_commit_path(log, commit.version);
         SC_TRY_ALLOC(path.p);
@@ -101,7 +139,7 @@ struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from) {
 }
 
 struct sc_error *sc_delta_log_since_checkpoint(struct sc_delta_log *log, int64_t from, int64_t to) {
-    if (!from || sc_storage_is_remote(log->env.storage, log->directory))
+    if (!from || log->committer || sc_storage_is_remote(log->env.storage, log->directory))
         return sc_delta_log_list(log, from);
     const char *path = sc_arena_printf(log->a, "%s/%020" PRId64 ".checkpoint.parquet", log->directory.p, from);
     struct sc_file_info *file = SC_NEW(log->a, struct sc_file_info);
@@ -117,7 +155,7 @@ struct sc_error *sc_delta_log_since_checkpoint(struct sc_delta_log *log, int64_t
 
 int64_t sc_delta_log_time_us(const struct sc_delta_log *log) {
     const struct sc_storage *s = log->env.storage;
-    return s->directory_time ? s->directory_time(s->self, log->directory) : 0;
+    return s->directory_time && !log->committer ? s->directory_time(s->self, log->directory) : 0;
 }
 
 static struct sc_error *read_pointer(const struct sc_delta_log *log, const struct sc_json_tree **ret) {

@@ -7,6 +7,9 @@
 #include "roles/common/serde/json/tree.h"
 
 #define SC_DELTA_VERSION_MAX (INT64_MAX / 2)
+#define SC_DELTA_STAGED_DIRECTORY "_staged_commits" /* in the log's */
+
+struct sc_committer; /* session/vended.h */
 
 struct sc_delta_commit {
     int64_t version;
@@ -22,24 +25,27 @@ struct sc_delta_checkpoint { /* with all its parts */
 struct sc_delta_log {
     struct sc_arena *a; /* of the listing */
     struct sc_reader_env env;
-    struct sc_str root, directory; /* the table's and the log's; absolute and NUL-terminated */
+    struct sc_str root, directory;        /* the table's and the log's; absolute and NUL-terminated */
+    const struct sc_committer *committer; /* NULL: the directory alone decides which commits exist */
     /* As last listed, by version. */
     SC_VEC(struct sc_delta_commit) commits;
     SC_VEC(struct sc_delta_checkpoint) checkpoints;
-    int64_t latest; /* -1: there is nothing */
-    bool is_whole;  /* no old versions were omitted */
+    int64_t latest;  /* -1: there is nothing */
+    bool is_whole;   /* no old versions were omitted */
+    size_t n_staged; /* the last commits, which the committer does not know to be published */
 };
 
 /* ---- listing.c ---- */
 
-/* Lists at least the versions from `from` on. A missing directory is an empty log. */
+/* Lists at least the versions from `from` on. A missing directory is an empty log. With a committer, it has the
+ * ratified commits, and nothing after them. */
 struct sc_error *sc_delta_log_list(struct sc_delta_log *log, int64_t from);
 /* The same without reading the directory: it finds only consecutive commits, so neither checkpoints nor a gap. */
 struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from);
 /* Finds at least the checkpoint `from` and the commits from there to `to`. The time to read a local directory grows
  * with the whole log, so that is avoided if those files have their usual names. `from` 0 lists all. */
 struct sc_error *sc_delta_log_since_checkpoint(struct sc_delta_log *log, int64_t from, int64_t to);
-/* When its directory last changed; 0 if that is unknown, as on remote storage. */
+/* When its directory last changed; 0 if that is unknown, as on remote storage, or if commits leave it unchanged. */
 int64_t sc_delta_log_time_us(const struct sc_delta_log *log);
 /* The version that _last_checkpoint names; 0 if that is missing or unreadable. */
 int64_t sc_delta_last_checkpoint(const struct sc_delta_log *log);

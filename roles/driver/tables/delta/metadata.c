@@ -27,6 +27,8 @@ bool sc_delta_is_enabled(const struct sc_delta_metadata *m, const char *property
 }
 
 static struct sc_error *check_feature(const struct sc_delta_log *log, struct sc_str name) {
+    if (log->committer && sc_str_ieqc(name, sc_delta_features[SC_DELTA_FEATURE_CATALOG_MANAGED].name))
+        return NULL;
     for (const struct sc_delta_feature *f = sc_delta_features; f < sc_delta_features + SC_DELTA_FEATURES; f++)
         if (sc_str_ieqc(name, f->name))
             return f->scope != SC_DELTA_FOR_CATALOG

@@ -7,6 +7,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/session/vended.h"
 
 #define SUFFIX_TIMESTAMP_DIGITS 17u /* yyyyMMddHHmmssSSS */
 
@@ -102,6 +103,7 @@ struct sc_error *sc_delta_table_locate(struct sc_run *x, const struct sc_table *
         SC_TRY(sc_run_locate(x, &root));
     SC_TRY(sc_path_normalize(x->a, &root));
     SC_TRY(set_root(log, root));
+    SC_TRY(sc_run_committer(x, t, &log->committer));
     SC_TRY(sc_storage_with_options(x->a, x->reader.storage, t->options, t->n_options, x->r->cancel, &log->env.storage));
     SC_TRY(sc_zone_load(x->a, sc_str_c(x->reader.time_zone ? x->reader.time_zone : "UTC"), &ret->zone));
     if (ret->as_of.version.p && ret->as_of.timestamp.p)

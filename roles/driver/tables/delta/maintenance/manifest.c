@@ -158,6 +158,8 @@ struct sc_error *sc_delta_update_manifests(const struct sc_delta_transaction *t)
     int64_t written = -1;
     if (!sc_delta_is_on(t, SC_DELTA_MANIFESTS) || (!t->added.n && !t->removed.n && had_same_manifests(t, t->snapshot)))
         return NULL;
+    if (t->table.log.committer)
+        return SC_DELTA_ERR(t, NOT_ALLOWED, "symlink manifests, since its catalog manages it; read it by its name");
     for (unsigned i = 0; i < UPDATES_MAX; i++) {
         struct sc_delta_transaction now;
         SC_TRY(sc_delta_begin(t->x, t->change, &now));

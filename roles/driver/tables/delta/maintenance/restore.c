@@ -61,10 +61,28 @@ static struct sc_error *keep_identity(struct sc_arena *a, struct sc_delta_column
     return NULL;
 }
 
+static struct sc_error *is_defined_alike(struct sc_arena *a, const struct sc_delta_snapshot *s,
+                                         const struct sc_delta_snapshot *other, bool *ret) {
+    const struct sc_delta_snapshot *both[] = {s, other};
+    struct sc_str metadata[2], clustering[2];
+    for (size_t i = 0; i < SC_COUNTOF(both); i++) {
+        const struct sc_delta_keyed_action *domain = sc_map_get(&both[i]->domains, SC_STR(SC_DELTA_CLUSTERING_DOMAIN));
+        SC_TRY(sc_json_tree_text(a, both[i]->metadata.action.tree, &metadata[i]));
+        clustering[i] = domain ? sc_json_get_text(domain->action.tree, "configuration") : SC_STR("");
+    }
+    *ret = sc_str_eq(metadata[0], metadata[1]) && sc_str_eq(clustering[0], clustering[1]);
+    return NULL;
+}
+
 static struct sc_error *restore_definition(struct sc_delta_transaction *t, const struct sc_delta_snapshot *old) {
     static const char *const ascending[] = {SC_DELTA_MAX_COLUMN_ID, SC_DELTA_PROTECTED_BEFORE};
     const struct sc_json_tree *properties = t->snapshot->metadata.properties;
     const struct sc_delta_columns newest = t->row->children;
+    bool is_unchanged = false;
+    if (t->table.log.committer) /* such a table cannot be redefined */
+        SC_TRY(is_defined_alike(t->a, t->snapshot, old, &is_unchanged));
+    if (is_unchanged)
+        return NULL;
     SC_TRY(sc_delta_load_definition(t, old));
     SC_DELTA_EACH(c, t->row->children)
         SC_TRY(keep_identity(t->a, c, newest));

@@ -124,7 +124,7 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
     (void)wait_ms;
     *ret = (struct sc_source_offer){0};
     SC_TRY(locate(s, x, &d));
-    if (sc_storage_is_remote(d.log.env.storage, d.log.root) &&
+    if ((d.log.committer || sc_storage_is_remote(d.log.env.storage, d.log.root)) &&
         !sc_conf_get(&x->s->conf, "spark.sql.streaming.pollingDelay"))
         ret->retry_ms = REMOTE_POLLING_MS;
     SC_TRY(follow_log(s, &d));

@@ -137,11 +137,25 @@ static struct sc_error *accept_removal(const struct sc_delta_input *in, const st
     return in->ignores_deletes ? NULL : SC_DELTA_VERSION_ERR(d, DELTA_SOURCE_DELETES, v->number);
 }
 
-static struct sc_error *find_commit(const struct sc_delta_stream *s, struct sc_delta_table *d,
-                                    const struct sc_delta_log *log, struct sc_delta_commit *commit) {
+/* PATH_NOT_FOUND. Only a listing tells which file a catalog has ratified. */
+static struct sc_error *find_file(struct sc_delta_table *d, const struct sc_delta_log *log,
+                                  struct sc_delta_commit *commit) {
     const struct sc_str path = sc_delta_commit_path(log, commit->version);
     SC_TRY_ALLOC(path.p);
-    struct sc_error *e = sc_delta_stat(log, path, &commit->file);
+    if (!log->committer)
+        return sc_delta_stat(log, path, &commit->file);
+    if (!sc_delta_find_commit(&d->log, commit->version))
+        SC_TRY(sc_delta_log_list(&d->log, commit->version));
+    const struct sc_delta_commit *listed = sc_delta_find_commit(&d->log, commit->version);
+    if (!listed)
+        return SC_ERR(PATH_NOT_FOUND, {"path", path.p});
+    *commit = *listed;
+    return NULL;
+}
+
+static struct sc_error *find_commit(const struct sc_delta_stream *s, struct sc_delta_table *d,
+                                    const struct sc_delta_log *log, struct sc_delta_commit *commit) {
+    struct sc_error *e = find_file(d, log, commit);
     if (!e)
         return NULL;
     SC_TRY(sc_ignore_not_found(e));
@@ -175,7 +189,7 @@ static struct sc_error *recall_definition(struct sc_delta_table *d, struct sc_de
 
 static struct sc_error *read_commit(const struct sc_delta_stream *s, struct sc_delta_table *d,
                                     struct sc_delta_version *v) {
-    struct sc_delta_log log = {&v->shared.mem, d->log.env, d->log.root, d->log.directory};
+    struct sc_delta_log log = {&v->shared.mem, d->log.env, d->log.root, d->log.directory, d->log.committer};
     struct commit_reader r = {{visit, .log = &log}, d, v, s->in->described->metadata};
     struct sc_delta_changes changes = {.snapshot = s->in->described};
     struct sc_delta_commit commit = {v->number};
@@ -201,7 +215,7 @@ static struct sc_error *read_commit(const struct sc_delta_stream *s, struct sc_d
 
 static struct sc_error *read_snapshot(const struct sc_delta_stream *s, const struct sc_delta_table *d,
                                       struct sc_delta_version *v) {
-    struct sc_delta_log log = {&v->shared.mem, d->log.env, d->log.root, d->log.directory};
+    struct sc_delta_log log = {&v->shared.mem, d->log.env, d->log.root, d->log.directory, d->log.committer};
     struct sc_delta_changes changes = {.snapshot = s->in->described};
     const struct sc_delta_snapshot *snapshot;
     SC_TRY(sc_delta_snapshot_get(d->x->s->env.catalog, &log, v->number, &v->hold, &snapshot));

@@ -140,6 +140,7 @@ static struct sc_error *read_back(struct sc_delta_transaction *t) {
 struct sc_error *sc_delta_finish_definition(struct sc_delta_transaction *t) {
     struct sc_delta_columns all = {0};
     SC_TRY(sc_delta_check_duties(t));
+    SC_TRY(sc_delta_check_managed_actions(t));
     SC_TRY(sc_delta_index_columns(t));
     if (!t->is_redefined)
         return NULL;

@@ -28,6 +28,7 @@ static struct sc_error *copy_definition(struct sc_delta_transaction *t, const st
     SC_TRY(sc_delta_load_definition(t, *ret));
     sc_json_remove(&t->properties, SC_STR(SC_DELTA_ROW_VERSION_COLUMN));
     sc_json_remove(&t->properties, SC_STR("delta.requireCheckpointProtectionBeforeVersion"));
+    sc_json_remove(&t->properties, SC_STR("io.unitycatalog.tableId"));
     t->is_redefined = t->is_reclustered = true;
     t->description = c->comment.p || c->clone ? c->comment : t->description;
     return sc_delta_set_properties(t, c->properties, c->n_properties);

@@ -24,6 +24,10 @@ struct sc_error *sc_delta_load_features(struct sc_delta_transaction *t, const st
         return SC_ERR(DELTA_LOG_CORRUPT, {"path", from->protocol.path}, {"reason", "its protocol is invalid"});
     for (size_t i = 0; i < from->features.n; i++) {
         const uint32_t feature = sc_delta_feature_named(from->features.v[i]);
+        /* It is not copied from another table or version: sc_delta_begin sets it by the committer. */
+        if (sc_str_ieqc(from->features.v[i], sc_delta_features[SC_DELTA_FEATURE_CATALOG_MANAGED].name) &&
+            (t->table.log.committer || !t->snapshot || from != &t->snapshot->metadata))
+            continue;
         if (!feature)
             return SC_DELTA_ERR(t, WRITER_FEATURE, SC_F("the feature " SC_STR_FMT, SC_STR_ARG(from->features.v[i])));
         t->features |= feature;
@@ -94,7 +98,7 @@ struct sc_error *sc_delta_protocol_json(const struct sc_delta_transaction *t, st
     uint32_t of_readers = 0;
     struct sc_buf b = {0};
     for (unsigned i = 0; i < SC_DELTA_FEATURES; i++)
-        of_readers |= t->features & (uint32_t)(sc_delta_features[i].scope == SC_DELTA_FOR_ALL) << i;
+        of_readers |= t->features & (uint32_t)(sc_delta_features[i].scope != SC_DELTA_FOR_WRITERS) << i;
     const int reader = !of_readers ? 1 : of_readers == SC_DELTA_BIT(COLUMN_MAPPING) ? 2 : SC_DELTA_READER_VERSION;
     int writer = 1;
     while (writer < SC_DELTA_WRITER_VERSION && sc_delta_implied_features(reader, writer) != t->features)

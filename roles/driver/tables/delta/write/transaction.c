@@ -58,13 +58,14 @@ struct sc_error *sc_delta_begin(struct sc_run *x, const struct sc_table_change *
     sc_error_free(e);
     SC_TRY(sc_delta_domain(x->a, ret->snapshot, SC_DELTA_ROW_TRACKING_DOMAIN, &tracking));
     ret->last_row_id = sc_json_get_integer(tracking, "rowIdHighWaterMark", -1);
+    ret->features = ret->table.log.committer ? SC_DELTA_BIT(CATALOG_MANAGED) : 0;
     if (is_missing)
         return check_not_inside(ret);
     ret->version = ret->snapshot->version + 1;
     ret->metadata = ret->snapshot->metadata;
     SC_TRY(sc_delta_load_definition(ret, ret->snapshot));
     ret->old_features = ret->features;
-    return NULL;
+    return sc_delta_check_managed_statement(ret);
 }
 
 struct sc_data_files sc_delta_live_files(const struct sc_delta_transaction *t) {

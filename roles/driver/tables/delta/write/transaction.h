@@ -50,6 +50,7 @@ struct sc_delta_transaction {
     struct sc_str user_metadata;
     int64_t version; /* the next one or, once it has committed, its own */
     enum sc_commit_outcome outcome;
+    bool is_unpublished;   /* its catalog has ratified it, but the log may lack it */
     bool protects_history; /* its version gets a checkpoint, and becomes that of checkpointProtection */
     bool is_preliminary;   /* the statement's work is still to come */
 };
@@ -100,6 +101,11 @@ struct sc_error *sc_delta_add_parameter(struct sc_delta_transaction *t, const ch
 struct sc_error *sc_delta_add_columns_parameter(struct sc_delta_transaction *t, const char *key,
                                                 struct sc_delta_columns columns);
 struct sc_error *sc_delta_add_metric(struct sc_delta_transaction *t, const char *key, uint64_t value);
+
+/* ---- managed.c: what tables whose commits go through a catalog refuse; NULL for other tables ---- */
+
+struct sc_error *sc_delta_check_managed_statement(const struct sc_delta_transaction *t);
+struct sc_error *sc_delta_check_managed_actions(const struct sc_delta_transaction *t);
 
 /* ---- each prepares the actions for some kinds of change ---- */
 

@@ -17,6 +17,8 @@ static int64_t retained_since_us(const struct sc_delta_transaction *t) {
 bool sc_delta_may_have_expired(const struct sc_delta_transaction *t) {
     const struct sc_delta_log *log = &t->table.log;
     struct sc_file_info oldest = {0};
+    if (log->committer) /* cleaning is left to the catalog */
+        return false;
     if (sc_str_ieqc(sc_json_get_text(&t->properties, "delta.enableExpiredLogCleanup"), "false"))
         return false;
     const struct sc_str path = sc_delta_commit_path(log, t->snapshot ? t->snapshot->oldest_commit : 0);

@@ -43,6 +43,27 @@ static bool can_skip_listing(const struct sc_delta_transaction *t, const struct 
            now.version == read->file.version;
 }
 
+/* Takes the error, which may be NULL. */
+static void warn_after_commit(const struct sc_delta_transaction *t, const char *problem, struct sc_error *e) {
+    char why[SC_WARNING_MAX_BYTES / 2];
+    if (!e)
+        return;
+    sc_error_message(e, why, sizeof why);
+    sc_error_free(e);
+    sc_warn(t->x->reader.warner, "Version %" PRId64 " of %s is committed, but %s: %s", t->version, t->table.path.p,
+            problem, why);
+}
+
+static struct sc_error *put_through_catalog(struct sc_delta_transaction *t, const struct sc_delta_log *log,
+                                            int64_t time_ms, struct sc_str content, enum sc_commit_outcome *ret) {
+    struct sc_error *e = sc_delta_ratify(t, log, time_ms, content, ret);
+    if (*ret != SC_COMMITTED)
+        return e;
+    t->is_unpublished = e != NULL;
+    warn_after_commit(t, "publishing it in the log is left to the next writer", e);
+    return NULL;
+}
+
 static struct sc_error *put_version(struct sc_delta_transaction *t, struct sc_commit_attempt *attempt,
                                     struct sc_buf *content) {
     struct sc_delta_log log = t->table.log;
@@ -62,7 +83,9 @@ static struct sc_error *put_version(struct sc_delta_transaction *t, struct sc_co
         SC_TRY(s->make_dir(s->self, log.directory));
         SC_TRY(s->sync(s->self, log.root));
     }
-    return sc_commit_put(s, path, (struct sc_str){(const char *)content->p, content->n}, &attempt->outcome);
+    const struct sc_str text = {(const char *)content->p, content->n};
+    return log.committer ? put_through_catalog(t, &log, time_ms, text, &attempt->outcome)
+                         : sc_commit_put(s, path, text, &attempt->outcome);
 }
 
 struct commit {
@@ -94,6 +117,8 @@ static struct sc_error *give_up(void *arg, int64_t n_attempts) {
 
 static struct sc_error *maintain_log(struct sc_delta_transaction *t) {
     const int64_t interval = sc_json_get_integer(&t->properties, "delta.checkpointInterval", 0);
+    if (t->is_unpublished) /* only a published version may have a checkpoint */
+        return NULL;
     if (!t->protects_history && (!t->version || t->version % (interval > 0 ? interval : CHECKPOINT_INTERVAL)))
         return NULL;
     const bool cleans = sc_delta_may_have_expired(t);
@@ -106,17 +131,6 @@ static struct sc_error *maintain_log(struct sc_delta_transaction *t) {
         e = sc_delta_write_checkpoint(t);
     }
     return e || !cleans ? e : sc_delta_clean_log(t);
-}
-
-/* Takes the error, which may be NULL. */
-static void warn_after_commit(const struct sc_delta_transaction *t, const char *problem, struct sc_error *e) {
-    char why[SC_WARNING_MAX_BYTES / 2];
-    if (!e)
-        return;
-    sc_error_message(e, why, sizeof why);
-    sc_error_free(e);
-    sc_warn(t->x->reader.warner, "Version %" PRId64 " of %s is committed, but %s: %s", t->version, t->table.path.p,
-            problem, why);
 }
 
 struct sc_error *sc_delta_commit(struct sc_delta_transaction *t) {

@@ -17,6 +17,14 @@ enum sc_delta_isolation sc_delta_isolation_of(const struct sc_delta_transaction 
 struct sc_error *sc_delta_rebase(struct sc_delta_transaction *t, const struct sc_delta_log *log);
 /* The file of t->version, which the caller frees (actions.c). */
 struct sc_error *sc_delta_put_actions(struct sc_delta_transaction *t, int64_t time_ms, struct sc_buf *to);
+/* The atomic step of a table with a committer, and publishing (ratify.c). `log` is listed up to the version before.
+ * SC_NOT_COMMITTED without an error: the version is taken. An error with SC_COMMITTED is one of publishing. */
+struct sc_error *sc_delta_ratify(const struct sc_delta_transaction *t, const struct sc_delta_log *log, int64_t time_ms,
+                                 struct sc_str content, enum sc_commit_outcome *ret);
+/* Copies the log's staged commits into it, in their order, and tells the committer (publish.c). */
+struct sc_error *sc_delta_publish_staged(const struct sc_delta_log *log);
+/* The same for one whose content is at hand. All versions before it must be published. */
+struct sc_error *sc_delta_publish(const struct sc_delta_log *log, int64_t version, struct sc_str content);
 /* Of t->version, by the last listing (checkpoint.c). */
 struct sc_error *sc_delta_write_checkpoint(struct sc_delta_transaction *t);
 /* Creates or replaces a file in a directory that exists. */
