@@ -261,7 +261,7 @@ def test_an_existing_delta_table_is_adopted(spark, uc, tmp_path):
     fails(spark, f"SELECT * FROM {T}", "PERMISSION_DENIED")
 
 
-def test_a_managed_table_is_only_read(spark, uc, tmp_path):
+def test_a_managed_table_without_catalog_commits_is_only_read(spark, uc, tmp_path):
     spark.range(2).write.format("delta").save(f"{tmp_path}/t")
     uc.add_table("s", "t", table_type="MANAGED", data_source_format="DELTA", storage_location=f"file://{tmp_path}/t")
     spark.table(T).createOrReplaceTempView("behind")
@@ -274,7 +274,7 @@ def test_a_managed_table_is_only_read(spark, uc, tmp_path):
         f"VACUUM {T}",
         f"ALTER TABLE {T} SET TBLPROPERTIES ('a' = 'b')",
         f"DROP TABLE {T}",
-        "CREATE TABLE uc.s.new (i int) USING delta",
+        "CREATE TABLE uc.s.new (i int) USING parquet",
     ):
         fails(spark, statement, "managed table")
     with raises("managed table"):

@@ -12,12 +12,24 @@ from mock_server import MockServer
 
 API = "/api/2.1/unity-catalog/"
 PAGE_SIZE = 2
+UNPUBLISHED_MAX = 3
+MANAGED_FEATURES = ["catalogManaged", "v2Checkpoint", "vacuumProtocolCheck", "deletionVectors", "inCommitTimestamp"]
+MANAGED_PROPERTIES = {
+    "delta.checkpointPolicy": "v2",
+    "delta.enableDeletionVectors": "true",
+    "delta.enableInCommitTimestamps": "true",
+}
 JSON = {"Content-Type": "application/json"}
 
 
 class Refusal(Exception):
     def __init__(self, status, code, message):
         self.response = status, json.dumps({"error_code": code, "message": message}), JSON
+
+
+class DeltaRefusal(Refusal):
+    def __init__(self, status, kind, message):
+        self.response = status, json.dumps({"error": {"type": f"{kind}Exception", "message": message}}), JSON
 
 
 def column(name, type_text, position, **more):
@@ -30,11 +42,16 @@ def check_uri(location):
 
 
 class MockUnity:
-    """`schemas` and `tables` are keyed by full name. `loans` maps each lent key to (url, operation, expiry)."""
+    """`schemas` and `tables` are keyed by full name. `loans` maps each lent key to (url, operation, expiry).
+
+    `logs` has what the API for Delta tables says of each managed one, and `staged` their locations, both by ID.
+    """
 
     def __init__(self, catalog="uc", token="bearer-hunter2"):
         self.catalog, self.token = catalog, token
         self.schemas, self.tables, self.loans = {}, {}, {}
+        self.logs, self.staged = {}, {}
+        self.managed_root = "s3://bucket/managed"
         self.lifetime_s = 3600
         self.denied = set()  # operations
         self.lock = threading.Lock()
@@ -135,6 +152,63 @@ class MockUnity:
         del self.tables[name]
         return {}
 
+    # ---- managed Delta tables: v1/catalogs/CATALOG/schemas/SCHEMA/COLLECTION[/TABLE] ----
+
+    def get_delta(self, path, _):
+        _, _, catalog, _, schema, _, name = path.split("/")
+        if f"{catalog}.{schema}.{name}" not in self.tables:
+            raise DeltaRefusal(404, "NoSuchTable", "Table not found")
+        return self.logs[self.tables[f"{catalog}.{schema}.{name}"]["table_id"]]
+
+    def post_delta(self, path, body):
+        _, _, catalog, _, schema, collection, *name = path.split("/")
+        if name:
+            return self.update(self.get_delta(path, {}), body)
+        if f"{catalog}.{schema}.{body['name']}" in self.tables:
+            raise DeltaRefusal(409, "AlreadyExists", "Table already exists")
+        return self.stage() if collection == "staging-tables" else self.promote(schema, body)
+
+    def stage(self):
+        table_id = str(uuid.uuid4())
+        self.staged[table_id] = f"{self.managed_root}/{table_id}"
+        return {
+            "table-id": table_id,
+            "location": self.staged[table_id],
+            "required-protocol": {"writer-features": MANAGED_FEATURES},
+            "required-properties": MANAGED_PROPERTIES | {"io.unitycatalog.tableId": table_id},
+        }
+
+    def promote(self, schema, body):
+        table_id, features = body["properties"]["io.unitycatalog.tableId"], body["protocol"]["writer-features"]
+        assert self.staged.pop(table_id) == body["location"] and set(MANAGED_FEATURES) <= set(features)
+        assert MANAGED_PROPERTIES.items() <= body["properties"].items()
+        properties = body["properties"] | {f"delta.feature.{feature}": "supported" for feature in features}
+        kind = {"table_type": "MANAGED", "data_source_format": "DELTA", "table_id": table_id}
+        self.add_table(schema, body["name"], **kind, storage_location=body["location"], properties=properties)
+        self.logs[table_id] = {"metadata": body | {"table-uuid": table_id}, "commits": [], "latest-table-version": 0}
+        return self.logs[table_id]
+
+    def update(self, log, body):
+        if body["requirements"] != [{"type": "assert-table-uuid", "uuid": log["metadata"]["table-uuid"]}]:
+            raise DeltaRefusal(409, "UpdateRequirementConflict", "assert-table-uuid failed")
+        for update in body["updates"]:
+            if update["action"] == "add-commit":
+                self.ratify(log, update["commit"])
+            elif update["action"] == "set-domain-metadata":
+                log["metadata"].setdefault("domain-metadata", {}).update(update["updates"])
+            else:
+                log["commits"] = [c for c in log["commits"] if c["version"] > update["latest-published-version"]]
+        return log
+
+    def ratify(self, log, commit):
+        if commit["version"] <= log["latest-table-version"]:
+            raise DeltaRefusal(409, "CommitVersionConflict", "Commit version already accepted")
+        if len(log["commits"]) >= UNPUBLISHED_MAX:
+            raise DeltaRefusal(429, "ResourceExhausted", "Max number of commits per table reached")
+        assert commit["version"] == log["latest-table-version"] + 1
+        log["commits"].insert(0, commit)
+        log["latest-table-version"] += 1
+
     # ---- credentials ----
 
     def lend(self, url, operation):
@@ -151,6 +225,8 @@ class MockUnity:
         return by_scheme.get(urlsplit(url).scheme, {}) | {"expiration_time": int(expiry * 1000)}
 
     def post_temporary_table_credentials(self, _, body):
+        if body["table_id"] in self.staged:
+            return self.lend(self.staged[body["table_id"]], body["operation"])
         for table in self.tables.values():
             if table["table_id"] == body["table_id"]:
                 return self.lend(table["storage_location"], body["operation"])

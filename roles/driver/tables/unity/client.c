@@ -8,6 +8,7 @@
 #include "roles/common/serde/forms.h"
 
 #define API_PATH "/api/2.1/unity-catalog"
+#define DELTA_PATH "/delta/v1" /* below that */
 #define OAUTH_SCOPE "all-apis"
 #define NAME_BYTES_MAX 1024u
 #define PAGES_MAX 100000u
@@ -148,6 +149,15 @@ struct sc_error *sc_unity_resource(const struct sc_unity *u, const struct sc_nam
     return table ? append(u->x->a, ret, ".", *table) : NULL;
 }
 
+struct sc_error *sc_unity_delta_resource(const struct sc_unity *u, const struct sc_namespace *ns,
+                                         const char *collection, const struct sc_str *table, const char **ret) {
+    *ret = DELTA_PATH;
+    SC_TRY(append(u->x->a, ret, "/catalogs/", u->catalog->name));
+    SC_TRY(append(u->x->a, ret, "/schemas/", ns->name.v[0]));
+    SC_TRY(append(u->x->a, ret, "/", sc_str_c(collection)));
+    return table ? append(u->x->a, ret, "/", *table) : NULL;
+}
+
 /* ---- sending ---- */
 
 static struct sc_error *exchange(const struct sc_unity *u, const struct sc_web_service_request *request,
@@ -193,8 +203,11 @@ struct sc_error *sc_unity_send(const struct sc_unity *u, struct sc_web_service_r
         SC_TRY(check_catalog_exists(u));
     if (r->status == 404 && r->type.n && !sc_str_starts(r->type, SC_STR("ENDPOINT"))) /* a gateway's has no code */
         ret->outcome = SC_UNITY_MISSING;
-    else if (sc_str_ends(r->type, SC_STR("ALREADY_EXISTS")))
+    else if (sc_str_ends(r->type, SC_STR("ALREADY_EXISTS")) || sc_str_eqc(r->type, "AlreadyExistsException"))
         ret->outcome = SC_UNITY_EXISTS;
+    else if (r->status == 404 && sc_str_starts(sc_str_c(request.resource), SC_STR(DELTA_PATH)))
+        return refused(u, request.action, r,
+                       "; managed tables need a server with the API " DELTA_PATH ", so upgrade it or use a LOCATION");
     else
         return refused(u, request.action, r, "");
     return NULL;

@@ -1,5 +1,5 @@
-/* CREATE and ALTER. The catalog cannot commit together with the files, so a table is registered after its files are
- * complete. */
+/* CREATE and ALTER. The catalog cannot commit together with the files of an external table, so that is registered after
+ * its files are complete. */
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
@@ -87,12 +87,29 @@ static struct sc_error *create_of_files(struct sc_run *x, const struct sc_ast_cr
     return rows ? write_rows(x, c, files, rows) : NULL;
 }
 
-static struct sc_error *create_new(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns,
-                                   struct sc_table *t) {
+/* Takes the error, which may be NULL. */
+static struct sc_error *tolerate_existing(const struct sc_ast_create *c, struct sc_error *e) {
+    if (!e || e->cls != SC_E_TABLE_EXISTS || !c->if_not_exists)
+        return e;
+    sc_error_free(e);
+    return NULL;
+}
+
+static struct sc_error *create_managed(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns,
+                                       const struct sc_table *t) {
+    struct sc_ast_create completed = *c;
+    struct sc_table staged;
+    if (c->external || !sc_table_format_of(x->s, t->format))
+        return cannot(x, t, "a table without a location, unless it is a managed table USING delta; specify a LOCATION");
+    SC_TRY(sc_run_check_clauses(x, c, NULL, t));
+    SC_TRY(sc_unity_stage_table(x, ns, t, &completed, &staged));
+    return sc_run_define(x, &completed, &staged, false);
+}
+
+static struct sc_error *create_external(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns,
+                                        struct sc_table *t) {
     const bool has_log = sc_table_format_of(x->s, t->format) != NULL;
     struct sc_vended vended = {0};
-    if (!t->path.n)
-        return cannot(x, t, "creating a managed table; specify a LOCATION, or the option path");
     if (sc_glob_has(t->path))
         return cannot(x, t, "a pattern as its location");
     SC_TRY(sc_unity_vend_location(x, ns, t, &vended));
@@ -101,11 +118,7 @@ static struct sc_error *create_new(struct sc_run *x, const struct sc_ast_create 
         SC_TRY(
             sc_options_append(x->a, &files.options, &files.n_options, vended.options[i].key, vended.options[i].value));
     SC_TRY((has_log ? create_in_format : create_of_files)(x, c, &files, t));
-    struct sc_error *e = sc_unity_register_table(x, ns, t);
-    if (!e || e->cls != SC_E_TABLE_EXISTS || !c->if_not_exists)
-        return e;
-    sc_error_free(e);
-    return NULL;
+    return sc_unity_register_table(x, ns, t);
 }
 
 /* ---- a DataFrameWriter's overwrite ---- */
@@ -177,7 +190,9 @@ struct sc_error *sc_unity_create_table(struct sc_run *x, const struct sc_namespa
         SC_TRY(sc_run_locate(x, &t.path));
         SC_TRY(sc_path_normalize(x->a, &t.path));
     }
-    return old ? overwrite(x, c, old, &t) : create_new(x, c, ns, &t);
+    if (old)
+        return overwrite(x, c, old, &t);
+    return tolerate_existing(c, t.path.n ? create_external(x, c, ns, &t) : create_managed(x, c, ns, &t));
 }
 
 struct sc_error *sc_unity_alter_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,

@@ -34,11 +34,18 @@ static const char *shown(struct sc_arena *a, struct sc_str text) {
 
 /* ---- reading ---- */
 
+struct sc_error *sc_unity_mark_vended(struct sc_arena *a, struct sc_table *t) {
+    struct sc_name_parts name;
+    SC_TRY(sc_table_name_parts(a, t, &name));
+    const struct sc_str whole = sc_name_join(a, name, true);
+    SC_TRY_ALLOC(whole.p);
+    return sc_options_append(a, &t->options, &t->n_options, SC_STR(SC_VENDED_TABLE), whole);
+}
+
 struct sc_error *sc_unity_read_summary(struct sc_run *x, const struct sc_namespace *ns, const struct sc_json_tree *info,
                                        struct sc_table *ret) {
     const struct sc_str type = sc_json_get_text(info, "table_type");
     const struct sc_table *named;
-    struct sc_name_parts name;
     SC_TRY(sc_namespace_table(x, ns, sc_json_get_text(info, "name"), &named));
     *ret = sc_table_borrow(named);
     ret->is_view = sc_str_ends(type, SC_STR("VIEW"));
@@ -48,24 +55,24 @@ struct sc_error *sc_unity_read_summary(struct sc_run *x, const struct sc_namespa
     for (size_t i = 0; i < SC_COUNTOF(formats); i++)
         if (sc_str_ieqc(sc_json_get_text(info, "data_source_format"), formats[i][1]))
             ret->format = sc_str_c(formats[i][0]);
-    SC_TRY(sc_table_name_parts(x->a, ret, &name));
-    const struct sc_str whole = sc_name_join(x->a, name, true);
-    SC_TRY_ALLOC(whole.p);
-    return sc_options_append(x->a, &ret->options, &ret->n_options, SC_STR(SC_VENDED_TABLE), whole);
+    return sc_unity_mark_vended(x->a, ret);
+}
+
+static bool has_feature(const struct sc_json_tree *info, const char *name) {
+    return sc_json_get(sc_json_get(info, "properties"), SC_F("delta.feature.%s", name)) != NULL;
 }
 
 /* The files of such a table have more than the user may see, or less than the table has. */
 static const char *obstacle(const struct sc_json_tree *info) {
-    static const char *const features[] = {"delta.feature.catalogManaged", "delta.feature.catalogOwned-preview",
-                                           "delta.feature.catalogOwned"};
     if (sc_json_get(info, "row_filter"))
         return "its row filter, which only the catalog's own engines apply";
     for (const struct sc_json_tree *c = sc_json_get_first(info, "columns"); c; c = c->next)
         if (sc_json_get(c, "mask"))
             return "its column mask, which only the catalog's own engines apply";
-    for (size_t i = 0; i < SC_COUNTOF(features); i++)
-        if (sc_json_get(sc_json_get(info, "properties"), features[i]))
-            return "the feature catalogManaged or catalogOwned, with which the catalog has the newest commits";
+    if (has_feature(info, "catalogOwned-preview") || has_feature(info, "catalogOwned"))
+        return "the feature catalogOwned, a preview of catalogManaged; copy it to a new table with another engine";
+    if (has_feature(info, SC_UNITY_MANAGED_FEATURE) && !sc_str_eqc(sc_json_get_text(info, "table_type"), "MANAGED"))
+        return "the feature catalogManaged in an external table; copy it to a managed one with another engine";
     return NULL;
 }
 
@@ -168,7 +175,7 @@ static struct sc_error *locate(struct sc_run *x, struct sc_str *path) {
 
 /* To the server a location is a URI. Spark's connector does not decode it, nor did release 0.3.0, so a directory whose
  * name has the escapes comes first. */
-static struct sc_error *find_directory(const struct sc_unity *u, struct sc_str id, struct sc_str *path) {
+struct sc_error *sc_unity_find_directory(const struct sc_unity *u, struct sc_str id, struct sc_str *path) {
     struct sc_run *x = u->x;
     char *decoded = sc_arena_alloc(x->a, path->n + 1);
     SC_TRY_ALLOC(decoded);
@@ -206,7 +213,9 @@ struct sc_error *sc_unity_read_table(const struct sc_unity *u, const struct sc_n
         return sc_unity_failure(u, SC_F("load %s of", shown(x->a, ret->name)),
                                 "the response lacks table_id or an absolute storage_location");
     SC_TRY(sc_options_append(x->a, &ret->options, &ret->n_options, SC_STR(SC_UNITY_ID_OPTION), id));
-    SC_TRY(find_directory(u, id, &path));
+    if (has_feature(info, SC_UNITY_MANAGED_FEATURE))
+        SC_TRY(sc_options_append(x->a, &ret->options, &ret->n_options, SC_STR(SC_VENDED_COMMITS), id));
+    SC_TRY(sc_unity_find_directory(u, id, &path));
     ret->path = path;
     if (sc_is_table_format(ret->format)) { /* its log has the rest */
         if (!ret->external)

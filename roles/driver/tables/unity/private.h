@@ -7,7 +7,9 @@
 #include "roles/common/serde/json/tree.h"
 #include "roles/driver/session/vended.h"
 
-#define SC_UNITY_ID_OPTION "fs.sparkc.vended.id" /* a table's table_id */
+#define SC_UNITY_ID_OPTION "fs.sparkc.vended.id"           /* a table's table_id */
+#define SC_UNITY_STAGING_OPTION "fs.sparkc.vended.staging" /* of a table that is being created: its location's URI */
+#define SC_UNITY_MANAGED_FEATURE "catalogManaged"
 
 /* ---- client.c ---- */
 
@@ -48,6 +50,9 @@ bool sc_unity_is_schema(const struct sc_namespace *ns);
 /* /schemas/CATALOG.SCHEMA or, with a table, /tables/CATALOG.SCHEMA.TABLE. The names have been checked. */
 struct sc_error *sc_unity_resource(const struct sc_unity *u, const struct sc_namespace *ns, const struct sc_str *table,
                                    const char **ret);
+/* A collection of that schema in the API for Delta tables or, with a table, that member of it. */
+struct sc_error *sc_unity_delta_resource(const struct sc_unity *u, const struct sc_namespace *ns,
+                                         const char *collection, const struct sc_str *table, const char **ret);
 struct sc_error *sc_unity_failure(const struct sc_unity *u, const char *action, const char *reason);
 struct sc_error *sc_unity_unsupported(const struct sc_unity *u, const char *feature);
 
@@ -73,6 +78,10 @@ struct sc_error *sc_unity_read_summary(struct sc_run *x, const struct sc_namespa
 /* All of it. TABLE_OPERATION for what cannot be read correctly from its files. */
 struct sc_error *sc_unity_read_table(const struct sc_unity *u, const struct sc_namespace *ns,
                                      const struct sc_json_tree *info, struct sc_table *ret);
+/* Gives t, which has its name, the option SC_VENDED_TABLE. */
+struct sc_error *sc_unity_mark_vended(struct sc_arena *a, struct sc_table *t);
+/* The path for a location, from the table with that ID. */
+struct sc_error *sc_unity_find_directory(const struct sc_unity *u, struct sc_str id, struct sc_str *path);
 /* The catalog's name of a format; NULL if it is not one for tables of sparkc. */
 const char *sc_unity_format_name(struct sc_str format);
 /* A CreateTable. The caller frees `out`, also after an error. */
@@ -86,14 +95,36 @@ struct sc_error *sc_unity_table_credentials(const struct sc_unity *u, struct sc_
                                             enum sc_access access, struct sc_vended *ret);
 struct sc_error *sc_unity_path_credentials(const struct sc_unity *u, struct sc_str location, struct sc_vended *ret);
 
+/* ---- commits.c: those of sc_catalog_ops ---- */
+
+struct sc_error *sc_unity_list_commits(const struct sc_committer *c, struct sc_ratified *ret);
+struct sc_error *sc_unity_ratify(const struct sc_committer *c, const struct sc_proposal *p, enum sc_delivery *ret);
+struct sc_error *sc_unity_note_published(const struct sc_committer *c, int64_t version);
+
+/* ---- staging.c: new managed tables ---- */
+
+/* Has the catalog allot an ID and a location. *ret is t with those, for the format's first commit, which makes the
+ * catalog create the table. `c` gets the properties that the catalog requires. TABLE_EXISTS. */
+struct sc_error *sc_unity_stage_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                      struct sc_ast_create *c, struct sc_table *ret);
+
+struct sc_unity_actions { /* those of a commit that the catalog records; each may be NULL */
+    const struct sc_json_tree *metadata, *protocol;
+    SC_VEC(const struct sc_json_tree *) domains;
+};
+
+/* The members of the request that creates such a table, but for its domains. */
+struct sc_error *sc_unity_write_staged(const struct sc_committer *c, const struct sc_unity_actions *actions,
+                                       int64_t time_ms, struct sc_buf *out);
+
 /* ---- tables.c ---- */
 
 /* An absolute path as a URI for the catalog. NUL-terminated; .p NULL: out of memory. */
 struct sc_str sc_unity_url(struct sc_arena *a, struct sc_str path);
 
-/* ---- tables.c ---- */
-
-/* For a table that is to be created, with its name, format and absolute path. An error if `ns` cannot take it. */
+/* An error if `ns` cannot take a new table with t's name and format. */
+struct sc_error *sc_unity_check_new(const struct sc_unity *u, const struct sc_namespace *ns, const struct sc_table *t);
+/* For a table that is to be created, with its name, format and absolute path. It includes that check. */
 struct sc_error *sc_unity_vend_location(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                         struct sc_vended *ret);
 /* Records that table, whose files are complete, with its columns and partitioning. TABLE_EXISTS. */

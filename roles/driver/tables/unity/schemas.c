@@ -137,7 +137,8 @@ struct sc_error *sc_unity_drop_schema(struct sc_run *x, const struct sc_namespac
         return sc_namespace_error(x, SC_E_SCHEMA_NOT_EMPTY, ns);
     for (size_t i = 0; i < tables.all.n; i++)
         if (!sc_str_eqc(sc_json_get_text(tables.all.v[i], "table_type"), "EXTERNAL"))
-            return sc_unity_unsupported(&u, SC_F("CASCADE over " SC_STR_FMT ", which is not an external table",
+            return sc_unity_unsupported(&u, SC_F("CASCADE over " SC_STR_FMT
+                                                 ", which is not an external table; drop that first",
                                                  SC_STR_ARG(sc_json_get_text(tables.all.v[i], "name"))));
     return send_to(&u, ns, request, NULL, &reply);
 }

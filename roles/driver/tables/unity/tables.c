@@ -92,19 +92,18 @@ static struct sc_error *vend(struct sc_run *x, const struct sc_namespace *ns, st
     const struct sc_table *t = held;
     struct sc_unity u;
     SC_TRY(sc_unity_open(x, ns->catalog, &u));
-    if (!t->catalog.n || option_of(t, SC_VENDED_ACCESS).n || !option_of(t, SC_UNITY_ID_OPTION).n)
+    const bool is_fresh = t->catalog.n && !option_of(t, SC_VENDED_ACCESS).n && option_of(t, SC_UNITY_ID_OPTION).n;
+    if (!is_fresh && !option_of(t, SC_UNITY_STAGING_OPTION).n)
         SC_TRY(find_again(x, ns, name, &t));
-    if (access == SC_ACCESS_WRITE && !t->external)
-        return cannot(x, t, "writing to a managed table of Unity Catalog; only external tables can be changed");
+    if (access == SC_ACCESS_WRITE && !t->external && !option_of(t, SC_VENDED_COMMITS).n)
+        return cannot(x, t, "writing to a managed table without catalogManaged; copy it with CREATE TABLE AS SELECT");
     return sc_unity_table_credentials(&u, option_of(t, SC_UNITY_ID_OPTION), t->path.n ? t->path : option_of(t, "path"),
                                       access, ret);
 }
 
-struct sc_error *sc_unity_vend_location(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                                        struct sc_vended *ret) {
+struct sc_error *sc_unity_check_new(const struct sc_unity *u, const struct sc_namespace *ns, const struct sc_table *t) {
+    struct sc_run *x = u->x;
     struct sc_schema_info schema;
-    struct sc_unity u;
-    SC_TRY(sc_unity_open(x, ns->catalog, &u));
     if (!ns->name.n)
         return cannot(x, t, "a table outside a schema; name one, or choose it with USE");
     if (!sc_unity_is_name(t->name))
@@ -113,7 +112,14 @@ struct sc_error *sc_unity_vend_location(struct sc_run *x, const struct sc_namesp
         return cannot(
             x, t,
             SC_F("the format " SC_STR_FMT "; use delta, parquet, csv, json, orc, avro or text", SC_STR_ARG(t->format)));
-    SC_TRY(sc_unity_describe_schema(x, ns, &schema));
+    return sc_unity_describe_schema(x, ns, &schema);
+}
+
+struct sc_error *sc_unity_vend_location(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                        struct sc_vended *ret) {
+    struct sc_unity u;
+    SC_TRY(sc_unity_open(x, ns->catalog, &u));
+    SC_TRY(sc_unity_check_new(&u, ns, t));
     const struct sc_str url = sc_unity_url(x->a, t->path);
     SC_TRY_ALLOC(url.p);
     if (strchr(url.p, '%'))
@@ -149,10 +155,12 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     struct sc_web_service_request request = {"drop a table of", "DELETE", .is_change = true};
     struct sc_unity_reply reply;
     struct sc_unity u;
-    if (!t->external)
-        return cannot(x, t, "dropping a managed table of Unity Catalog, which would remove its files");
+    if (!t->external && !option_of(t, SC_VENDED_COMMITS).n)
+        return cannot(x, t, "dropping a managed table without catalogManaged; use the catalog's own tools");
     if (purge)
-        return cannot(x, t, "PURGE; dropping an external table never removes its files");
+        return cannot(x, t,
+                      t->external ? "PURGE; dropping an external table never removes its files"
+                                  : "PURGE; drop it without that, and the catalog decides when its files are removed");
     SC_TRY(sc_unity_open(x, ns->catalog, &u));
     SC_TRY(sc_unity_resource(&u, ns, &t->name, &request.resource));
     SC_TRY(sc_unity_send(&u, request, NULL, &reply));
@@ -182,6 +190,9 @@ void sc_unity_catalog_open(struct sc_open_catalog *catalog) {
         .drop_table = drop_table,
         .rename_table = rename_table,
         .vend = vend,
+        .list_commits = sc_unity_list_commits,
+        .ratify = sc_unity_ratify,
+        .note_published = sc_unity_note_published,
     };
     catalog->ops = &ops;
 }
