@@ -3,10 +3,13 @@
 import contextlib
 import json
 import socket
+import sys
 import tempfile
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import check_delta
 import servers
 from mock_s3 import MockS3
 from storage_cases import STATE, Store
@@ -45,7 +48,7 @@ def started():
     s3.refuse = lambda request: "Credential=lentkey/" not in request.headers["Authorization"]
     with tempfile.TemporaryDirectory() as home:
         Path(home, "etc/conf").mkdir(parents=True)
-        Path(home, "etc/conf/server.properties").write_text(SERVER)
+        Path(home, "etc/conf/server.properties").write_text(f"{SERVER}storage-root.tables=file://{home}/managed\n")
         Path(home, "etc/conf/hibernate.properties").write_text(HIBERNATE)
         java = ["java", "-Xmx500m", "-XX:TieredStopAtLevel=1", "-cp", f"{jars()}/*"]
         with servers.running(
@@ -85,4 +88,46 @@ def tables_on_the_real_server(uc):
     assert len(uc.sql("DROP TABLE uc.t.s3_csv; SHOW TABLES IN uc.t")) == 5
 
 
-CASES = [schemas_on_the_real_server, tables_on_the_real_server]
+def managed_tables_on_the_real_server(uc):
+    def load(name):
+        return request(uc.url, f"delta/v1/catalogs/uc/schemas/m/tables/{name}")
+
+    columns = "id long NOT NULL COMMENT 'key', m map<string, array<struct<aB: decimal(9, 2)>>>, at timestamp_ntz"
+    uc.sql(f"""CREATE SCHEMA uc.m;
+        CREATE TABLE uc.m.t ({columns}) USING delta CLUSTER BY (id) COMMENT 'ours'
+        TBLPROPERTIES (delta.enableRowTracking = true, delta.columnMapping.mode = 'name')""")
+    assert request(uc.url, "tables/uc.m.t")["comment"] == "ours"
+    assert "struct<aB:" in request(uc.url, "tables/uc.m.t")["columns"][1]["type_text"]
+    scripts = ["; ".join(f"INSERT INTO uc.m.t (id) VALUES ({i * 6 + j})" for j in range(6)) for i in range(4)]
+    with ThreadPoolExecutor(len(scripts)) as pool:
+        list(pool.map(uc.sql, scripts))
+    assert uc.sql("SELECT count(DISTINCT id), count(DISTINCT _metadata.row_id), count(*) FROM uc.m.t") == ["24\t24\t24"]
+    state = load("t")
+    log = Path(state["metadata"]["location"].removeprefix("file://"), "_delta_log")
+    assert (state["latest-table-version"], state["commits"]) == (24, []), state
+    assert state["metadata"]["properties"]["delta.rowTracking.rowIdHighWaterMark"] == "23"
+    assert len(list(log.glob("*.json"))) == 25 and len(list(log.glob("_staged_commits/*.json"))) == 24
+
+    obstacle = log / f"{25:020}.json"  # so that publishing fails
+    obstacle.mkdir()
+    uc.sql("DELETE FROM uc.m.t WHERE id > 1; UPDATE uc.m.t SET id = 7 WHERE id = 1")
+    obstacle.rmdir()
+    assert len(load("t")["commits"]) == 2 and uc.sql("SELECT id FROM uc.m.t ORDER BY id") == ["0", "7"]
+    assert uc.sql("INSERT INTO uc.m.t (id) VALUES (8); SELECT sum(id) FROM uc.m.t") == ["15"]
+    assert not load("t")["commits"] and obstacle.is_file()
+    uc.refuses("CREATE TABLE uc.m.t (id long) USING delta", "ALREADY_EXISTS")
+    assert uc.sql("DROP TABLE uc.m.t; SHOW TABLES IN uc.m") == []
+
+
+def turns_with_spark_on_managed_tables(uc):
+    uc.sql("CREATE SCHEMA uc.turns")
+    command = [sys.executable, Path(__file__).with_name("unity_turns.py"), json.dumps(uc.conf)]
+    check_delta.run(command, PYTHONPATH=str(servers.delta_pyspark()))
+
+
+CASES = [
+    schemas_on_the_real_server,
+    tables_on_the_real_server,
+    managed_tables_on_the_real_server,
+    turns_with_spark_on_managed_tables,
+]
