@@ -143,6 +143,17 @@ uint32_t sc_json_count(const struct sc_json_tree *first) {
     return n;
 }
 
+bool sc_json_equal(const struct sc_json_tree *x, const struct sc_json_tree *y) {
+    if (!x || !y)
+        return (!x || x->kind == JK_NULL) && (!y || y->kind == JK_NULL);
+    if (x->kind != y->kind || !sc_str_eq(x->text, y->text) || sc_json_count(x->first) != sc_json_count(y->first))
+        return false;
+    for (const struct sc_json_tree *p = x->first, *q = y->first; p && q; p = p->next, q = q->next)
+        if (!sc_json_equal(p, x->kind == JK_OBJECT && !sc_str_eq(p->key, q->key) ? sc_json_member(y, p->key) : q))
+            return false;
+    return true;
+}
+
 struct sc_error *sc_json_object_parse(struct sc_arena *a, struct sc_str text, struct sc_json_tree *ret) {
     const struct sc_json_tree *parsed;
     SC_TRY(sc_json_tree_parse(a, text, &parsed));

@@ -59,5 +59,7 @@ static inline const struct sc_json_tree *sc_json_get_first(const struct sc_json_
 /* Also from a string. `otherwise` if it is missing or no such integer. */
 int64_t sc_json_get_integer(const struct sc_json_tree *object, const char *key, int64_t otherwise);
 uint32_t sc_json_count(const struct sc_json_tree *first); /* with its following siblings */
+/* The order of an object's members does not count. Either may be NULL. */
+bool sc_json_equal(const struct sc_json_tree *x, const struct sc_json_tree *y);
 
 #endif

@@ -24,24 +24,12 @@ static bool have_same_partitioning(const struct sc_delta_metadata *a, const stru
            (!a->n_partition || !memcmp(a->partition, b->partition, a->n_partition * sizeof *a->partition));
 }
 
-/* Parsing has bounded the depth. */
-static bool is_same_json(const struct sc_json_tree *x, const struct sc_json_tree *y) {
-    if (!x || !y)
-        return x == y;
-    bool is_same =
-        x->kind == y->kind && sc_str_eq(x->text, y->text) && sc_json_count(x->first) == sc_json_count(y->first);
-    for (const struct sc_json_tree *p = x->first, *q = y->first; is_same && p && q; p = p->next, q = q->next)
-        is_same = x->kind == JK_OBJECT ? is_same_json(sc_json_member(x, p->key), sc_json_member(y, p->key))
-                                       : is_same_json(p, q);
-    return is_same;
-}
-
 /* Writers differ in spacing and in the order of members. */
 static struct sc_error *schemas_differ(struct sc_arena *scratch, struct sc_str a, struct sc_str b, bool *ret) {
     const struct sc_json_tree *x, *y;
     SC_TRY(sc_json_tree_parse(scratch, a, &x));
     SC_TRY(sc_json_tree_parse(scratch, b, &y));
-    *ret = !is_same_json(x, y);
+    *ret = !sc_json_equal(x, y);
     return NULL;
 }
 

@@ -74,14 +74,3 @@ void sc_json_write_tree(struct sc_arena *a, struct sc_buf *out, const char *name
         sc_json_literal(out, name, text.p);
     sc_error_free(e);
 }
-
-bool sc_json_equal(const struct sc_json_tree *x, const struct sc_json_tree *y) {
-    if (!x || !y)
-        return (!x || x->kind == JK_NULL) && (!y || y->kind == JK_NULL);
-    if (x->kind != y->kind || !sc_str_eq(x->text, y->text) || sc_json_count(x->first) != sc_json_count(y->first))
-        return false;
-    for (const struct sc_json_tree *p = x->first, *q = y->first; p && q; p = p->next, q = q->next)
-        if (!sc_json_equal(p, x->kind == JK_OBJECT && !sc_str_eq(p->key, q->key) ? sc_json_member(y, p->key) : q))
-            return false;
-    return true;
-}

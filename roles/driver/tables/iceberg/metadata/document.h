@@ -30,7 +30,5 @@ struct sc_error *sc_json_append(struct sc_arena *a, struct sc_json_tree *object,
 
 /* Writes a node as sc_json_literal does; `a` takes temporary data. */
 void sc_json_write_tree(struct sc_arena *a, struct sc_buf *out, const char *name, const struct sc_json_tree *node);
-/* The order of an object's members does not count. Either may be NULL. */
-bool sc_json_equal(const struct sc_json_tree *x, const struct sc_json_tree *y);
 
 #endif
