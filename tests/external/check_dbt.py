@@ -17,6 +17,7 @@ from catalog_scenarios import ICEBERG_CLASS, settings
 from harness import environment
 
 PROJECT, PYTHON = Path(__file__).resolve().with_name("dbt"), servers.BUILD / "dbt-venv/bin/python"
+WORK = Path(cases.STATE.name)
 TABLES = "SELECT * FROM shop.totals ORDER BY 1; SELECT * FROM shop.daily ORDER BY 1"
 # The second build replaces the view and the table, and appends to the incremental model.
 BUILDS = [
@@ -43,7 +44,7 @@ def options(conf):
 
 
 def parquet(_):
-    project = shutil.copytree(PROJECT, Path("shop").resolve(), ignore=shutil.ignore_patterns("lake"))
+    project = shutil.copytree(PROJECT, WORK / "shop", ignore=shutil.ignore_patterns("lake"))
     (project / "run_dbt.py").write_text("from dbt.cli.main import cli\ncli()\n")
     sparkc = servers.BUILD / "sparkc"
     for until, expected in BUILDS:
@@ -53,7 +54,7 @@ def parquet(_):
 
 
 def build_twice(directory, *command, **variables):
-    project = shutil.copytree(PROJECT / "lake", Path(directory).resolve())
+    project = shutil.copytree(PROJECT / "lake", WORK / directory)
     shutil.copy(PROJECT / "profiles.yml", project)
     for build in "12":
         run(project, *command, "build_and_read.py", build, **variables)
@@ -87,7 +88,7 @@ def iceberg(_):
     def conf_of(engine):
         catalog = {"type": "jdbc", "uri": server.url, "jdbc.user": databases.USER, "jdbc.password": databases.PASSWORD}
         catalog |= {
-            "warehouse": Path(f"lake-{engine}").resolve(),
+            "warehouse": WORK / f"lake-{engine}",
             "jdbc.schema-version": "V1",
             "cache-enabled": "false",
         }

@@ -38,7 +38,7 @@ class Catalog:
         return sorted(self.sql(f"TABLE @.{table}"))
 
     def names(self, kind="TABLES"):
-        return [row[1] for row in self.sql(f"SHOW {kind} IN @")]
+        return [name for _, name, is_temporary in self.sql(f"SHOW {kind} IN @") if not is_temporary]
 
     def fails(self, text, *classes):
         with pytest.raises(Exception, match="|".join(classes)):
