@@ -40,7 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct sc_memory_file memory;
     struct sc_arena a = {0};
     const struct sc_delta_log log = {
-        &a, {sc_memory_file(&memory, data, size)}, SC_STR("/t"), SC_STR("/t"), {commits, 2}, .latest = 1};
+        &a, {sc_memory_file(&memory, data, size)}, SC_STR("/t"), SC_STR("/t"), .commits = {commits, 2}, .latest = 1};
     struct sc_delta_snapshot *s = NULL;
     sc_error_free(sc_delta_replay(&log, NULL, is_checkpoint ? &checkpoint : NULL, 0, &s));
     if (s)

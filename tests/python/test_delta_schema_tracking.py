@@ -1,5 +1,6 @@
 """Streams from Delta tables whose schemas change. tests/external/check_delta_tracking.py compares them with Spark."""
 
+import contextlib
 import json
 import re
 import shutil
@@ -19,6 +20,15 @@ ANY = {"allowSourceColumnRenameAndDrop": "always", "allowSourceColumnTypeChange"
 
 def fails(name):
     return pytest.raises(PySparkException, match=name)
+
+
+@contextlib.contextmanager
+def setting(spark, name, value):
+    spark.conf.set(PREFIX + name, value)
+    try:
+        yield
+    finally:
+        spark.conf.unset(PREFIX + name)
 
 
 class Stream:
@@ -178,6 +188,28 @@ def test_each_source_needs_its_own_log(s):
     s.run(s.load().union(s.load(streamingSourceTrackingId="second")))
     assert s.rows() == [(0, "a")] * 2
     assert len(list(s.checkpoint.glob("schema/_schema_log_*_second"))) == 1
+
+
+def test_without_merging_each_change_needs_a_restart(spark, s):
+    s.run()
+    s.sql(RENAME, WIDEN), s.insert(2)
+    with setting(spark, "schemaTracking.mergeConsecutiveSchemaChanges.enabled", False):
+        assert s.catch_up() == 2
+    assert s.rows() == [(0, "a"), (2, "c")]
+
+
+def test_a_log_outside_of_the_checkpoint_and_a_moved_checkpoint(spark, s):
+    outside = {"schemaTrackingLocation": str(s.root / "elsewhere")}
+    with setting(spark, "schemaTracking.enabled", False):
+        s.stops("DELTA_ILLEGAL_OPTION")
+    with setting(spark, "allowSchemaLocationOutsideCheckpointLocation", True):
+        s.run(**outside)
+        s.checkpoint = s.checkpoint.rename(s.root / "moved")
+        s.insert(1)
+        s.stops("DELTA_STREAMING_SCHEMA_LOCATION_CONFLICT", **outside)
+        with setting(spark, "schemaTracking.metadataPathCheck.enabled", False):
+            s.run(**outside)
+    assert s.rows() == [(0, "a"), (1, "a")]
 
 
 def test_bad_options_and_logs(s):

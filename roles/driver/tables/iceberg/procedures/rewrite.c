@@ -408,8 +408,9 @@ static struct sc_error *choose_manifest_order(struct sc_iceberg_invocation *c, c
         while (k < spec->fields.n && !sc_str_eq(spec->fields.v[k].name, name))
             k++;
         if (k == spec->fields.n)
-            return SC_ICEBERG_REFUSE(c, SC_F("sort_by has " SC_STR_FMT ", which is no field of the partition spec %d",
-                                             SC_STR_ARG(name), spec->id));
+            return SC_ICEBERG_REFUSE(c,
+                                     SC_F("sort_by has " SC_STR_FMT ", which is not a field of the partition spec %d",
+                                          SC_STR_ARG(name), spec->id));
         SC_TRY_ALLOC(sc_vec_push(c->t.a, &c->t.manifest_order, k));
     }
     return NULL;

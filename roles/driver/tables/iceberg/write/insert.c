@@ -326,8 +326,8 @@ struct sc_error *sc_iceberg_insert(struct sc_iceberg_transaction *t) {
     if (s->overwrite && !defines)
         SC_TRY(choose_removal(t, s->replace_where ? s->replace_where : condition, overwrite));
     else if (overwrite->isolation.is_given)
-        sc_warn(t->table.x->reader.warner, "The option isolation-level is ignored: the write to %s is no overwrite.",
-                t->table.name);
+        sc_warn(t->table.x->reader.warner,
+                "The option isolation-level is ignored: the write to %s is not an overwrite.", t->table.name);
     SC_TRY(sc_iceberg_write_rows(t, plan, layout));
     /* Whatever it removes, readers of appends must pass over it. */
     if (s->overwrite && !overwrite->is_dynamic)
