@@ -59,7 +59,7 @@ struct sc_error *sc_unity_create_schema(struct sc_run *x, const struct sc_namesp
     if (!sc_unity_is_schema(ns))
         return sc_unity_unsupported(&u, "a schema whose name is not one part without dots, slashes and spaces");
     if (info->collation)
-        return sc_unity_unsupported(&u, "a schema's collation");
+        return sc_unity_unsupported(&u, "a schema's collation; leave it out");
     if (root.n) {
         SC_TRY(sc_run_absolute(x, &root));
         SC_TRY_ALLOC((root = sc_unity_url(x->a, root)).p);

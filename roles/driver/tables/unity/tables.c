@@ -172,7 +172,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     (void)ns;
     (void)to;
     (void)name;
-    return cannot(x, t, "RENAME TO, which Unity Catalog's API lacks");
+    return cannot(x, t, "RENAME TO, which Unity Catalog's API lacks; copy it with CREATE TABLE … AS SELECT");
 }
 
 void sc_unity_catalog_open(struct sc_open_catalog *catalog) {

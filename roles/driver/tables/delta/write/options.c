@@ -64,8 +64,8 @@ static struct sc_error *read_identity(struct sc_delta_transaction *t) {
         return SC_DELTA_ERR(t, IDEMPOTENT_OPTIONS, NULL);
     if (version.p && !has_own &&
         sc_conf_flag(&t->x->s->conf, "spark.databricks.delta.write.txnVersion.autoReset.enabled", false))
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "resetting spark.databricks.delta.write.txnVersion after each write"});
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "resetting spark.databricks.delta.write.txnVersion after each "
+                                                       "write; use RESET after the write, or the option txnVersion"});
     return NULL;
 }
 

@@ -13,7 +13,7 @@
 /* ---- locations ---- */
 
 static struct sc_error *refuse(const struct sc_namespace *ns, const char *what) {
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in the hadoop catalog %s", what, ns->catalog->name.p)});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("in the hadoop catalog %s, %s", ns->catalog->name.p, what)});
 }
 
 static bool is_valid_part(struct sc_str part) {
@@ -151,7 +151,7 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_names
                                          const struct sc_schema_info *info) {
     struct sc_iceberg_version v;
     if (info->comment.n || info->location.n || info->n_properties || info->collation)
-        return refuse(ns, "a comment, location, collation or properties of a namespace");
+        return refuse(ns, "a comment, location, collation or properties of a namespace; create it without them");
     struct sc_error *e = find_namespace(x, ns, &v);
     if (!e || e->cls != SC_E_SCHEMA_NOT_FOUND)
         return e ? e : sc_namespace_error(x, SC_E_SCHEMA_EXISTS, ns);
@@ -166,7 +166,7 @@ static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namesp
     struct sc_iceberg_version v;
     (void)how;
     SC_TRY(find_namespace(x, ns, &v));
-    return refuse(ns, "changing a namespace");
+    return refuse(ns, "changing a namespace; use a catalog of another type, which has properties");
 }
 
 /* As in Iceberg, CASCADE removes nothing more: the directory may hold anybody's files. */
@@ -175,11 +175,11 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespa
     struct sc_listing entries;
     SC_TRY(find_namespace(x, ns, &v));
     if (!ns->name.n)
-        return refuse(ns, "dropping the root namespace");
+        return refuse(ns, "dropping the root namespace; drop the namespaces in it");
     SC_TRY(sc_list_if_exists(x->a, v.storage, v.path, &entries.v, &entries.n));
     if (!entries.n)
         return v.storage->remove_empty(v.storage->self, v.path);
-    return cascade ? refuse(ns, "dropping a namespace that is not empty, even with CASCADE,")
+    return cascade ? refuse(ns, "dropping a namespace that is not empty, even with CASCADE; drop its contents first")
                    : sc_namespace_error(x, SC_E_SCHEMA_NOT_EMPTY, ns);
 }
 
@@ -215,13 +215,15 @@ static struct sc_error *check_purge(struct sc_run *x, const struct sc_namespace 
     SC_TRY(sc_iceberg_directory_load(x, &v));
     SC_TRY(sc_iceberg_version_property(x->a, &v, "gc.enabled", &value));
     if (sc_str_ieqc(value, "false"))
-        return refuse(ns, "PURGE of a table with gc.enabled=false, whose files may belong to others,");
+        return refuse(
+            ns, "PURGE of a table with gc.enabled=false, whose files may belong to others; drop it without PURGE");
     for (size_t i = 0; i < SC_COUNTOF(locations); i++) {
         SC_TRY(sc_iceberg_version_property(x->a, &v, locations[i], &value));
         if (sc_path_is_absolute(value))
             SC_TRY(sc_path_normalize(x->a, &value));
         if (value.n && !sc_path_is_within(value, directory, NULL))
-            return refuse(ns, SC_F("PURGE of a table whose %s is outside its directory", locations[i]));
+            return refuse(
+                ns, SC_F("PURGE of a table whose %s is outside its directory; drop it without PURGE", locations[i]));
     }
     return NULL;
 }
@@ -264,7 +266,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     (void)x;
     (void)t;
     (void)to;
-    return sc_error_at(refuse(ns, "renaming a table"), name->at);
+    return sc_error_at(refuse(ns, "renaming a table; copy it with CREATE TABLE … AS SELECT"), name->at);
 }
 
 /* ---- the pointer ---- */
@@ -287,7 +289,7 @@ static struct sc_error *stage(struct sc_run *x, const struct sc_namespace *ns, c
         SC_TRY(sc_run_locate(x, &wanted));
         SC_TRY(sc_path_normalize(x->a, &wanted));
         if (!sc_str_eq(wanted, v->path))
-            return refuse(ns, "a table with its own location");
+            return refuse(ns, "a table with its own location; leave out LOCATION, or name the table iceberg.`PATH`");
     }
     SC_TRY(list_directories(x, v->storage, v->path, &children));
     for (uint32_t i = 0; i < children.n; i++) {

@@ -51,7 +51,7 @@ static struct sc_error *add_column(struct alter *a, const struct sc_ast_column *
     const char *type;
     if (column->parent.n || column->position.first || column->position.after.p || column->comment.n ||
         column->default_value || sc_ast_column_beyond(column))
-        return cannot(a, "a new column with more than a type and NOT NULL");
+        return cannot(a, "a new column with more than a type and NOT NULL; use the database's own client");
     SC_TRY(check_free(a, column->name));
     SC_TRY(sc_jdbc_database_type(a->c->o.dialect, a->c->x->a, column->type, &type));
     return add_clause(a, "ADD COLUMN", column->name, type, column->not_null ? " NOT NULL" : "");
@@ -62,7 +62,7 @@ static struct sc_error *change_column(struct alter *a, struct sc_str name, const
     const char *type;
     if (to->new_name.n || to->comment.p || to->drop_default || to->default_value || to->sync_identity ||
         to->position.first || to->position.after.p || (modifies && changes_nulls) || (!to->type && !changes_nulls))
-        return cannot(a, "this change of a column");
+        return cannot(a, "this change of a column; use the database's own client");
     if (to->type) {
         SC_TRY(sc_jdbc_database_type(a->c->o.dialect, a->c->x->a, to->type, &type));
         SC_TRY(

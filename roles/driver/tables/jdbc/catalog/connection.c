@@ -9,7 +9,7 @@ static const struct sc_jdbc_catalog_sql standard = {"SELECT schema_name FROM inf
                                                     TABLES " AND table_type <> 'VIEW'", .contents = TABLES};
 
 struct sc_error *sc_jdbc_catalog_refuse(const struct sc_namespace *ns, const char *feature) {
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in the JDBC catalog %s", feature, ns->catalog->name.p)});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("in the JDBC catalog %s, %s", ns->catalog->name.p, feature)});
 }
 
 struct sc_error *sc_jdbc_catalog_quote(const struct sc_jdbc_catalog *c, struct sc_name_parts name, const char **ret) {

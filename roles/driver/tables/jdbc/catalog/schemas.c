@@ -55,9 +55,10 @@ static struct sc_error *create(struct sc_jdbc_catalog *c, void *unused) {
 struct sc_error *sc_jdbc_create_schema(struct sc_run *x, const struct sc_namespace *ns,
                                        const struct sc_schema_info *info) {
     if (ns->name.n > 1)
-        return sc_jdbc_catalog_refuse(ns, "a namespace of several parts");
+        return sc_jdbc_catalog_refuse(ns, "a namespace of several parts; name one schema");
     if (info->comment.n || info->location.n || info->n_properties || info->collation)
-        return sc_jdbc_catalog_refuse(ns, "a comment, location, collation or properties of a namespace");
+        return sc_jdbc_catalog_refuse(
+            ns, "a comment, location, collation or properties of a namespace; create it without them");
     return sc_jdbc_catalog_run(x, ns, NULL, create, NULL);
 }
 
@@ -81,5 +82,5 @@ static struct sc_error *drop(struct sc_jdbc_catalog *c, void *cascade) {
 
 struct sc_error *sc_jdbc_drop_schema(struct sc_run *x, const struct sc_namespace *ns, bool cascade) {
     return ns->name.n ? sc_jdbc_catalog_run(x, ns, NULL, drop, &cascade)
-                      : sc_jdbc_catalog_refuse(ns, "dropping the root namespace");
+                      : sc_jdbc_catalog_refuse(ns, "dropping the root namespace; drop the namespaces in it");
 }

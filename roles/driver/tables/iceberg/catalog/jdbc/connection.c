@@ -5,14 +5,15 @@
 #define NAME "VARCHAR(255) NOT NULL"
 
 struct sc_error *sc_iceberg_jdbc_refuse(const struct sc_namespace *ns, const char *feature) {
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in the jdbc catalog %s", feature, ns->catalog->name.p)});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("in the jdbc catalog %s, %s", ns->catalog->name.p, feature)});
 }
 
 struct sc_error *sc_iceberg_jdbc_namespace(struct sc_run *x, const struct sc_namespace *ns, struct sc_str *ret) {
     struct sc_buf b = {0};
     for (uint32_t i = 0; i < ns->name.n; i++)
         if (!ns->name.v[i].n || memchr(ns->name.v[i].p, '.', ns->name.v[i].n))
-            return sc_iceberg_jdbc_refuse(ns, "a namespace with an empty part, or a dot within one,");
+            return sc_iceberg_jdbc_refuse(ns,
+                                          "a namespace with an empty part, or a dot within one; choose another name");
     for (uint32_t i = 0; i < ns->name.n; i++)
         sc_put_fmt(&b, "%s" SC_STR_FMT, i ? "." : "", SC_STR_ARG(ns->name.v[i]));
     return sc_buf_finish(&b, x->a, ret);

@@ -135,7 +135,7 @@ struct sc_error *sc_iceberg_jdbc_create_namespace(struct sc_run *x, const struct
                                                   const struct sc_schema_info *info) {
     SC_VEC(struct sc_option) all = {0};
     if (info->collation)
-        return sc_iceberg_jdbc_refuse(ns, "a namespace's collation");
+        return sc_iceberg_jdbc_refuse(ns, "a namespace's collation; leave it out");
     for (uint32_t i = 0; i < info->n_properties; i++)
         SC_TRY_ALLOC(sc_vec_push(x->a, &all, info->properties[i]));
     if (info->comment.n)
@@ -160,7 +160,7 @@ struct sc_error *sc_iceberg_jdbc_alter_namespace(struct sc_run *x, const struct 
     if (how->action == SC_ALTER_COMMENT || how->action == SC_ALTER_SET_LOCATION)
         all[c.n++] = (struct sc_option){sc_str_c(how->action == SC_ALTER_COMMENT ? "comment" : "location"), how->text};
     else if (!sets && how->action != SC_ALTER_UNSET_PROPERTIES)
-        return sc_iceberg_jdbc_refuse(ns, "this form of ALTER NAMESPACE");
+        return sc_iceberg_jdbc_refuse(ns, "this form of ALTER NAMESPACE; set its properties, comment or location");
     for (uint32_t i = 0; i < how->n_options; i++)
         all[c.n++] = (struct sc_option){how->options[i].key, sets ? how->options[i].value : (struct sc_str){0}};
     return sc_iceberg_jdbc_run(x, ns, change_properties, &c);
@@ -172,14 +172,15 @@ static struct sc_error *drop(struct sc_iceberg_jdbc *j, void *cascade) {
     struct sc_db_texts used;
     SC_TRY(list(j, &children));
     if (!j->key[1].n)
-        return sc_iceberg_jdbc_refuse(j->ns, "dropping the root namespace");
+        return sc_iceberg_jdbc_refuse(j->ns, "dropping the root namespace; drop the namespaces in it");
     SC_TRY(sc_db_select_texts(
         j->db, j->x->a,
         "SELECT DISTINCT table_namespace FROM iceberg_tables WHERE catalog_name = ? AND table_namespace = ?", j->key, 1,
         &used));
     if (children.n || used.n)
         return *(bool *)cascade
-                   ? sc_iceberg_jdbc_refuse(j->ns, "dropping a namespace that is not empty, even with CASCADE,")
+                   ? sc_iceberg_jdbc_refuse(
+                         j->ns, "dropping a namespace that is not empty, even with CASCADE; drop its contents first")
                    : sc_namespace_error(j->x, SC_E_SCHEMA_NOT_EMPTY, j->ns);
     SC_TRY(j->db->backend->begin(j->db, SC_DB_READ_COMMITTED));
     SC_TRY(sc_db_update_texts(j->db, j->x->a, "DELETE FROM " PROPERTIES OF_NAMESPACE, j->key));

@@ -88,7 +88,7 @@ static struct sc_error *list_views(struct sc_run *x, const struct sc_namespace *
 static struct sc_error *check_new(struct sc_iceberg_jdbc *j, void *is_view) {
     if (*(bool *)is_view && !j->has_types)
         return sc_iceberg_jdbc_refuse(
-            j->ns, "a view without the option jdbc.schema-version=V1, which adds a column to iceberg_tables,");
+            j->ns, "a view without the option jdbc.schema-version=V1, which adds a column to iceberg_tables");
     return sc_str_ieqc(sc_iceberg_catalog_option(j->ns->catalog, "jdbc.strict-mode"), "true")
                ? sc_iceberg_jdbc_require(j, j->ns)
                : NULL;

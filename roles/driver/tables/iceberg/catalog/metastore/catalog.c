@@ -98,7 +98,7 @@ static struct sc_error *list_namespaces(struct sc_run *x, const struct sc_namesp
 }
 
 static struct sc_error *refuse(const struct sc_iceberg_database *d, const char *feature) {
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in %s", feature, d->metastore->name)});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("in %s, %s", d->metastore->name, feature)});
 }
 
 static struct sc_error *create_namespace(struct sc_run *x, const struct sc_namespace *ns,
@@ -107,7 +107,7 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_names
     struct sc_iceberg_database d;
     SC_TRY(sc_iceberg_database_open(x, ns, &d));
     if (!d.name.n)
-        return refuse(&d, "a namespace whose name is not one plain part");
+        return refuse(&d, "a namespace whose name is not one plain part; use letters, digits and underscores");
     info.name = d.name;
     SC_TRY(info.location.n ? sc_run_absolute(x, &info.location) : default_directory(x, ns, d.name, &info.location));
     return sc_external_create_schema(d.metastore, &info, &x->txn.outcome);
@@ -145,7 +145,7 @@ static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namesp
     } else if (how->action == SC_ALTER_SET_PROPERTIES || how->action == SC_ALTER_UNSET_PROPERTIES) {
         SC_TRY(change_properties(x->a, how, &info));
     } else {
-        return refuse(&d, "this form of ALTER NAMESPACE");
+        return refuse(&d, "this form of ALTER NAMESPACE; set its properties, comment or location");
     }
     return sc_external_alter_schema(d.metastore, &stored, &info, &x->txn.outcome);
 }
@@ -164,8 +164,10 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespa
     SC_TRY(list_all(x, ns, &d, &all));
     if (!all.n)
         return sc_metastore_drop_database(d.metastore, d.name, false, &x->txn.outcome);
-    return cascade ? refuse(&d, "dropping an Iceberg namespace that is not empty, even with CASCADE,")
-                   : sc_namespace_error(x, SC_E_SCHEMA_NOT_EMPTY, ns);
+    return cascade
+               ? refuse(&d,
+                        "dropping an Iceberg namespace that is not empty, even with CASCADE; drop its contents first")
+               : sc_namespace_error(x, SC_E_SCHEMA_NOT_EMPTY, ns);
 }
 
 /* ---- tables ---- */
@@ -234,7 +236,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     renamed.database = target.name;
     SC_TRY_ALLOC((renamed.name = sc_arena_lower(x->a, name->parts[name->n - 1])).p);
     if (!sc_metastore_is_name(renamed.name))
-        return sc_error_at(refuse(&d, "such a name"), name->at);
+        return sc_error_at(refuse(&d, "such a name; use letters, digits and underscores"), name->at);
     return sc_error_at(sc_metastore_rename_table(d.metastore, stored, &renamed, &x->txn.outcome), name->at);
 }
 

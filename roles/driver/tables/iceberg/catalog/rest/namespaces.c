@@ -98,7 +98,7 @@ struct sc_error *sc_iceberg_rest_create_namespace(struct sc_run *x, const struct
     if (!ns->name.n)
         return sc_namespace_error(x, SC_E_SCHEMA_EXISTS, ns);
     if (info->collation)
-        return sc_iceberg_rest_unsupported(&r, "a namespace's collation");
+        return sc_iceberg_rest_unsupported(&r, "a namespace's collation; leave it out");
     SC_TRY(sc_iceberg_rest_encode_namespace(&r, ns->name, &reachable));
     SC_TRY_ALLOC(request.resource = sc_arena_printf(x->a, "%s/namespaces", r.root));
     sc_json_open(&b, NULL, '{');
@@ -130,7 +130,7 @@ struct sc_error *sc_iceberg_rest_alter_namespace(struct sc_run *x, const struct 
         set.properties = (struct sc_option *)(uintptr_t)how->options;
         set.n_properties = how->n_options;
     } else if (how->action != SC_ALTER_UNSET_PROPERTIES) {
-        return sc_iceberg_rest_unsupported(&r, "this form of ALTER NAMESPACE");
+        return sc_iceberg_rest_unsupported(&r, "this form of ALTER NAMESPACE; set its properties, comment or location");
     }
     sc_json_open(&b, NULL, '{');
     write_properties(&b, "updates", &set);
@@ -155,6 +155,7 @@ struct sc_error *sc_iceberg_rest_drop_namespace(struct sc_run *x, const struct s
     if (!e || (reply.response.status != 409 && !sc_str_eqc(reply.response.type, "NamespaceNotEmptyException")))
         return e;
     sc_error_free(e);
-    return cascade ? sc_iceberg_rest_unsupported(&r, "dropping a namespace that is not empty, even with CASCADE,")
+    return cascade ? sc_iceberg_rest_unsupported(
+                         &r, "dropping a namespace that is not empty, even with CASCADE; drop its contents first")
                    : sc_namespace_error(x, SC_E_SCHEMA_NOT_EMPTY, ns);
 }

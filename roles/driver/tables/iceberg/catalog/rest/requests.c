@@ -16,7 +16,7 @@ struct sc_error *sc_iceberg_rest_invalid_option(const struct sc_iceberg_rest *r,
 }
 
 struct sc_error *sc_iceberg_rest_unsupported(const struct sc_iceberg_rest *r, const char *feature) {
-    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in the REST catalog %s", feature, r->catalog.name.p)});
+    return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("in the REST catalog %s, %s", r->catalog.name.p, feature)});
 }
 
 struct sc_error *sc_iceberg_rest_failure(const struct sc_iceberg_rest *r, const char *action, const char *reason) {
@@ -92,7 +92,8 @@ struct sc_error *sc_iceberg_rest_resource(const struct sc_iceberg_rest *r, struc
                                           const char *collection, const struct sc_str *item, const char **ret) {
     const char *namespace, *last = "";
     if (!name.n)
-        return sc_iceberg_rest_unsupported(r, "this use of the root namespace");
+        return sc_iceberg_rest_unsupported(r,
+                                           "this use of the root namespace; name a namespace, or choose one with USE");
     SC_TRY(sc_iceberg_rest_encode_namespace(r, name, &namespace));
     if (item)
         SC_TRY(encode_part(r, *item, &last));

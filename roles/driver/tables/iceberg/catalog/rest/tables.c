@@ -122,8 +122,8 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     if (purge)
         SC_TRY(sc_iceberg_rest_fetch_table(&r, ns, t->name, false, &found));
     if (sc_str_ieqc(sc_json_get_text(sc_json_get(sc_json_get(found, "metadata"), "properties"), "gc.enabled"), "false"))
-        return sc_iceberg_rest_unsupported(&r,
-                                           "PURGE of a table with gc.enabled=false, whose files may belong to others,");
+        return sc_iceberg_rest_unsupported(
+            &r, "PURGE of a table with gc.enabled=false, whose files may belong to others; drop it without PURGE");
     SC_TRY(send_to(&r, ns, t->is_view ? VIEWS : TABLES, t->name, request, &reply));
     if (sc_iceberg_rest_is_missing(&reply))
         return not_found(x, t);

@@ -59,7 +59,9 @@ static struct sc_error *put(const struct vending *d, const char *key, struct sc_
                                  value.n ? value : SC_STR(""));
     if (earlier < v->options + d->n_given || !d->is_needed || sc_str_eq(earlier->value, value))
         return NULL;
-    return sc_iceberg_rest_unsupported(d->rest, "different credentials for a table's data and metadata in one bucket");
+    return sc_iceberg_rest_unsupported(
+        d->rest,
+        "different credentials for a table's data and metadata in one bucket; have the server vend one for both");
 }
 
 /* Not if the key is the user's, or that of an earlier prefix in the same bucket. */
@@ -93,7 +95,7 @@ static struct sc_error *vend_s3(const struct vending *d, const char *bucket) {
     const struct sc_json_tree *from = source_of(d, keys[0][0]);
     if (!from && d->is_needed && needs_remote_signing(d->rest))
         return sc_iceberg_rest_unsupported(d->rest, "remote signing. To use your own credentials, set the option "
-                                                    "s3.access-key-id, or " SIGNING_OPTION "=false,");
+                                                    "s3.access-key-id, or " SIGNING_OPTION "=false");
     if (from && !sc_json_get_text(from, keys[1][0]).n)
         return sc_iceberg_rest_failure(d->rest, ACTION, "it has sent s3.access-key-id without s3.secret-access-key");
     for (size_t i = 0; from && i < SC_COUNTOF(keys); i++)
@@ -174,7 +176,9 @@ static struct sc_error *check_planning(const struct sc_iceberg_rest *r) {
     const struct sc_open_catalog *c = &r->catalog;
     const bool is_required = sc_str_ieqc(sc_iceberg_catalog_option(c, "scan-planning-mode"), "server") ||
                              sc_str_ieqc(sc_iceberg_catalog_option(c, "rest-scan-planning-enabled"), "true");
-    return is_required ? sc_iceberg_rest_unsupported(r, "server-side scan planning") : NULL;
+    return is_required
+               ? sc_iceberg_rest_unsupported(r, "server-side scan planning; have the server allow planning by clients")
+               : NULL;
 }
 
 struct sc_error *sc_iceberg_rest_table_storage(struct sc_iceberg_rest *r, const struct sc_namespace *ns,

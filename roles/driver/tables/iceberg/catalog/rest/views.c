@@ -16,9 +16,9 @@ struct sc_error *sc_iceberg_rest_load_view(struct sc_iceberg_rest *r, const stru
     struct sc_web_service_request request = {"load a view of", "GET"};
     struct sc_iceberg_rest_reply reply;
     if (!sc_iceberg_rest_has_views(r))
-        return sc_iceberg_rest_unsupported(
-            r, r->endpoints ? "a view, since the server has none. Create it in " SC_CATALOG_NAME ", and not"
-                            : "a view without the option " VIEWS_OPTION "=true");
+        return sc_iceberg_rest_unsupported(r, r->endpoints
+                                                  ? "a view, since the server has none; create it in " SC_CATALOG_NAME
+                                                  : "a view without the option " VIEWS_OPTION "=true");
     if (!ns->name.n)
         return sc_namespace_error(r->x, SC_E_SCHEMA_NOT_FOUND, ns);
     SC_TRY(sc_iceberg_rest_resource(r, ns->name, VIEWS, &view->name, &request.resource));
