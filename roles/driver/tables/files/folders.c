@@ -368,6 +368,12 @@ struct sc_error *sc_folders_describe(struct sc_arena *a, const struct sc_scope *
         f->splits[i].partition = i ? f->splits[0].partition : sc_arena_str(a, x->partitions[number]);
         SC_TRY_ALLOC(f->splits[i].partition.p);
     }
+    if (f->ids) {
+        int64_t *ids = SC_NEW_N(a, int64_t, n);
+        SC_TRY_ALLOC(ids);
+        for (uint32_t i = 0; i < n; i++) ids[i] = i < f->schema.n ? f->ids[i] : SC_NO_ID;
+        f->ids = ids;
+    }
     f->schema = (struct sc_schema){n, fields};
     f->stats = stats;
     if (f->col_bytes) f->col_bytes = bytes;
