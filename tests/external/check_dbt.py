@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Builds projects twice with dbt-spark's session method: dbt/ on Parquet, and dbt/lake on Delta and Iceberg, where Spark
-builds it too. It takes the names of some of its checks."""
+"""Builds projects twice with dbt-spark's session method: dbt/ on Parquet, and dbt/lake on Delta and Iceberg, where
+Spark builds it too. It takes the names of some of its checks."""
 
 import json
 import shlex

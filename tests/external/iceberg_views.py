@@ -45,6 +45,7 @@ def check(spark):
         # Each engine changes what the other has made.
         spark.sql("CREATE OR REPLACE VIEW ours AS SELECT id + 10 AS n FROM t")
         ours.sql("""USE c.a; CREATE OR REPLACE VIEW theirs AS SELECT sum(n) AS n FROM ours;
-            ALTER VIEW theirs UNSET TBLPROPERTIES ('k'); INSERT INTO t VALUES (3, 'c'); DELETE FROM c.a.b.migrated WHERE id = 1""")
+            ALTER VIEW theirs UNSET TBLPROPERTIES ('k'); INSERT INTO t VALUES (3, 'c');
+            DELETE FROM c.a.b.migrated WHERE id = 1""")
         compare()
         assert spark.table("theirs").first()[0] == 36

@@ -52,10 +52,10 @@ def test_a_metastore(tmp_path):
     with MockMetastore(tmp_path) as mock:
         conf = {"spark.sql.catalogImplementation": "hive", "hive.metastore.uris": mock.uri}
         conf["spark.sql.warehouse.dir"] = tmp_path
-        with connect_server(*(word for key, value in conf.items() for word in ("--conf", f"{key}={value}"))) as server:
-            with SparkSession.builder.remote(server.url).create() as spark:
-                for form, lacks in SESSION.items():
-                    play_all(Catalog(spark, "spark_catalog", lacks, f"USING {form}"), form)
+        options = [word for key, value in conf.items() for word in ("--conf", f"{key}={value}")]
+        with connect_server(*options) as server, SparkSession.builder.remote(server.url).create() as spark:
+            for form, lacks in SESSION.items():
+                play_all(Catalog(spark, "spark_catalog", lacks, f"USING {form}"), form)
 
 
 def start(kind, stack, request, directory):

@@ -125,7 +125,7 @@ def tables_are_listed_and_dropped(directory):
     answers(directory, "SHOW TABLES IN ice.db; SHOW TABLES IN ice", "T", "shared", "spread", "top")
     answers(directory, "SHOW NAMESPACES IN ice.db; CREATE TABLE IF NOT EXISTS ice.db.T (a INT)", "db.inner")
     fails(directory, "CREATE TABLE ice.db.T (a INT)", "TABLE_OR_VIEW_ALREADY_EXISTS", "`ice`.`db`.`T`")
-    fails(directory, "CREATE TABLE ice.db.u (a INT) USING parquet", "TABLE_OPERATION", "parquet")
+    fails(directory, "CREATE TABLE ice.db.u (a INT) USING csv", "TABLE_OPERATION", "csv")
     fails(directory, "REPLACE TABLE ice.db.u (a INT)", "TABLE_OR_VIEW_NOT_FOUND")
     fails(directory, "CREATE NAMESPACE ice.db.T.x", "inside")
     fails(directory, "USE ice.db.T.metadata", "SCHEMA_NOT_FOUND")
@@ -162,7 +162,7 @@ def tables_are_known_by_their_whole_names(directory):
 
 def other_catalogs_fail_by_name(directory):
     query = "SELECT * FROM ice.db.t"
-    for kind in "nessie", "jdbc", "novel":
+    for kind in "nessie", "novel":
         fails(directory, query, "UNSUPPORTED_FEATURE", f"type {kind}", settings={**HADOOP, f"{ICE}.type": kind})
     fails(directory, query, "hive.metastore.uris", settings={ICE: CLASS})
     fails(directory, query, "org.example.Catalog", settings={ICE: "org.example.Catalog"})

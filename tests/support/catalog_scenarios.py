@@ -129,7 +129,7 @@ def views(c):
     c.sql("CREATE OR REPLACE VIEW @.v AS SELECT id AS n, s FROM @.t")
     c.sql("ALTER VIEW @.v SET TBLPROPERTIES ('k' = 'v', 'gone' = '1')")
     c.sql("ALTER VIEW @.v UNSET TBLPROPERTIES ('gone')")
-    assert {"k": "v"} == {key: value for key, value in c.sql("SHOW TBLPROPERTIES @.v") if key in ("k", "gone")}
+    assert {key: value for key, value in c.sql("SHOW TBLPROPERTIES @.v") if key in ("k", "gone")} == {"k": "v"}
     assert (c.rows("v"), c.rows("above")) == ([(1, "a"), (2, "b")], [(3,)])
     c.sql("ALTER VIEW @.v AS SELECT 5 AS n")
     c.sql("ALTER VIEW @.above RENAME TO top")
