@@ -471,11 +471,11 @@ def test_a_catalog_has_the_tables_of_the_database(spark, db):
     t = 'pg.public.`Odd "name"; ?`'
     assert rows(spark.sql("SELECT s FROM pg.numbers WHERE i = 7")) == [("n7",)]
     spark.sql(f"CREATE TABLE {t} (id INT NOT NULL, s VARCHAR(3)) COMMENT 'it\\'s'")
-    db.sql('CREATE INDEX kept ON "Odd ""name""; ?" (id)')
+    db.sql('CREATE INDEX by_id ON "Odd ""name""; ?" (id)')
     spark.sql(f"INSERT OVERWRITE {t} VALUES (1, 'a')")
     spark.sql("SELECT 'b' AS s, 2 AS id").writeTo(t).append()
     spark.sql("SELECT 'c' AS s, 3 AS id").write.mode("append").saveAsTable(t)
-    assert db.sql("SELECT obj_description(indrelid) FROM pg_index WHERE indexrelid = 'kept'::regclass") == [["it's"]]
+    assert db.sql("SELECT obj_description(indrelid) FROM pg_index WHERE indexrelid = 'by_id'::regclass") == [["it's"]]
     for statement, error in [
         (f"INSERT INTO {t} VALUES (NULL, 'a')", "not-null"),
         (f"INSERT OVERWRITE {t} SELECT * FROM {t}", "UNSUPPORTED_OVERWRITE"),
