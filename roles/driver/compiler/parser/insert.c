@@ -65,7 +65,7 @@ static bool follows_name(const struct sc_parser *p, uint32_t i) {
     return i > p->at && sc_p_is_name(p, before) && !takes_query && sc_p_begins_query(p, i + 1 - p->at);
 }
 
-/* In ON t.a = s.a (SELECT …) the last name is no function, so the condition's tokens end there. */
+/* In ON t.a = s.a (SELECT …) the last name is not a function, so the condition ends there. */
 static struct sc_error *replace_condition(struct sc_parser *p, struct sc_ast_replace *r) {
     const struct sc_tok *all = p->v;
     const uint32_t n = p->n;

@@ -4,11 +4,11 @@
 
 #include "roles/driver/session/run.h"
 
-/* A constant as the text that names a folder; .p NULL: null. */
+/* A constant as the text that names a directory; .p NULL: null. */
 struct sc_error *sc_run_value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type,
                                    struct sc_str *ret);
-/* The folder that PARTITION (a = 1, b) names as far as values are given: "a=1". Those must come first, in the table's
- * order. */
+/* The directory that PARTITION (a = 1, b) names as far as values are given: "a=1". Those must come first, in the
+ * table's order. */
 struct sc_error *sc_run_partition_folder(struct sc_run *x, const struct sc_table *t, const struct sc_target *to,
                                          const struct sc_ast_partition *v, uint32_t n, struct sc_str *ret);
 
