@@ -6,6 +6,7 @@
 #include "private.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/compiler/subplan.h"
+#include "roles/driver/tables/objects.h"
 
 struct match {
     const struct sc_logical *node; /* the key */
@@ -145,10 +146,14 @@ static struct sc_error *bind(struct sc_run *x, const struct sc_logical *plan, en
 
 struct sc_error *sc_datasets_bind(struct sc_run *x, const struct sc_logical *plan, enum sc_read_mode mode,
                                   const struct sc_logical **ret) {
+    if (mode == SC_READ_FILL) /* else it is only explained */
+        sc_run_note_reads(x, plan);
     return bind(x, plan, mode, false, ret);
 }
 
 struct sc_error *sc_datasets_bind_below(struct sc_run *x, const struct sc_logical *plan, enum sc_read_mode mode,
                                         const struct sc_logical **ret) {
+    if (mode == SC_READ_FILL) /* else it is only explained */
+        sc_run_note_reads(x, plan);
     return bind(x, plan, mode, true, ret);
 }

@@ -1,6 +1,7 @@
 /* Running a DataFrame, and keeping it as a view. */
 #include "query.h"
 #include "roles/driver/cache/cache.h"
+#include "roles/driver/tables/objects.h"
 
 static struct sc_error *collect(struct sc_session *s, const struct sc_dataframe *df, struct sc_result *r) {
     struct sc_run x;
@@ -8,6 +9,7 @@ static struct sc_error *collect(struct sc_session *s, const struct sc_dataframe 
     SC_TRY_ALLOC(q);
     SC_TRY(sc_hold_add(&r->hold, sc_shared_ref((void *)(uintptr_t)df)));
     SC_TRY(sc_run_begin(s, r, &r->mem, SC_STR("DataFrame"), &x));
+    x.effects.kind = "SELECT";
     struct sc_error *e = sc_run_query(&x, q);
     sc_run_end(&x, e);
     r->schema = df->schema;
@@ -50,9 +52,8 @@ static struct sc_error *create_view(struct sc_run *x, struct sc_dataframe *df, s
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, SC_COUNTOF(parts), &old));
     if (replace && old && old->temporary)
         sc_session_uncache_view(x->s, old, df);
-    if (scope == SC_VIEW_GLOBAL)
-        return sc_run_store(x, &t, replace, false);
-    return sc_table_set_put(&x->s->temporary, &t, replace, false);
+    sc_change_begin_table(x, replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, &t);
+    return sc_change_end(x, sc_run_store(x, &t, replace, false));
 }
 
 struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_dataframe *df, struct sc_str name,
@@ -62,6 +63,7 @@ struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_datafram
     SC_TRY_ALLOC(r);
     struct sc_error *e = sc_run_begin(s, r, &r->mem, SC_STR(""), &x);
     if (!e) {
+        x.effects.kind = "CREATE VIEW";
         e = create_view(&x, df, name, scope, replace);
         sc_run_end(&x, e);
     }

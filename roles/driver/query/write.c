@@ -1,5 +1,20 @@
 /* The order of the steps of a write. */
 #include "query.h"
+#include "roles/driver/tables/objects.h"
+
+static int64_t sum(const struct sc_batch *b, uint32_t column) {
+    const struct sc_vec *v = &b->cols[column];
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < sc_batch_count(b); i++)
+        total += (uint64_t)sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, sc_batch_row(b, i)));
+    return (int64_t)total;
+}
+
+static void count_written(struct sc_table_write *w, const struct sc_batch *results) {
+    w->n_rows += sum(results, SC_WRITTEN_ROWS);
+    w->n_bytes += sum(results, SC_WRITTEN_BYTES);
+    w->n_files += sc_batch_count(results);
+}
 
 struct sc_error *sc_provider_run_tasks(struct sc_run *x, const struct sc_provider *provider, struct sc_table_write *w) {
     struct sc_cursor *cursor;
@@ -8,6 +23,8 @@ struct sc_error *sc_provider_run_tasks(struct sc_run *x, const struct sc_provide
     SC_TRY(sc_run_job(x, w->plan, w->files, w->buckets, &cursor));
     do {
         e = cursor->next(cursor, &results);
+        if (!e && results && w->files)
+            count_written(w, results);
         if (!e && results)
             e = provider->add_results(x, w, results);
     } while (!e && results);
@@ -15,7 +32,19 @@ struct sc_error *sc_provider_run_tasks(struct sc_run *x, const struct sc_provide
     return e;
 }
 
-struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
+/* A table format may run several jobs for one change. */
+static void record_job(struct sc_run *x, const struct sc_provider *provider, const struct sc_table_write *w) {
+    struct sc_object_change *c = sc_change_current(x);
+    if (!c || !w->files)
+        return;
+    c->rows = SC_MAX(c->rows, (int64_t)0) + w->n_rows;
+    if (!(provider->capabilities & SC_PROVIDER_DIRECTORY))
+        return;
+    c->files = SC_MAX(c->files, (int64_t)0) + w->n_files;
+    c->bytes = SC_MAX(c->bytes, (int64_t)0) + w->n_bytes;
+}
+
+static struct sc_error *write_rows(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
     const struct sc_provider *provider = sc_provider_of(x->s, o->format, SC_USE_TABLE);
     struct sc_table_write *w;
     if (!provider->begin_write)
@@ -24,10 +53,26 @@ struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, c
     struct sc_error *e = provider->begin_write(x, plan, o, &w);
     if (!e) {
         e = w->plan ? sc_provider_run_tasks(x, provider, w) : NULL;
+        const bool has_job = w->plan != NULL;
+        if (!e && has_job && !o->is_auxiliary)
+            record_job(x, provider, w);
         e = e ? provider->abort(x, w, e) : provider->commit(x, w);
+        if (!(provider->capabilities & SC_PROVIDER_DIRECTORY)) /* its tasks may have committed by themselves */
+            sc_change_note_outcome(x, !has_job ? SC_NOT_COMMITTED : e ? SC_COMMIT_UNKNOWN : SC_COMMITTED);
     }
     sc_txn_unlock(&x->txn);
     return e;
+}
+
+static enum sc_change_operation operation_of(const struct sc_output *o) {
+    if (o->creates || (!o->path.n && (o->if_not_exists || o->fails_if_replacing)))
+        return o->supersedes ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE;
+    return o->replace == SC_REPLACE_NOTHING ? SC_OPERATION_APPEND : SC_OPERATION_OVERWRITE;
+}
+
+struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
+    sc_change_begin_table(x, operation_of(o), o->table);
+    return sc_change_end(x, write_rows(x, plan, o));
 }
 
 struct sc_error *sc_sink_discard(struct sc_run *x, const struct sc_logical *plan, int64_t *ret_rows) {

@@ -1,5 +1,6 @@
 /* Making sure that nothing is at a path. */
 #include "output_directory.h"
+#include "recording.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/table_formats.h"
 #include "run.h"
@@ -24,8 +25,11 @@ static struct sc_error *vacate(struct sc_run *x, void *arg) {
     struct sc_error *e = storage->list(storage->self, x->a, path, &entries, &n);
     if (e)
         return sc_ignore_not_found(e);
-    if (r->removes)
-        return storage->remove(storage->self, path);
+    if (r->removes) {
+        sc_change_begin(x, SC_OPERATION_DROP, &(struct sc_data_object){SC_OBJECT_PATH});
+        sc_change_locate(x, path);
+        return sc_change_end(x, storage->remove(storage->self, path));
+    }
     return SC_ERR(IO, {"action", "save to"}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))},
                   {"reason", "the path already exists; to overwrite it, use write().overwrite().save(path)"});
 }

@@ -99,6 +99,13 @@ struct sc_run {
     void (*on_job)(struct sc_run *x, const struct sc_query *job, const struct sc_op_figures *figures, uint32_t n);
     void *on_job_arg;
     struct sc_job_owner *owner, own; /* of its jobs: `own`, unless it is part of an action */
+    struct {                         /* recording.h */
+        const char *kind;            /* as in sc_effects; NULL: it has a record only if it reads or changes something */
+        struct sc_recording *recording;
+        sc_us started_us;
+        uint32_t depth; /* of changes */
+        bool is_nested, is_incomplete;
+    } effects;
 };
 
 /* ---- session.c ---- */

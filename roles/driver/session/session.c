@@ -2,6 +2,8 @@
 
 #include "catalogs.h"
 #include "dispatcher.h"
+#include "recording.h"
+#include "roles/driver/compiler/statement_kinds.h"
 #include "roles/driver/catalog/external/external.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/conf/time_zone.h"
@@ -61,7 +63,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     struct sc_error *unbound = sc_storage_with_conf(a, s->env.storage, &s->conf, r->cancel, &storage);
     struct sc_str schema = {0};
     if (!unbound) unbound = sc_session_current_schema(s, a, &schema);
-    *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text};
+    *x = (struct sc_run){.s = s, .r = r, .a = a, .text = text, .effects = {.started_us = now, .is_nested = s->exclusive > 0}};
     x->env = (struct sc_compile_env){.conf = &s->conf, .now_us = now, .seed = sc_mix64((uint64_t)now + s->statements++), .time_zone = zone,
                                     .schema = schema, .user = s->env.user, .warner = s->env.warner};
     x->reader = (struct sc_reader_env){.storage = storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
@@ -91,6 +93,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
 void sc_run_end(struct sc_run *x, const struct sc_error *why) {
     sc_txn_unlock(&x->txn);
     x->r->outcome = x->txn.outcome;
+    sc_run_report_effects(x, why);
     sc_execution_end(x->own.execution, why);
 }
 
@@ -107,6 +110,8 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
     struct sc_run x;
     SC_TRY(sc_run_begin(s, r, &r->mem, tree->text, &x));
     if (tree->text.n) x.owner = &x.own;
+    if (tree->kind != SC_S_QUERY || !x.effects.is_nested) /* commands and scripts evaluate expressions as queries */
+        x.effects.kind = sc_statement_kind(tree);
     bool yields = tree->kind == SC_S_QUERY || tree->kind == SC_S_INSERT || tree->kind == SC_S_CREATE_TABLE || tree->kind == SC_S_MODIFY || tree->kind == SC_S_MAINTAIN;
     yields &= !x.env.vars; /* it borrows their values */
     s->exclusive += !yields;

@@ -8,6 +8,8 @@
 #include "roles/driver/catalog/catalog.h"
 #include "roles/driver/app/runner.h"
 
+struct sc_effects; /* effects.h */
+
 /* What a session works with; all of it outlives the session. */
 struct sc_session_env {
     struct sc_catalog *catalog;  /* shared with other sessions */
@@ -19,6 +21,10 @@ struct sc_session_env {
     struct sc_str user;
     const struct sc_warner *warner; /* may be NULL */
     struct sc_arena_bank *memory;   /* the driver's, for statements and their results; thread-safe; may be NULL */
+    /* Called when a statement ends, also if it has failed, on the thread that ran it: so on several at once. It must not use
+     * the session. May be NULL. */
+    void (*on_effects)(void *effects_arg, const struct sc_effects *effects);
+    void *effects_arg;
 };
 
 struct sc_session; /* made by sc_session_new (dispatch/dispatch.h) */

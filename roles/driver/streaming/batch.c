@@ -16,6 +16,7 @@
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/tables/generated.h"
+#include "roles/driver/tables/objects.h"
 
 #define REPEATS_MAX 3u /* of a batch whose files change again and again */
 
@@ -169,6 +170,26 @@ static void on_job(struct sc_run *x, const struct sc_query *job, const struct sc
     pthread_mutex_unlock(&t->query->lock);
 }
 
+/* Sinks of files and tables describe their targets themselves. */
+static struct sc_error *add_batch(struct sc_run *x, struct sc_stream_trigger *t, const struct sc_logical *plan) {
+    const struct sc_stream_query *q = t->query;
+    const struct sc_table given = {.format = q->spec.format,
+                                   .path = q->spec.path,
+                                   .options = (struct sc_option *)(uintptr_t)q->spec.options, /* not written */
+                                   .n_options = q->spec.n_options};
+    struct sc_data_object sink = sc_object_of_table(x, &given);
+    const bool is_of_files = sink.kind == SC_OBJECT_PATH && (sink.location || q->spec.table.n);
+    if (sink.kind == SC_OBJECT_PATH && !is_of_files)
+        sink = (struct sc_data_object){SC_OBJECT_OTHER, .format = sink.format ? sink.format : q->sink->description};
+    sc_change_begin(x, q->spec.mode == SC_OUTPUT_COMPLETE ? SC_OPERATION_OVERWRITE : SC_OPERATION_APPEND, &sink);
+    struct sc_error *e = q->sink->add_batch(q->sink, x, t->batch_id, plan, &t->output_rows);
+    if (e || t->output_rows == SC_SINK_SKIPPED)
+        sc_change_note_outcome(x, e && !is_of_files ? SC_COMMIT_UNKNOWN : SC_NOT_COMMITTED);
+    if (!e && t->output_rows >= 0 && sc_change_current(x))
+        sc_change_current(x)->rows = t->output_rows;
+    return sc_change_end(x, e);
+}
+
 static struct sc_error *write_to_sink(struct sc_run *x, struct sc_stream_trigger *t, const struct sc_logical *plan) {
     struct sc_stream_query *q = t->query;
     struct binding binding = {{x->a, bind_source, .enters_subplans = true}, t};
@@ -182,7 +203,7 @@ static struct sc_error *write_to_sink(struct sc_run *x, struct sc_stream_trigger
     end_phase(t, SC_PHASE_QUERY_PLANNING);
     x->on_job = on_job;
     x->on_job_arg = t;
-    SC_TRY(q->sink->add_batch(q->sink, x, t->batch_id, plan, &t->output_rows));
+    SC_TRY(add_batch(x, t, plan));
     if (t->output_rows == SC_SINK_SKIPPED) {
         int64_t discarded = 0;
         t->output_rows = -1;
@@ -204,6 +225,9 @@ static struct sc_error *run_batch(struct sc_run *x, struct sc_stream_trigger *t)
     end_phase(t, SC_PHASE_GET_BATCH);
     SC_TRY(tell_python(x, t));
     SC_TRY(sc_run_analyze(x, query, &plan));
+    x->effects.kind = "MICRO-BATCH";
+    sc_run_note_reads(x, plan);
+    sc_run_close_reads(x);
     SC_TRY(sc_stateful_begin(q->stateful, x, &q->at.batch, &plan));
     struct sc_error *e = write_to_sink(x, t, plan);
     if (e) {

@@ -7,6 +7,7 @@
 #ifndef SC_TABLES_PROVIDER_H
 #define SC_TABLES_PROVIDER_H
 
+#include "roles/driver/session/effects.h"
 #include "roles/driver/session/run.h"
 
 struct sc_opt; /* compiler/optimizer/optimizer.h */
@@ -65,6 +66,7 @@ struct sc_output {
     bool if_not_exists;             /* of that table, or else of the partition `under`: nothing happens if it exists */
     bool is_static;                 /* `under` names one whole partition, which exists afterwards even without rows */
     bool fails_if_replacing;        /* what `replace` selects must have no files */
+    bool is_auxiliary;              /* the rows are not the table's, and do not count as written: change data */
     struct sc_publisher *publisher; /* files/write.h; may be NULL */
 };
 
@@ -73,6 +75,7 @@ struct sc_table_write {
     const struct sc_logical *plan;    /* analyzed; NULL: nothing is to be written */
     const struct sc_write *files;     /* the plan's rows go to these files; NULL: it does the writing itself */
     const struct sc_buckets *buckets; /* of those files */
+    int64_t n_rows, n_files, n_bytes; /* with `files`: what the tasks have reported */
 };
 
 struct sc_table_change;   /* change.h */
@@ -125,6 +128,11 @@ struct sc_provider {
     const char *name; /* of its format, in any case; NULL: ask `has_format` */
     bool (*has_format)(const struct sc_session *s, struct sc_str format);
     unsigned capabilities; /* of enum sc_provider_capability */
+    /* For a statement's effects, if its tables are in another system: the options that say where and which. */
+    struct {
+        enum sc_object_kind kind;
+        const char *location_option, *name_options[4]; /* the first name that is given counts */
+    } object;
 
     /* ---- reading ---- */
     /* The schema and the statistics, as of now. The relation lasts as long as the statement's arena and hold. */

@@ -2,6 +2,7 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
+#include "roles/driver/tables/objects.h"
 
 struct alter {
     struct sc_run *x;
@@ -32,6 +33,7 @@ static struct sc_error *rename_in_catalog(struct alter *c) {
         const uint32_t first = sc_str_eq(name->parts[0], c->old->catalog);
         to.name = (struct sc_name_parts){name->parts + first, name->n - 1 - first};
     }
+    sc_change_note_detail(c->x, sc_str_c(sc_object_in(c->x, SC_OBJECT_TABLE, &to, name->parts[name->n - 1]).name));
     return from.catalog->ops->rename_table(c->x, &from, c->old, &to, name);
 }
 
@@ -43,6 +45,7 @@ static struct sc_error *rename_table(struct alter *c) {
     if (to->n > 2 && !sc_str_ieqc(to->parts[0], SC_CATALOG_NAME)) return sc_error_at(SC_ERR(NAME_TOO_LONG, {"identifier", new}, {"limit", "2"}), to->at);
     if (to->n > 3) SC_TRY(sc_run_split(c->x, to, &(struct sc_str){0}, &c->t.name)); /* the error for it */
     c->t.name = to->parts[to->n - 1];
+    sc_change_note_detail(c->x, sc_str_c(sc_object_of_table(c->x, &c->t).name));
     if (!c->old->schema.n) {
         if (to->n > 1) return sc_error_at(SC_ERR(RENAME_VIEW_ACROSS, {"oldName", quoted(c->x->a, c->old->name)}, {"newName", new}), to->at);
         SC_TRY(sc_table_set_put(&c->x->s->temporary, &c->t, false, false));
@@ -94,7 +97,9 @@ static const char *operation(const struct sc_ast_alter *s) {
 static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter *s) {
     struct sc_namespace ns;
     SC_TRY(sc_run_find_namespace(x, &s->name, &ns));
-    return ns.catalog->ops->alter_namespace(x, &ns, s);
+    const struct sc_data_object object = sc_object_in(x, SC_OBJECT_SCHEMA, &ns, SC_STR(""));
+    sc_change_begin(x, SC_OPERATION_ALTER, &object);
+    return sc_change_end(x, ns.catalog->ops->alter_namespace(x, &ns, s));
 }
 
 /* ALTER TABLE is for tables and ALTER VIEW for views. */
@@ -130,18 +135,25 @@ static struct sc_error *alter_view(struct alter *c) {
     return store(c->x, &c->t);
 }
 
-struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *st) {
-    const struct sc_ast_alter *s = &st->alter;
-    struct alter c = {.x = x, .s = s};
+static struct sc_error *alter_table(struct alter c, const struct sc_ast_statement *st) {
+    struct sc_run *x = c.x;
+    const struct sc_ast_alter *s = c.s;
     struct sc_namespace ns;
-    if (s->what == SC_O_SCHEMA) return alter_schema(x, s);
-    SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
-    SC_TRY(check_kind(&c));
-    SC_TRY(sc_run_require_whole(x, c.old, "ALTER TABLE"));
     if (sc_names_table_path(s->name.parts, s->name.n)) return sc_run_alter_in_format(x, s, c.old);
     c.t = sc_table_borrow(c.old);
     if (s->action == SC_ALTER_RENAME) return rename_table(&c);
     if (c.old->is_view || c.old->temporary) return alter_view(&c);
     SC_TRY(sc_run_namespace_of(x, c.old, &ns));
     return ns.catalog->ops->alter_table(x, &ns, c.old, st, operation(s));
+}
+
+struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *st) {
+    const struct sc_ast_alter *s = &st->alter;
+    struct alter c = {.x = x, .s = s};
+    if (s->what == SC_O_SCHEMA) return alter_schema(x, s);
+    SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
+    SC_TRY(check_kind(&c));
+    SC_TRY(sc_run_require_whole(x, c.old, "ALTER TABLE"));
+    sc_change_begin_table(x, s->action == SC_ALTER_RENAME ? SC_OPERATION_RENAME : SC_OPERATION_ALTER, c.old);
+    return sc_change_end(x, alter_table(c, st));
 }

@@ -6,11 +6,22 @@
 #include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/tables/objects.h"
 
 static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_create *c) {
     struct sc_namespace ns;
     SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
-    return ns.catalog->ops->create_table(x, &ns, c);
+    const struct sc_str name = c->name.parts[c->name.n - 1];
+    const struct sc_data_object object = sc_object_in(x, SC_OBJECT_TABLE, &ns, name);
+    const struct sc_table *old = NULL;
+    if (c->if_not_exists && sc_run_is_recorded(x)) /* catalogs do not tell that they had nothing to do */
+        SC_TRY(ns.catalog->ops->find_table(x, &ns, name, &old));
+    sc_change_begin(x, c->or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, &object);
+    if (old) {
+        sc_change_describe_table(x, old);
+        sc_change_note_outcome(x, SC_NOT_COMMITTED);
+    }
+    return sc_change_end(x, ns.catalog->ops->create_table(x, &ns, c));
 }
 
 /* ---- views ---- */
@@ -69,12 +80,18 @@ struct sc_error *sc_run_put_view(struct sc_run *x, const struct sc_table *t, enu
 }
 
 static struct sc_error *put_view(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
-    if (c->temporary && !c->global) {
-        t->schema = SC_STR("");
-        return sc_table_set_put(&x->s->temporary, t, c->or_replace, c->if_not_exists);
+    const bool is_of_session = c->temporary && !c->global;
+    const struct sc_table *old = NULL;
+    struct sc_namespace ns;
+    if (c->temporary) t->schema = c->global ? SC_STR(SC_GLOBAL_TEMP) : SC_STR("");
+    if (c->if_not_exists && !c->temporary && sc_run_is_recorded(x)) {
+        SC_TRY(sc_run_namespace_of(x, t, &ns));
+        SC_TRY(ns.catalog->ops->find_table(x, &ns, t->name, &old));
     }
-    if (c->global) t->schema = SC_STR(SC_GLOBAL_TEMP);
-    return sc_run_put_view(x, t, c->or_replace ? SC_IF_EXISTS_CHANGE : c->if_not_exists ? SC_IF_EXISTS_SKIP : SC_IF_EXISTS_FAIL);
+    sc_change_begin_table(x, c->or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, t);
+    if (old) sc_change_note_outcome(x, SC_NOT_COMMITTED);
+    if (is_of_session) return sc_change_end(x, sc_table_set_put(&x->s->temporary, t, c->or_replace, c->if_not_exists));
+    return sc_change_end(x, sc_run_put_view(x, t, c->or_replace ? SC_IF_EXISTS_CHANGE : c->if_not_exists ? SC_IF_EXISTS_SKIP : SC_IF_EXISTS_FAIL));
 }
 
 /* CREATE TEMPORARY VIEW … USING: files under a name. */
@@ -175,7 +192,10 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_ast_c
     if (sc_namespace_has(&ns, SC_CATALOG_FLAT)) SC_TRY(sc_run_schema_name(x, &c->name, SC_E_ONE_PART_SCHEMA, &name));
     if (c->location.p && !c->location.n) return SC_ERR(EMPTY_LOCATION, {"location", ""});
     SC_TRY(sc_storage_locate(x->a, x->reader.storage, &info.location));
-    struct sc_error *e = ns.catalog->ops->create_namespace(x, &ns, &info);
+    const struct sc_data_object object = sc_object_in(x, SC_OBJECT_SCHEMA, &ns, SC_STR(""));
+    sc_change_begin(x, SC_OPERATION_CREATE, &object);
+    sc_change_locate(x, info.location);
+    struct sc_error *e = sc_change_end(x, ns.catalog->ops->create_namespace(x, &ns, &info));
     if (!e || e->cls != SC_E_SCHEMA_EXISTS || !c->if_not_exists) return e;
     sc_error_free(e);
     return NULL;

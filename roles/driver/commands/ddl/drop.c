@@ -1,6 +1,7 @@
 /* DROP of namespaces, tables and views. */
 #include "roles/common/conf/flag.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/tables/objects.h"
 
 static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_name *n = &s->drop.name;
@@ -9,17 +10,32 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_ast_sta
     SC_TRY(sc_run_namespace(x, n, &ns));
     if (sc_namespace_has(&ns, SC_CATALOG_FLAT))
         SC_TRY(sc_run_schema_name(x, n, SC_E_DATABASE_NAME, &name));
-    struct sc_error *e = ns.catalog->ops->drop_namespace(x, &ns, s->drop.cascade);
+    const struct sc_data_object object = sc_object_in(x, SC_OBJECT_SCHEMA, &ns, SC_STR(""));
+    sc_change_begin(x, SC_OPERATION_DROP, &object);
+    struct sc_error *e = sc_change_end(x, ns.catalog->ops->drop_namespace(x, &ns, s->drop.cascade));
     if (!e || e->cls != SC_E_SCHEMA_NOT_FOUND || !s->drop.if_exists)
         return e;
     sc_error_free(e);
     return NULL;
 }
 
+static struct sc_error *drop_table(struct sc_run *x, const struct sc_table *t, bool purge) {
+    struct sc_namespace ns;
+    if (!t->schema.n) {
+        sc_session_remove_view(x->s, t->name);
+        return NULL;
+    }
+    if (t->temporary)
+        return sc_catalog_remove(x->s->env.catalog, t->schema, t->name, NULL);
+    SC_TRY(sc_run_namespace_of(x, t, &ns));
+    SC_TRY(ns.catalog->ops->drop_table(x, &ns, t, purge));
+    sc_run_forget_table(x, t->path);
+    return NULL;
+}
+
 struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_name *n = &s->drop.name;
     const struct sc_table *t;
-    struct sc_namespace ns;
     struct sc_str schema, name;
     if (s->drop.what == SC_O_SCHEMA)
         return sc_error_at(drop_namespace(x, s), n->at);
@@ -48,14 +64,6 @@ struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s)
                                   {"objectName", sc_table_name(x->a, t)},
                                   {"foundType", t->external ? "EXTERNAL" : "MANAGED"}, {"alternative", "DROP TABLE"}),
                            n->at);
-    if (!t->schema.n) {
-        sc_session_remove_view(x->s, t->name);
-        return NULL;
-    }
-    if (t->temporary)
-        return sc_catalog_remove(x->s->env.catalog, t->schema, t->name, NULL);
-    SC_TRY(sc_run_namespace_of(x, t, &ns));
-    SC_TRY(ns.catalog->ops->drop_table(x, &ns, t, s->drop.purge));
-    sc_run_forget_table(x, t->path);
-    return NULL;
+    sc_change_begin_table(x, SC_OPERATION_DROP, t);
+    return sc_change_end(x, drop_table(x, t, s->drop.purge));
 }

@@ -5,6 +5,7 @@
 #include "roles/driver/commands/shared.h"
 #include "roles/common/expr/function.h"
 #include "roles/driver/session/java.h"
+#include "roles/driver/tables/objects.h"
 
 /* The type of a parameter or a result as the function has it; NULL: none was said. */
 static struct sc_error *declared(struct sc_run *x, struct sc_error_place at, const struct sc_type **t) {
@@ -139,6 +140,18 @@ static struct sc_error *java_routine(struct sc_run *x, const struct sc_ast_funct
     return is_valid ? NULL : SC_ERR(INVALID_ARGUMENT, {"what", "CREATE FUNCTION"}, {"reason", "its class is empty, or it or a JAR has a control character"});
 }
 
+/* Without a schema it is temporary. */
+static void begin_change(struct sc_run *x, enum sc_change_operation operation, struct sc_str schema, struct sc_str name) {
+    const struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), schema, name};
+    const struct sc_str whole = sc_name_join(x->a, schema.n ? (struct sc_name_parts){parts, 3} : (struct sc_name_parts){&name, 1}, false);
+    sc_change_begin(x, operation, &(struct sc_data_object){SC_OBJECT_FUNCTION, whole.p, .is_temporary = !schema.n});
+}
+
+static struct sc_error *store(struct sc_run *x, const struct sc_routine *r, bool or_replace) {
+    begin_change(x, or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, r->schema, r->name);
+    return sc_change_end(x, r->schema.n ? sc_txn_put(&x->txn, sc_entry_of_function(r)) : sc_function_set_put(&x->s->functions, r, or_replace));
+}
+
 struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_function *f = &s->function;
     struct sc_routine r = {.returns = f->returns, .is_table = f->is_table, .body_is_query = f->body_is_query, .body = f->body, .comment = f->comment,
@@ -159,13 +172,13 @@ struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_st
     if (there && f->if_not_exists) return NULL;
     SC_TRY_ALLOC((r.name = there ? there->name : sc_name_lower(x->a, r.name)).p); /* an older entry keeps its spelling */
     SC_TRY(f->java_class.p ? java_routine(x, f, &r) : try_out(x, &r, f->or_replace, f->name.at));
-    if (f->temporary) return sc_error_at(sc_function_set_put(&x->s->functions, &r, f->or_replace), f->name.at);
+    if (f->temporary) return sc_error_at(store(x, &r, f->or_replace), f->name.at);
     SC_TRY(sc_txn_lock(&x->txn)); /* what was checked above may have changed */
     SC_TRY(sc_run_schema(x, &(struct sc_ast_name){.n = 1, .parts = &r.schema, .at = f->name.at}, &r.schema));
     SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, r.schema, r.name, &there));
     if (there && !f->or_replace) /* the error for it */
         return f->if_not_exists ? NULL : sc_error_at(sc_catalog_put_function(x->s->env.catalog, &r, false), f->name.at);
-    return sc_txn_put(&x->txn, sc_entry_of_function(&r));
+    return store(x, &r, f->or_replace);
 }
 
 static struct sc_error *not_found(struct sc_str schema, struct sc_str name, struct sc_error_place at) {
@@ -206,10 +219,16 @@ struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_stat
         const struct sc_routine *there;
         SC_TRY(sc_txn_lock(&x->txn));
         SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &there));
-        if (there)
-            return sc_txn_put(&x->txn, (struct sc_entry){SC_ENTRY_FUNCTION, there->schema, there->name});
+        if (there) {
+            begin_change(x, SC_OPERATION_DROP, there->schema, there->name);
+            return sc_change_end(x, sc_txn_put(&x->txn, (struct sc_entry){SC_ENTRY_FUNCTION, there->schema, there->name}));
+        }
     }
-    return gone || s->drop.if_exists ? NULL : not_found(schema, name, n->at);
+    if (gone) {
+        begin_change(x, SC_OPERATION_DROP, SC_STR(""), name);
+        return sc_change_end(x, NULL);
+    }
+    return s->drop.if_exists ? NULL : not_found(schema, name, n->at);
 }
 
 /* Adds the function's JARs to the session, and makes all of the session's the fact's bytes. */

@@ -9,6 +9,7 @@
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/provider.h"
+#include "roles/driver/tables/objects.h"
 
 static struct sc_error *writable(struct sc_run *x, const struct sc_ast_name *name, const char *what, const struct sc_table **ret) {
     SC_TRY(sc_run_find(x, name, ret));
@@ -219,7 +220,8 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     if (s->truncate.n_partition && !n) {
         return s->truncate.n_partition == t->n_partition ? sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, t, s->truncate.partition, s->truncate.n_partition) : NULL;
     }
-    return truncate(x, t, there, n);
+    sc_change_begin_table(x, SC_OPERATION_TRUNCATE, t);
+    return sc_change_end(x, truncate(x, t, there, n));
 }
 
 struct sc_error *sc_run_explain_insert(struct sc_run *x, const struct sc_ast_statement *s, uint8_t mode) {

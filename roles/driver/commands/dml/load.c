@@ -4,12 +4,14 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/tables/objects.h"
 
 #define COPY_BYTES ((size_t)1 << 20)
 #define KEPT_NAME_BYTES 150u /* leaves room for the commit's own prefix in a file name */
 
 struct load {
     struct sc_run *x;
+    struct sc_data_object source;
     struct sc_output output;
     struct sc_commit commit;
     struct sc_file_info *sources;
@@ -158,6 +160,7 @@ static struct sc_error *prepare(struct load *l, const struct sc_ast_load *s) {
         SC_TRY(sc_run_partition_folder(x, t, &target, s->partition, s->n_partition, &o->under));
     }
     SC_TRY(s->local ? sc_run_absolute(x, &path) : sc_run_locate(x, &path));
+    l->source = sc_object_of_table(x, &(struct sc_table){.format = t->format, .path = path});
     SC_TRY(sc_storage_expand(x->a, x->reader.storage, path, &l->sources, &l->n_sources));
     l->files = SC_NEW_N(x->a, struct sc_commit_file, l->n_sources);
     l->is_kept = SC_NEW_N(x->a, bool, l->n_sources);
@@ -167,13 +170,19 @@ static struct sc_error *prepare(struct load *l, const struct sc_ast_load *s) {
 struct sc_error *sc_run_load(struct sc_run *x, const struct sc_ast_load *s) {
     struct load l = {.x = x};
     SC_TRY(prepare(&l, s));
+    sc_change_begin_table(x, s->overwrite ? SC_OPERATION_OVERWRITE : SC_OPERATION_APPEND, l.output.table);
     struct sc_error *e = sc_run_write_begin(x, &l.output, &l.commit);
     if (!e)
         e = stage(&l);
     e = e ? sc_run_write_failure(x, &l.output, e) : sc_run_write_commit(x, &l.output, &l.commit, "");
     sc_commit_end(&l.commit);
     sc_txn_unlock(&x->txn);
-    if (!e && !s->local)
+    e = sc_change_end(x, e);
+    sc_run_note_read(x, &l.source);
+    if (!e && !s->local) {
+        sc_change_begin(x, SC_OPERATION_DROP, &l.source);
         remove_sources(&l);
+        e = sc_change_end(x, NULL);
+    }
     return e;
 }

@@ -14,6 +14,7 @@
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/parser/clauses.h"
 #include "roles/driver/tables/files/relations.h"
+#include "roles/driver/tables/objects.h"
 #include "roles/driver/tables/provider.h"
 
 /* ---- what the DataFrame read ---- */
@@ -205,7 +206,10 @@ static struct sc_error *save_to_path(struct sc_run *x, enum sc_save_mode mode, c
     bool is_file = false;
     if (mode == SC_SAVE_OVERWRITE)
         SC_TRY(is_plain_file(x, t.path, &is_file));
-    return is_file ? replace_file(x, &t, plan) : write_directory(x, mode, &t, plan);
+    if (!is_file)
+        return write_directory(x, mode, &t, plan);
+    sc_change_begin_table(x, SC_OPERATION_OVERWRITE, &t);
+    return sc_change_end(x, replace_file(x, &t, plan));
 }
 
 static struct sc_error *save_to_provider(struct sc_run *x, enum sc_save_mode mode, const struct sc_ast_create *c) {
@@ -485,6 +489,7 @@ struct sc_error *sc_session_save(struct sc_session *s, const struct sc_dataframe
     SC_TRY_ALLOC(r);
     struct sc_error *e = sc_run_begin(s, r, &r->mem, how->text, &x);
     if (!e) {
+        x.effects.kind = "WRITE";
         e = save(&x, df, how);
         sc_run_end(&x, e);
     }

@@ -5,6 +5,7 @@
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/tables/snapshot/select.h"
+#include "roles/driver/tables/objects.h"
 
 static struct sc_error *wanted_columns(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_table *t, bool *ret) {
     for (uint32_t i = 0; i < t->n_columns; i++) ret[i] = s->analyze.all_columns && t->columns[i].type->n_fields == 0;
@@ -133,7 +134,8 @@ static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement 
         if (wanted[i])
             next.columns[i].facts = t.columns[i].facts;
     }
-    SC_TRY(sc_run_store(x, &next, true, false));
+    sc_change_begin_table(x, SC_OPERATION_ANALYZE, &next);
+    SC_TRY(sc_change_end(x, sc_run_store(x, &next, true, false)));
     sc_txn_unlock(&x->txn);
     return NULL;
 }
@@ -252,7 +254,8 @@ static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast
         t.part_facts[at] = facts[i];
         if (at == t.n_part_facts) t.n_part_facts++;
     }
-    return sc_run_store(x, &t, true, false);
+    sc_change_begin_table(x, SC_OPERATION_ANALYZE, &t);
+    return sc_change_end(x, sc_run_store(x, &t, true, false));
 }
 
 struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_statement *s) {

@@ -2,6 +2,7 @@
 #include "roles/driver/commands/commands.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/session/vended.h"
+#include "roles/driver/tables/objects.h"
 
 /* Attempts whose rows executors hold. Each starts from nothing, so none of them is progress. */
 #define ATTEMPTS_MAX 4u
@@ -46,6 +47,7 @@ static struct sc_error *begin(struct sc_modify *m, enum sc_access access, const 
         return refuse(m);
     sc_txn_unlock(&m->x->txn);
     SC_TRY(sc_run_vend(m->x, access, &table));
+    sc_change_describe_table(m->x, table);
     return m->operations->begin(m->x, table, m->s, &m->change);
 }
 
@@ -65,11 +67,22 @@ static struct sc_error *report(const struct sc_modify *m, const struct sc_row_ch
     return sc_select_counts(m->x, counts, m->s->source ? SC_COUNTOF(counts) : 1);
 }
 
-struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *s) {
+static void record_counts(struct sc_run *x, const struct sc_row_change *c) {
+    struct sc_object_change *recorded = sc_change_current(x);
+    if (!recorded || !c)
+        return;
+    recorded->inserted_rows = (int64_t)c->counts[SC_ROW_INSERT];
+    recorded->updated_rows = (int64_t)sc_rows_updated(c);
+    recorded->deleted_rows = (int64_t)sc_rows_deleted(c);
+}
+
+static struct sc_error *modify(struct sc_run *x, const struct sc_ast_statement *s) {
     for (unsigned attempts = 1;; attempts++) {
         struct sc_modify m = {x, x->a, &s->modify, .follows_loss = attempts > 1};
         struct sc_error *e = attempt(&m);
         sc_modify_remove_scratch(&m);
+        if (!e)
+            record_counts(x, m.change);
         if (!e && m.operations->reports_no_counts)
             return NULL;
         if (!e)
@@ -78,7 +91,19 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
         if (!has_lost_own_rows || x->txn.outcome != SC_NOT_COMMITTED || attempts == ATTEMPTS_MAX)
             return e;
         sc_error_free(e);
+        if (sc_change_current(x)) /* the next attempt writes the rows again */
+            sc_change_current(x)->rows = sc_change_current(x)->files = sc_change_current(x)->bytes = -1;
     }
+}
+
+struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *s) {
+    const enum sc_change_operation operation = s->modify.source             ? SC_OPERATION_MERGE
+                                               : s->modify.clauses->deletes ? SC_OPERATION_DELETE
+                                                                            : SC_OPERATION_UPDATE;
+    sc_change_begin(x, operation, &(struct sc_data_object){0});
+    struct sc_error *e = modify(x, s);
+    sc_change_note_outcome(x, x->txn.outcome);
+    return sc_change_end(x, e);
 }
 
 /* ---- EXPLAIN ---- */

@@ -7,8 +7,9 @@
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "define.h"
+#include "roles/driver/tables/objects.h"
 
-struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) {
+static struct sc_error *change_table(struct sc_run *x, struct sc_table_change change) {
     change.is_of_dataframe = change.insert && change.insert->query->body->kind == SC_R_RESOLVED;
     const struct sc_provider *format = sc_table_format_of(x->s, change.table->format);
     sc_txn_unlock(&x->txn);
@@ -17,7 +18,46 @@ struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) 
         return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(change.table->format))});
     x->txn.outcome = SC_NOT_COMMITTED;
     struct sc_error *e = format->change(x, &change);
+    /* VACUUM and GENERATE change files, with or without a commit. */
+    const struct sc_ast_maintenance *m = change.maintenance;
+    const bool has_acted =
+        !e && m && (m->action == SC_MAINTAIN_GENERATE || m->action == SC_MAINTAIN_VACUUM) && !m->is_dry_run;
+    sc_change_note_outcome(x, has_acted ? SC_COMMITTED : x->txn.outcome);
     return sc_commit_report(x->txn.outcome, x->reader.warner, e);
+}
+
+static enum sc_change_operation operation_of(const struct sc_table_change *c) {
+    static const enum sc_change_operation maintenance[] = {
+        [SC_MAINTAIN_OPTIMIZE] = SC_OPERATION_OPTIMIZE, [SC_MAINTAIN_PURGE] = SC_OPERATION_OPTIMIZE,
+        [SC_MAINTAIN_RESTORE] = SC_OPERATION_RESTORE,   [SC_MAINTAIN_VACUUM] = SC_OPERATION_VACUUM,
+        [SC_MAINTAIN_GENERATE] = SC_OPERATION_GENERATE,
+    };
+    switch (c->kind) {
+    case SC_CHANGE_INSERT:
+    case SC_CHANGE_SAVE:
+        if (c->if_exists != SC_IF_EXISTS_CHANGE || !c->insert)
+            return SC_OPERATION_CREATE;
+        return c->insert->overwrite ? SC_OPERATION_OVERWRITE : SC_OPERATION_APPEND;
+    case SC_CHANGE_CONVERT:
+        return SC_OPERATION_CONVERT;
+    case SC_CHANGE_MAINTAIN:
+        return maintenance[c->maintenance->action];
+    case SC_CHANGE_ALTER:
+        return SC_OPERATION_ALTER;
+    case SC_CHANGE_TRUNCATE:
+        return SC_OPERATION_TRUNCATE;
+    default:
+        return SC_OPERATION_CREATE;
+    }
+}
+
+struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) {
+    if (change.source && (change.kind == SC_CHANGE_CLONE || change.kind == SC_CHANGE_CONVERT)) {
+        const struct sc_data_object source = sc_object_of_table(x, change.source);
+        sc_run_note_read(x, &source);
+    }
+    sc_change_begin_table(x, operation_of(&change), change.table);
+    return sc_change_end(x, change_table(x, change));
 }
 
 struct sc_error *sc_run_require_files(struct sc_run *x, const struct sc_table *t, const char *command) {

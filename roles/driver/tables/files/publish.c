@@ -11,6 +11,7 @@
 #include "roles/driver/cache/cache.h"
 #include "stream/sink_log.h"
 #include "write.h"
+#include "roles/driver/session/recording.h"
 
 static bool is_in_catalog(const struct sc_table *t) {
     return t->schema.n && !t->catalog.n && !t->temporary;
@@ -516,6 +517,7 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
                                      const char *suffix) {
     const struct sc_table *now;
     bool exists = false;
+    sc_change_note_outcome(x, SC_NOT_COMMITTED);
     SC_TRY(check_target(x, o, &now));
     if (!now)
         return NULL;
@@ -554,6 +556,7 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
         e = sc_commit_apply(c);
         x->txn.outcome = c->outcome;
     }
+    sc_change_note_outcome(x, x->txn.outcome);
     if (x->txn.outcome == SC_NOT_COMMITTED)
         return e;
     x->txn.has_committed = true;

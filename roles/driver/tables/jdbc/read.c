@@ -143,6 +143,7 @@ static struct sc_error *abort_write(struct sc_run *x, struct sc_table_write *w, 
 }
 
 const struct sc_provider sc_provider_jdbc = {
+    .object = {SC_OBJECT_JDBC_TABLE, "url", {"dbtable", "query"}},
     .name = SC_JDBC_FORMAT,
     .capabilities = SC_PROVIDER_RESERVED | SC_PROVIDER_CREATES_TARGET | SC_PROVIDER_PREDICATES,
     .open = open_table,

@@ -239,6 +239,7 @@ static struct sc_error *abort_write(struct sc_run *x, struct sc_table_write *w, 
 }
 
 const struct sc_provider sc_provider_kafka = {
+    .object = {SC_OBJECT_KAFKA_TOPIC, "kafka.bootstrap.servers", {"topic", "subscribe", "subscribePattern", "assign"}},
     .name = SC_KAFKA_FORMAT,
     .capabilities = SC_PROVIDER_RESERVED | SC_PROVIDER_APPENDS_BY_DEFAULT,
     .open = open_table,

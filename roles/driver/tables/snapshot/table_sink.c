@@ -7,6 +7,7 @@
 #include "roles/driver/session/dispatcher.h"
 #include "roles/driver/tables/files/stream/overlap.h"
 #include "roles/driver/tables/options.h"
+#include "roles/driver/tables/objects.h"
 
 static struct sc_error *add_batch(struct sc_stream_sink *sink, struct sc_run *x, int64_t batch_id,
                                   const struct sc_logical *plan, int64_t *ret_rows) {
@@ -18,7 +19,10 @@ static struct sc_error *add_batch(struct sc_stream_sink *sink, struct sc_run *x,
                                        .options = s->options,
                                        .query = &query};
     s->batch_id = batch_id;
-    SC_TRY(s->ops->write(s, x, rows, ret_rows));
+    sc_change_describe_table(x, s->table);
+    struct sc_error *e = s->ops->write(s, x, rows, ret_rows);
+    sc_change_note_outcome(x, x->txn.outcome);
+    SC_TRY(e);
     s->has_existed = true;
     if (*ret_rows == SC_SINK_SKIPPED)
         sc_warn(x->reader.warner, "Batch %" PRId64 " of the query %s is already in %s, and is not written again.",

@@ -6,6 +6,7 @@
 #include "roles/common/storage/glob.h"
 #include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/files/relations.h"
+#include "roles/driver/tables/objects.h"
 
 /* Locks the catalog and settles the table's path. A managed table lies below the warehouse, in a directory that nobody
  * else uses. *ret_exists: the name has been taken meanwhile, which IF NOT EXISTS accepts. */
@@ -215,7 +216,9 @@ struct sc_error *sc_warehouse_create_table(struct sc_run *x, const struct sc_nam
     SC_TRY(sc_run_typed_columns(x, c, &t));
     if (sc_table_format_of(x->s, t.format))
         return old ? sc_run_replace_in_format(x, c, old, &t) : sc_warehouse_create_in_format(x, c, &t);
-    if (!sc_format_is_files(x, t.format))
-        return create_provided(x, c, old, &t);
-    return c->like.n ? create_like(x, c, &t) : create_of_files(x, c, &t);
+    struct sc_error *e = !sc_format_is_files(x, t.format) ? create_provided(x, c, old, &t)
+                         : c->like.n                      ? create_like(x, c, &t)
+                                                          : create_of_files(x, c, &t);
+    sc_change_describe_table(x, &t); /* only now does it have its format and directory */
+    return e;
 }

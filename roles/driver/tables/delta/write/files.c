@@ -152,6 +152,7 @@ struct sc_error *sc_delta_write_files(struct sc_delta_transaction *t, const stru
     SC_TRY(sc_run_output(t->x, &directory, &output));
     SC_TRY(complete_options(t, schema, &output));
     output.n_partition = (uint32_t)t->partition.n;
+    output.is_auxiliary = to.is_change_data;
     output.publisher = &job.publisher;
     return sc_run_write(t->x, plan, &output);
 }

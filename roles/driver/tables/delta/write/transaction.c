@@ -8,6 +8,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/delta/relation.h"
+#include "roles/driver/session/recording.h"
 
 static struct sc_error *locate(struct sc_delta_transaction *t) {
     const struct sc_ast_insert *insert = t->change->insert;
@@ -49,6 +50,7 @@ struct sc_error *sc_delta_begin(struct sc_run *x, const struct sc_table_change *
     ret->user_metadata = sc_str_c(sc_conf_get(&x->s->conf, "spark.databricks.delta.commitInfo.userMetadata"));
     SC_TRY(sc_uuid_new(ret->id.text));
     SC_TRY(locate(ret));
+    sc_change_locate(x, ret->table.log.root);
     ret->log_time_us = sc_delta_log_time_us(&ret->table.log);
     struct sc_error *e = sc_delta_table_snapshot(&ret->table, SC_DELTA_LATEST, &ret->snapshot);
     const bool is_missing =

@@ -6,18 +6,22 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/query/query.h"
+#include "roles/driver/tables/objects.h"
 
 static const struct procedure {
     const char *name, *parameters, *columns;
     struct sc_error *(*run)(struct sc_iceberg_invocation *c);
-    enum { CHANGES_TABLE, CREATES_TABLE, TAKES_NAME } kind;
+    enum { CHANGES_TABLE, READS_TABLE, CREATES_TABLE, TAKES_NAME } kind;
 } procedures[] = {
 #define SC_PROCEDURE(name, parameters, columns) \
     {#name, "`table` STRING NOT NULL" parameters, columns, sc_iceberg_##name},
+#define SC_READING_PROCEDURE(name, parameters, columns) \
+    {#name, "`table` STRING NOT NULL" parameters, columns, sc_iceberg_##name, READS_TABLE},
 #define SC_CREATING_PROCEDURE(name, parameters, columns) {#name, parameters, columns, sc_iceberg_##name, CREATES_TABLE},
 #define SC_PLAIN_PROCEDURE(name, parameters, columns) \
     {#name, "`table` STRING NOT NULL" parameters, columns, sc_iceberg_##name, TAKES_NAME},
 #include "procedures.def"
+#undef SC_READING_PROCEDURE
 #undef SC_CREATING_PROCEDURE
 #undef SC_PLAIN_PROCEDURE
 #undef SC_PROCEDURE
@@ -134,6 +138,7 @@ static struct sc_error *find_table(struct sc_run *x, const struct sc_ast_name *n
 static struct sc_error *begin_change(struct sc_iceberg_invocation *c) {
     c->change.kind = SC_CHANGE_MAINTAIN;
     SC_TRY(find_table(c->x, &c->table_name, &c->change.table));
+    sc_change_describe_table(c->x, c->change.table);
     sc_txn_unlock(&c->x->txn);
     return sc_iceberg_begin(c->x, &c->change, &c->t);
 }
@@ -142,6 +147,28 @@ static struct sc_error *begin_creation(struct sc_iceberg_invocation *c) {
     const struct sc_value *location = sc_iceberg_argument(c, "location");
     SC_TRY(sc_iceberg_name_new_table(c, location->null ? SC_STR("") : location->s));
     return sc_iceberg_begin(c->x, &c->change, &c->t);
+}
+
+static struct sc_error *run(const struct procedure *p, struct sc_iceberg_invocation *c) {
+    if (p->kind != TAKES_NAME)
+        SC_TRY(p->kind == CREATES_TABLE ? begin_creation(c) : begin_change(c));
+    return p->run(c);
+}
+
+static struct sc_error *run_recorded(const struct procedure *p, struct sc_iceberg_invocation *c) {
+    struct sc_run *x = c->x;
+    struct sc_namespace ns;
+    struct sc_error *unnamed = sc_run_namespace_for(x, &c->table_name, &ns); /* the procedure reports a wrong name */
+    struct sc_data_object table = {SC_OBJECT_TABLE};
+    if (!unnamed && p->kind != CHANGES_TABLE)
+        table = sc_object_in(x, SC_OBJECT_TABLE, &ns, c->table_name.parts[c->table_name.n - 1]);
+    sc_error_free(unnamed);
+    table.format = sc_provider_iceberg.name;
+    sc_change_begin(x, SC_OPERATION_PROCEDURE, &table);
+    sc_change_note_detail(x, sc_str_c(p->name));
+    if (sc_iceberg_flag(c, "dry_run", false))
+        sc_change_note_outcome(x, SC_NOT_COMMITTED);
+    return sc_change_end(x, run(p, c));
 }
 
 static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
@@ -175,9 +202,7 @@ struct sc_error *sc_iceberg_call(struct sc_run *x, const struct sc_namespace *ns
     SC_TRY(sc_parse_schema(x->a, NULL, sc_str_c(p->columns), &c.columns));
     SC_TRY(bind(x, call, &c));
     SC_TRY(qualify(x, ns->catalog, sc_iceberg_argument(&c, "table")->s, &c.table_name));
-    if (p->kind != TAKES_NAME)
-        SC_TRY(p->kind == CREATES_TABLE ? begin_creation(&c) : begin_change(&c));
-    SC_TRY(p->run(&c));
+    SC_TRY(p->kind == READS_TABLE ? run(p, &c) : run_recorded(p, &c));
     const struct sc_schema columns = {c.columns->n_fields, (struct sc_field *)(uintptr_t)c.columns->fields};
     return sc_run_result(x, columns, c.rows.v, c.rows.n);
 }

@@ -35,9 +35,11 @@ static inline struct sc_error *sc_iceberg_refuse(const struct sc_iceberg_invocat
 }
 
 #define SC_PROCEDURE(name, parameters, columns) struct sc_error *sc_iceberg_##name(struct sc_iceberg_invocation *c);
+#define SC_READING_PROCEDURE SC_PROCEDURE
 #define SC_CREATING_PROCEDURE SC_PROCEDURE
 #define SC_PLAIN_PROCEDURE SC_PROCEDURE
 #include "procedures.def"
+#undef SC_READING_PROCEDURE
 #undef SC_CREATING_PROCEDURE
 #undef SC_PLAIN_PROCEDURE
 #undef SC_PROCEDURE

@@ -6,6 +6,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/iceberg/define/define.h"
 #include "roles/driver/tables/snapshot/walk.h"
+#include "roles/driver/session/recording.h"
 
 #define RETRIES 100 /* Iceberg's library stops after 4, which a handful of writers exceed */
 #define RETRY_TIMEOUT_MS 1800000
@@ -108,6 +109,7 @@ struct sc_error *sc_iceberg_begin(struct sc_run *x, const struct sc_table_change
     SC_TRY(sc_uuid_new(uuid));
     ret->snapshot_id = (int64_t)(sc_hash_bytes(uuid, sizeof uuid) >> 1 | 1);
     struct sc_error *e = sc_iceberg_table_open(x, change->table, &ret->table);
+    sc_change_locate(x, ret->table.root);
     ret->is_new = e && e->cls == SC_E_ICEBERG_TABLE_NOT_FOUND && change->create && !change->create->must_exist;
     if (!ret->is_new)
         return e ? e : choose_branch(ret);
@@ -137,7 +139,9 @@ struct sc_error *sc_iceberg_redefine(struct sc_iceberg_transaction *t, const str
     SC_TRY(sc_iceberg_stage(table->x, table->table, t->change->create->location, draft, &table->version));
     SC_TRY(sc_json_put_text(t->a, m->document, "location", table->version.path));
     SC_TRY(sc_iceberg_metadata_index(t->a, m));
-    return sc_iceberg_resolve(table, t->a, m->location, &table->root);
+    SC_TRY(sc_iceberg_resolve(table, t->a, m->location, &table->root));
+    sc_change_locate(table->x, table->root);
+    return NULL;
 }
 
 /* ---- the commit ---- */

@@ -1,0 +1,251 @@
+#include "base/buf_arena.h"
+#include "base/map.h"
+#include "recording.h"
+#include "roles/common/conf/security/redact.h"
+
+#define INTERNAL_OPTIONS "fs.sparkc."
+
+struct sc_recording {
+    SC_VEC(struct sc_data_object) reads;
+    SC_VEC(struct sc_object_change) changes;
+    struct sc_map seen; /* of reads */
+    bool are_reads_closed;
+    /* Of the current change. */
+    struct sc_object_change current;
+    enum sc_commit_outcome outcome_before; /* the transaction's */
+    bool is_described, has_outcome;
+};
+
+const char *sc_object_kind_name(enum sc_object_kind kind) {
+    static const char *const names[] = {
+        [SC_OBJECT_OTHER] = "data source",
+        [SC_OBJECT_TABLE] = "table",
+        [SC_OBJECT_VIEW] = "view",
+        [SC_OBJECT_SCHEMA] = "schema",
+        [SC_OBJECT_FUNCTION] = "function",
+        [SC_OBJECT_PATH] = "path",
+        [SC_OBJECT_JDBC_TABLE] = "JDBC table",
+        [SC_OBJECT_KAFKA_TOPIC] = "Kafka topic",
+    };
+    return names[kind];
+}
+
+const char *sc_change_operation_name(enum sc_change_operation operation) {
+    static const char *const names[] = {
+        [SC_OPERATION_CREATE] = "create",     [SC_OPERATION_REPLACE] = "replace",
+        [SC_OPERATION_APPEND] = "append",     [SC_OPERATION_OVERWRITE] = "overwrite",
+        [SC_OPERATION_MERGE] = "merge",       [SC_OPERATION_UPDATE] = "update",
+        [SC_OPERATION_DELETE] = "delete",     [SC_OPERATION_ALTER] = "alter",
+        [SC_OPERATION_TRUNCATE] = "truncate", [SC_OPERATION_DROP] = "drop",
+        [SC_OPERATION_RENAME] = "rename",     [SC_OPERATION_CONVERT] = "convert",
+        [SC_OPERATION_ANALYZE] = "analyze",   [SC_OPERATION_OPTIMIZE] = "optimize",
+        [SC_OPERATION_RESTORE] = "restore",   [SC_OPERATION_VACUUM] = "vacuum",
+        [SC_OPERATION_GENERATE] = "generate", [SC_OPERATION_PROCEDURE] = "procedure",
+    };
+    return names[operation];
+}
+
+bool sc_run_is_recorded(const struct sc_run *x) {
+    return x->s->env.on_effects != NULL;
+}
+
+void sc_run_note_incomplete(struct sc_run *x) {
+    x->effects.is_incomplete = true;
+}
+
+/* Most statements only analyze, and allocate nothing here. */
+static struct sc_recording *recording_of(struct sc_run *x) {
+    if (!x->effects.recording && !(x->effects.recording = SC_NEW(x->a, struct sc_recording)))
+        sc_run_note_incomplete(x);
+    return x->effects.recording;
+}
+
+/* ---- copies without secrets ---- */
+
+static const char *shown(struct sc_run *x, struct sc_str text) {
+    const char *copy = text.n ? sc_redact_copy(x->a, text, SC_EFFECTS_TEXT_BYTES_MAX) : NULL;
+    x->effects.is_incomplete |= text.n && !copy;
+    return copy;
+}
+
+static void copy_options(struct sc_run *x, const struct sc_data_object *from, struct sc_data_object *to) {
+    const uint32_t n = sc_run_is_recorded(x) ? SC_MIN(from->n_options, SC_EFFECTS_OPTIONS_MAX) : 0;
+    struct sc_option *options = n ? SC_NEW_N(x->a, struct sc_option, n) : NULL;
+    to->options = options;
+    to->n_options = 0;
+    to->lacks_options = from->n_options > (options ? n : 0);
+    for (uint32_t i = 0; options && i < n; i++) {
+        const struct sc_option given = from->options[i];
+        if (sc_str_starts(given.key, SC_STR(INTERNAL_OPTIONS)) || sc_str_ieqc(given.key, "path"))
+            continue;
+        struct sc_option copy = {0};
+        if (given.key.n + given.value.n <= SC_EFFECTS_TEXT_BYTES_MAX)
+            copy = (struct sc_option){sc_arena_str(x->a, given.key),
+                                      sc_arena_str(x->a, sc_run_redact_option(x, given.key, given.value))};
+        if (copy.key.p && copy.value.p)
+            options[to->n_options++] = copy;
+        to->lacks_options |= !copy.key.p || !copy.value.p || !sc_str_eq(copy.value, given.value);
+    }
+}
+
+static struct sc_data_object copy_object(struct sc_run *x, const struct sc_data_object *from) {
+    struct sc_data_object copy = *from;
+    copy.name = shown(x, sc_str_c(from->name));
+    copy.format = shown(x, sc_str_c(from->format));
+    copy.location = shown(x, sc_str_c(from->location));
+    copy.external_name = shown(x, sc_str_c(from->external_name));
+    copy_options(x, from, &copy);
+    return copy;
+}
+
+/* ---- changes ---- */
+
+struct sc_object_change *sc_change_current(const struct sc_run *x) {
+    return x->effects.depth && x->effects.recording ? &x->effects.recording->current : NULL;
+}
+
+void sc_change_begin(struct sc_run *x, enum sc_change_operation operation, const struct sc_data_object *object) {
+    struct sc_recording *r = x->effects.depth++ ? NULL : recording_of(x);
+    if (!r)
+        return;
+    r->current =
+        (struct sc_object_change){copy_object(x, object), operation, NULL, SC_NOT_COMMITTED, -1, -1, -1, -1, -1, -1};
+    r->outcome_before = x->txn.outcome;
+    r->is_described = r->has_outcome = false;
+}
+
+struct sc_error *sc_change_end(struct sc_run *x, struct sc_error *e) {
+    struct sc_recording *r = x->effects.recording;
+    if (--x->effects.depth || !r)
+        return e;
+    const struct sc_data_object *o = &r->current.object;
+    if (e && !r->is_described && !o->name && !o->location && !o->format) /* its target was not found */
+        return e;
+    if (!r->has_outcome && !e)
+        r->current.outcome = SC_COMMITTED;
+    else if (!r->has_outcome && x->txn.outcome != r->outcome_before)
+        r->current.outcome = x->txn.outcome;
+    if (r->changes.n == SC_EFFECTS_CHANGES_MAX || !sc_vec_push(x->a, &r->changes, r->current))
+        sc_run_note_incomplete(x);
+    return e;
+}
+
+void sc_change_describe(struct sc_run *x, const struct sc_data_object *object) {
+    struct sc_object_change *c = sc_change_current(x);
+    if (!c || x->effects.recording->is_described)
+        return;
+    const struct sc_data_object before = c->object;
+    x->effects.recording->is_described = true;
+    c->object = copy_object(x, object);
+    if (before.name)
+        c->object.name = before.name;
+    if (before.name && object->kind == SC_OBJECT_PATH)
+        c->object.kind = before.kind;
+}
+
+void sc_change_locate(struct sc_run *x, struct sc_str location) {
+    struct sc_object_change *c = sc_change_current(x);
+    if (c && location.n)
+        c->object.location = shown(x, location);
+}
+
+void sc_change_note_outcome(struct sc_run *x, enum sc_commit_outcome outcome) {
+    struct sc_object_change *c = sc_change_current(x);
+    if (!c)
+        return;
+    x->effects.recording->has_outcome = true;
+    if (outcome != SC_NOT_COMMITTED)
+        c->outcome = outcome;
+}
+
+void sc_change_note_detail(struct sc_run *x, struct sc_str detail) {
+    struct sc_object_change *c = sc_change_current(x);
+    if (c)
+        c->detail = shown(x, detail);
+}
+
+const char *sc_change_label(struct sc_run *x) {
+    const struct sc_object_change *c = sc_change_current(x);
+    if (!c)
+        return NULL;
+    const char *const parts[] = {c->object.format, c->object.name, c->object.external_name, c->object.location};
+    struct sc_buf b = {0};
+    struct sc_str text;
+    for (size_t i = 0; i < SC_COUNTOF(parts); i++)
+        if (parts[i])
+            sc_put_fmt(&b, "%s%s", b.n ? " " : "", parts[i]);
+    sc_put_fmt(&b, ", %s",
+               c->operation == SC_OPERATION_PROCEDURE && c->detail ? c->detail
+                                                                   : sc_change_operation_name(c->operation));
+    struct sc_error *e = sc_buf_finish(&b, x->a, &text);
+    const char *label = e ? NULL : text.p;
+    sc_error_free(e);
+    return label;
+}
+
+/* ---- reads ---- */
+
+bool sc_run_wants_reads(const struct sc_run *x) {
+    return sc_run_is_recorded(x) && !(x->effects.recording && x->effects.recording->are_reads_closed);
+}
+
+void sc_run_close_reads(struct sc_run *x) {
+    if (sc_run_wants_reads(x) && recording_of(x))
+        x->effects.recording->are_reads_closed = true;
+}
+
+static uint64_t hash_text(uint64_t seed, const char *text) {
+    return sc_mix64(seed + 1) ^ (text ? sc_hash_bytes(text, strlen(text)) : 0);
+}
+
+/* A table format reads the table that it changes by its path. */
+static bool is_target(const struct sc_object_change *c, const struct sc_data_object *read) {
+    return c && read->kind == SC_OBJECT_PATH && read->location &&
+           sc_str_eq(sc_str_c(read->location), sc_str_c(c->object.location)) &&
+           sc_str_eq(sc_str_c(read->format), sc_str_c(c->object.format));
+}
+
+void sc_run_note_read(struct sc_run *x, const struct sc_data_object *object) {
+    if (is_target(sc_change_current(x), object))
+        object = &sc_change_current(x)->object;
+    struct sc_recording *r = sc_run_wants_reads(x) ? recording_of(x) : NULL;
+    const uint64_t key =
+        hash_text(hash_text(hash_text(object->kind, object->name), object->location), object->external_name);
+    if (!r || sc_map_get(&r->seen, sc_map_key_u64(&key)))
+        return;
+    if (r->reads.n < SC_EFFECTS_READS_MAX && sc_map_put(x->a, &r->seen, sc_map_key_u64(&key), r)) {
+        const struct sc_data_object copy = copy_object(x, object);
+        if (sc_vec_push(x->a, &r->reads, copy))
+            return;
+    }
+    r->are_reads_closed = true;
+    sc_run_note_incomplete(x);
+}
+
+/* ---- the end ---- */
+
+void sc_run_report_effects(struct sc_run *x, const struct sc_error *why) {
+    static const struct sc_recording nothing;
+    const struct sc_recording *r = x->effects.recording ? x->effects.recording : &nothing;
+    const struct sc_session_env *env = &x->s->env;
+    if (!sc_run_is_recorded(x) || !(x->effects.kind || r->reads.n || r->changes.n))
+        return;
+    struct sc_effects effects = {
+        .kind = x->effects.kind ? x->effects.kind
+                : r->changes.n  ? "WRITE"
+                                : "SELECT",
+        .text = shown(x, sc_str_trim(x->owner->text)),
+        .user = shown(x, env->user),
+        .session = x->own.properties.session,
+        .is_nested = x->effects.is_nested,
+        .started_us = x->effects.started_us,
+        .elapsed_ms = sc_now(env->clock) - x->own.started,
+        .error = why,
+        .reads = r->reads.v,
+        .changes = r->changes.v,
+        .n_reads = (uint32_t)r->reads.n,
+        .n_changes = (uint32_t)r->changes.n,
+    };
+    effects.is_incomplete = x->effects.is_incomplete;
+    env->on_effects(env->effects_arg, &effects);
+}
