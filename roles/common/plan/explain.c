@@ -6,6 +6,7 @@
 #include "methods.h"
 #include "outline.h"
 #include "roles/common/serde/forms.h"
+#include "write_label.h"
 
 struct text {
     struct sc_arena *a;
@@ -150,6 +151,12 @@ static void put_window(struct text *t, const struct sc_plan *n) {
     if (n->window.most) sc_put_fmt(&t->b, ", first %" PRIu64, n->window.most);
 }
 
+static struct sc_str target_of(const struct sc_write *w) {
+    for (uint32_t i = w->n_options; i--;) /* the driver's comes after any of the user's */
+        if (sc_str_eqc(w->options[i].key, SC_WRITE_LABEL_OPTION)) return w->options[i].value;
+    return w->format;
+}
+
 static void put_details(struct text *t, const struct sc_plan *n) {
     static const char *const phases[] = {[SC_AGG_COMPLETE] = "complete", [SC_AGG_PARTIAL] = "partial", [SC_AGG_FINAL] = "final", [SC_AGG_MERGE] = "merge"};
     switch (n->op) {
@@ -185,7 +192,7 @@ static void put_details(struct text *t, const struct sc_plan *n) {
         if (n->limit.limit != UINT64_MAX) sc_put_fmt(&t->b, " %" PRIu64, n->limit.limit);
         if (n->limit.offset) sc_put_fmt(&t->b, " offset %" PRIu64, n->limit.offset);
         break;
-    case SC_OP_WRITE: sc_put_fmt(&t->b, " " SC_STR_FMT, SC_STR_ARG(n->write.format)); break;
+    case SC_OP_WRITE: sc_put_fmt(&t->b, " " SC_STR_FMT, SC_STR_ARG(target_of(&n->write))); break;
     default:
         if (sc_op_methods(n))
             sc_op_methods(n)->explain(n, t->a, &t->b);

@@ -65,7 +65,7 @@ static bool draw(struct drawing *d, const struct sc_plan *p, uint32_t stage, con
     const bool reused = is_reused(d, p, input);
     const bool is_broadcast = input && input->output == SC_OUT_BROADCAST;
     const uint32_t op = is_broadcast ? input->root->id : reused && !input ? UINT32_MAX : p->id;
-    const struct sc_graph_source source = {stage, op, is_broadcast};
+    const struct sc_graph_source source = {stage, op, is_broadcast, p->op == SC_OP_WRITE ? p->children[0]->id : op};
     const size_t index = d->nodes.n;
     struct sc_plan_node node = {.stage = UINT32_MAX};
     sc_branch_put(&d->text, at);
@@ -106,7 +106,7 @@ void sc_plan_graph_measure(struct sc_plan_graph *g, uint32_t first_stage, const 
             continue;
         const struct sc_op_figures *f = &figures[g->sources[i].op];
         node->has_metrics = true;
-        node->rows = f->rows;
+        node->rows = g->sources[i].rows_op < n_figures ? figures[g->sources[i].rows_op].rows : 0;
         if (g->sources[i].has_only_rows)
             continue;
         node->time_ns = f->cpu_ns;

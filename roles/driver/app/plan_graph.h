@@ -18,6 +18,7 @@ struct sc_plan_graph {
         uint32_t stage;     /* index in the query */
         uint32_t op;        /* id; UINT32_MAX: its figures are shown elsewhere */
         bool has_only_rows; /* a broadcast, which shows its input's: executors read it outside of any pipeline */
+        uint32_t rows_op;   /* whose rows it shows: a write's own are its files, so it shows its input's */
     } * sources;            /* by node */
 };
 

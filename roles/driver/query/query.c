@@ -4,12 +4,15 @@
 #include "roles/driver/scheduler/profile.h"
 #include "roles/driver/cache/ranges.h"
 #include "roles/common/column/json.h"
+#include "roles/common/formats/options/options.h"
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
 #include "roles/driver/cache/repair.h"
 #include "roles/driver/cache/reuse.h"
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/pinning/pinning.h"
+#include "roles/common/plan/write_label.h"
+#include "roles/driver/tables/objects.h"
 #include "roles/driver/tables/provider.h"
 #include "target.h"
 #include "topology.h"
@@ -96,8 +99,11 @@ struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed,
     struct sc_query *q = SC_NEW(x->a, struct sc_query);
     SC_TRY_ALLOC(q);
     struct sc_write write = to ? *to : (struct sc_write){0};
+    const char *label = to ? sc_change_label(x) : NULL;
     if (to)
         SC_TRY(declare_schema(x->a, analyzed, &write));
+    if (label)
+        SC_TRY(sc_options_append(x->a, &write.options, &write.n_options, SC_STR(SC_WRITE_LABEL_OPTION), sc_str_c(label)));
     return run_job(x, analyzed, to ? &write : NULL, buckets, NULL, q, ret);
 }
 

@@ -208,6 +208,8 @@ static void tasks_count_their_data(void **state) {
     assert_int_equal(w->executor_memory, 512 << 20);
     assert_string_equal(w->pool, "reports");
     assert_contains(write->description, "OPTIONS (password '*******')");
+    assert_contains(write->plan, SC_F("WriteFiles csv %s/t, overwrite\n", w->directory));
+    assert_int_equal(write->root_rows, 3000);
     assert_int_equal(write->metrics.v[SC_TM_OUTPUT_ROWS], 3000);
     assert_int_equal(write->metrics.v[SC_TM_OUTPUT_BYTES], 3000 * strlen("100\n"));
     assert_int_equal(m[SC_TM_INPUT_BYTES], 3000 * strlen("100\n"));
