@@ -1,4 +1,4 @@
-"""EXPLAIN of INSERT, MERGE, UPDATE and DELETE."""
+"""EXPLAIN of INSERT, MERGE, UPDATE, DELETE and other commands."""
 
 import re
 
@@ -26,6 +26,7 @@ def test_the_target_and_the_skipped_files_are_shown_and_nothing_changes(spark, t
         for mode in ("", "EXTENDED", "FORMATTED"):
             plan = spark.sql(f"EXPLAIN {mode} {statement}").first()[0]
             assert f"== Target ==\n{verb} `spark_catalog`.`default`.`t` ({form})" in plan, plan
+            assert f"== Physical Plan ==\nExecute {verb} `spark_catalog`.`default`.`t` ({form})\n+- " in plan, plan
             counts = re.findall(r"(\w)`[^`\n]*: (\d) of 4 read, (\d) skipped", plan)
             assert {name: (int(n), int(skipped)) for name, n, skipped in counts} == {
                 name: (n, 4 - n) for name, n in read.items()
@@ -42,3 +43,29 @@ def test_the_target_and_the_skipped_files_are_shown_and_nothing_changes(spark, t
     assert sorted(tmp_path.rglob("*")) == before
     for name in "ts":
         spark.sql(f"DROP TABLE {name}")
+
+
+def test_commands_are_named_and_do_not_run(spark, tmp_path):
+    spark.sql(f"CREATE TABLE t USING parquet LOCATION '{tmp_path}/t' {ROWS}")
+    before = sorted(tmp_path.rglob("*")), spark.catalog.listTables(), spark.catalog.listDatabases()
+    t, new = (f"`spark_catalog`.`default`.`{name}`" for name in ("t", "new"))
+    for statement, root in {
+        "INSERT INTO t SELECT 1, 2": f"INSERT INTO {t} (parquet)\n+- ",
+        f"CREATE TABLE new USING delta LOCATION '{tmp_path}/new' AS TABLE t": f"CREATE TABLE {new} (delta)\n+- ",
+        "CREATE TABLE IDENTIFIER('new') (n INT) USING csv": f"CREATE TABLE {new} (csv)\n",
+        "CREATE VIEW new AS TABLE t": f"CREATE VIEW {new}\n+- ",
+        "TRUNCATE TABLE t": f"TRUNCATE TABLE {t} (parquet)\n",
+        "ALTER TABLE t RENAME TO new": f"ALTER TABLE {t} (parquet)\n",
+        "DROP TABLE t": f"DROP TABLE {t} (parquet)\n",
+        "CREATE SCHEMA new": "CREATE SCHEMA `new`\n",
+        "SET my.password = hunter2": "SET my.password\n",
+        "SHOW TABLES": "SHOW\n",
+    }.items():
+        for mode in ("", "EXTENDED", "FORMATTED", "COST"):
+            plan = spark.sql(f"EXPLAIN {mode} {statement}").first()[0]
+            assert f"== Physical Plan ==\nExecute {root}" in plan, plan
+    with pytest.raises(Exception, match="TABLE_OR_VIEW_NOT_FOUND"):
+        spark.sql("EXPLAIN TRUNCATE TABLE missing").collect()
+    assert spark.conf.get("my.password", None) is None
+    assert (sorted(tmp_path.rglob("*")), spark.catalog.listTables(), spark.catalog.listDatabases()) == before
+    spark.sql("DROP TABLE t")

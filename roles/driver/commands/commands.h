@@ -23,7 +23,9 @@ struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s)
 struct sc_error *sc_run_schema_name(struct sc_run *x, const struct sc_ast_name *n, enum sc_error_class cls,
                                     struct sc_str *ret);
 struct sc_error *sc_run_insert(struct sc_run *x, const struct sc_ast_statement *s);
-/* EXPLAIN of these two, which changes nothing. `mode` is not SC_EXPLAIN_ANALYZE. */
+/* EXPLAIN of INSERT, of MERGE, UPDATE and DELETE, and of all other commands. It changes nothing. `mode` is not
+ * SC_EXPLAIN_ANALYZE. */
+struct sc_error *sc_run_explain_command(struct sc_run *x, const struct sc_ast_statement *s, uint8_t mode);
 struct sc_error *sc_run_explain_insert(struct sc_run *x, const struct sc_ast_statement *s, uint8_t mode);
 struct sc_error *sc_run_explain_modify(struct sc_run *x, const struct sc_ast_statement *s, uint8_t mode);
 struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement *s);

@@ -36,10 +36,14 @@ static struct sc_error *call(struct sc_run *x, const struct sc_ast_statement *s)
 
 static struct sc_error *explain(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_statement *of = s->explain.of;
-    if (s->explain.mode == SC_EXPLAIN_ANALYZE || (of->kind != SC_S_INSERT && of->kind != SC_S_MODIFY))
-        return sc_run_explain(x, s);
+    if (of->kind == SC_S_QUERY)
+        return sc_run_explain(x, of->query, s->explain.mode);
+    if (s->explain.mode == SC_EXPLAIN_ANALYZE)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "EXPLAIN ANALYZE of commands; leave out ANALYZE"});
     SC_TRY(sc_run_names(x, &of));
-    return (of->kind == SC_S_INSERT ? sc_run_explain_insert : sc_run_explain_modify)(x, of, s->explain.mode);
+    if (of->kind == SC_S_INSERT)
+        return sc_run_explain_insert(x, of, s->explain.mode);
+    return (of->kind == SC_S_MODIFY ? sc_run_explain_modify : sc_run_explain_command)(x, of, s->explain.mode);
 }
 
 static struct sc_error *choose(struct sc_run *x, const struct sc_ast_statement *s) {

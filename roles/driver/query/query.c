@@ -118,12 +118,6 @@ struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q) {
 
 /* ---- EXPLAIN ---- */
 
-static const struct sc_ast_query *query_of(const struct sc_ast_statement *s) {
-    if (s->kind == SC_S_QUERY) return s->query;
-    if (s->kind == SC_S_DESCRIBE) return s->describe.query;
-    return s->kind == SC_S_CREATE_VIEW || s->kind == SC_S_CREATE_TABLE ? s->create.query : NULL;
-}
-
 /* Runs the query to its end; its rows go nowhere, what its operators did is in the text. */
 static struct sc_error *explain_run(struct sc_run *x, const struct sc_query *q, const char **ret) {
     struct sc_cursor *c;
@@ -156,28 +150,38 @@ static const char *columns_text(struct sc_arena *a, const struct sc_logical *pla
     return s;
 }
 
-struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement *s) {
-    const struct sc_ast_query *q = query_of(s->explain.of);
-    const struct sc_logical *analyzed;
-    if (!q || (s->explain.mode == SC_EXPLAIN_ANALYZE && s->explain.of->kind != SC_S_QUERY))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", q || s->explain.of->kind == SC_S_INSERT || s->explain.of->kind == SC_S_MODIFY ? "EXPLAIN ANALYZE of commands; leave out ANALYZE" : "EXPLAIN of commands without a query"});
-    SC_TRY(sc_run_analyze(x, q, &analyzed));
-    return sc_run_explain_plan(x, s->explain.mode, analyzed, NULL);
+/* Makes the first line of `command` the root of the plan's tree, which follows the heading and ends at an empty line. */
+static const char *put_below(struct sc_arena *a, const char *command, const char *plan) {
+    struct sc_buf b = {0};
+    const char *line = strchr(plan, '\n');
+    if (!line++) return plan;
+    sc_put_bytes(&b, plan, (size_t)(line - plan));
+    sc_put_fmt(&b, "Execute %.*s\n", (int)strcspn(command, "\n"), command);
+    for (const char *indent = "+- "; *line && *line != '\n'; indent = "   ") {
+        size_t n = strcspn(line, "\n");
+        n += line[n] == '\n';
+        sc_put_c(&b, indent);
+        sc_put_bytes(&b, line, n);
+        line += n;
+    }
+    sc_put_c(&b, line);
+    return sc_buf_to_arena(a, &b);
 }
 
-struct sc_error *sc_run_explain_plan(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed, const char *target) {
+static struct sc_error *explain(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed, const char *command, const char *target) {
     const struct sc_logical *optimized;
     struct sc_query physical = {0};
     const struct sc_parts *shared;
     const char *text = "", *before = "", *after = "", *files = "";
     SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
     SC_TRY(plan(x, analyzed, mode == SC_EXPLAIN_ANALYZE ? SC_READ_FILL : SC_READ_AS_IS, &optimized, &shared, &physical));
-    if (mode == SC_EXPLAIN_CODEGEN) { /* what Spark says when it generates none */
-        text = "Found 0 WholeStageCodegen subtrees.\n";
+    if (mode == SC_EXPLAIN_CODEGEN) {
+        text = SC_NO_CODEGEN;
     } else if (mode == SC_EXPLAIN_ANALYZE) {
         SC_TRY(explain_run(x, &physical, &text));
     } else {
         text = sc_query_explain_as(x->a, &physical, &(struct sc_explain){.formatted = mode == SC_EXPLAIN_FORMATTED});
+        if (text && command) text = put_below(x->a, command, text);
     }
     if (mode == SC_EXPLAIN_EXTENDED) {
         const char *columns = columns_text(x->a, analyzed), *l = sc_logical_explain(x->a, analyzed), *o = sc_logical_explain(x->a, optimized);
@@ -195,4 +199,18 @@ struct sc_error *sc_run_explain_plan(struct sc_run *x, uint8_t mode, const struc
         SC_TRY(sc_explain_target(x, target, analyzed, &files));
     SC_TRY_ALLOC(text = sc_arena_printf(x->a, "%s%s%s%s", before, text, after, files));
     return sc_run_row(x, &(struct sc_str){text, strlen(text)});
+}
+
+struct sc_error *sc_run_explain_plan(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed, const char *target) {
+    return explain(x, mode, analyzed, target, target);
+}
+
+struct sc_error *sc_run_explain_below(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed, const char *command) {
+    return explain(x, mode, analyzed, command, NULL);
+}
+
+struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_query *q, uint8_t mode) {
+    const struct sc_logical *analyzed;
+    SC_TRY(sc_run_analyze(x, q, &analyzed));
+    return explain(x, mode, analyzed, NULL, NULL);
 }

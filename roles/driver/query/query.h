@@ -11,10 +11,14 @@ struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q);
  * to close. */
 struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed, const struct sc_write *to,
                             const struct sc_buckets *buckets, struct sc_cursor **ret);
-struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_statement *s);
+#define SC_NO_CODEGEN "Found 0 WholeStageCodegen subtrees.\n" /* what Spark says when it generates none */
+struct sc_error *sc_run_explain(struct sc_run *x, const struct sc_ast_query *q, uint8_t mode);
 /* The result of EXPLAIN for a plan. `target` says what a statement does with its rows; NULL for a query. */
 struct sc_error *sc_run_explain_plan(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed,
                                      const char *target);
+/* The same for a command that writes no rows, and so without the counts of files. */
+struct sc_error *sc_run_explain_below(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed,
+                                      const char *command);
 
 /* ---- dataframe.c ---- */
 /* Runs it. The result holds df, and its schema is df's. */

@@ -12,7 +12,8 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     struct sc_namespace ns;
     SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
     const struct sc_str name = c->name.parts[c->name.n - 1];
-    const struct sc_data_object object = sc_object_in(x, SC_OBJECT_TABLE, &ns, name);
+    struct sc_data_object object = sc_object_in(x, SC_OBJECT_TABLE, &ns, name);
+    object.format = c->format.n ? sc_arena_lower(x->a, c->format).p : NULL;
     const struct sc_table *old = NULL;
     if (c->if_not_exists && sc_run_is_recorded(x)) /* catalogs do not tell that they had nothing to do */
         SC_TRY(ns.catalog->ops->find_table(x, &ns, name, &old));
