@@ -3,6 +3,7 @@
 #include "roles/common/conf/deploy.h"
 #include "roles/common/conf/java.h"
 #include "roles/common/conf/time_zone.h"
+#include "trial.h"
 
 static const struct {
     const char *option, *value, *why, *help;
@@ -22,13 +23,18 @@ static const struct {
 } conditional[] = {
     {SC_IGNORED_PY_FILES, PYTHON, "spark.submit.pyFiles", "Python only: .py, .zip or .egg files to import from"},
     {SC_IGNORED_CLASS, JVM, SC_MAIN_CLASS, "the main class of a JAR (default: that of its manifest)"},
-    {SC_IGNORED_DRIVER_CLASS_PATH, JVM, "spark.driver.extraClassPath", "Java and Scala only: more of the driver's class path"},
-    {SC_IGNORED_DRIVER_LIBRARY_PATH, JVM, "spark.driver.extraLibraryPath", "Java and Scala only: directories of the driver's native libraries"},
-    {SC_IGNORED_FILES, PYTHON | JVM | CLUSTER_MODE, "spark.files", "files for SparkFiles.get, and for the working directory of a driver in the cluster"},
+    {SC_IGNORED_DRIVER_CLASS_PATH, JVM, "spark.driver.extraClassPath",
+     "Java and Scala only: more of the driver's class path"},
+    {SC_IGNORED_DRIVER_LIBRARY_PATH, JVM, "spark.driver.extraLibraryPath",
+     "Java and Scala only: directories of the driver's native libraries"},
+    {SC_IGNORED_FILES, PYTHON | JVM | CLUSTER_MODE, "spark.files",
+     "files for SparkFiles.get, and for the working directory of a driver in the cluster"},
     {SC_IGNORED_ARCHIVES, PYTHON | YARN, "spark.archives", "Python and YARN only: archives to unpack"},
     {SC_IGNORED_QUEUE, YARN, "spark.yarn.queue", "YARN only: the queue to submit to"},
-    {SC_IGNORED_DRIVER_CORES, CLUSTER_MODE, "spark.driver.cores", "cluster deploy mode only: cores to reserve for the driver"},
-    {SC_IGNORED_SUPERVISE, STANDALONE_CLUSTER_MODE, "spark.driver.supervise", "standalone cluster deploy mode only: restart the driver if it fails"},
+    {SC_IGNORED_DRIVER_CORES, CLUSTER_MODE, "spark.driver.cores",
+     "cluster deploy mode only: cores to reserve for the driver"},
+    {SC_IGNORED_SUPERVISE, STANDALONE_CLUSTER_MODE, "spark.driver.supervise",
+     "standalone cluster deploy mode only: restart the driver if it fails"},
 };
 
 void sc_app_all_options(struct sc_app_flags *f, const struct sc_opt *own, size_t n, struct sc_opt *ret) {
@@ -37,7 +43,8 @@ void sc_app_all_options(struct sc_app_flags *f, const struct sc_opt *own, size_t
     ret[0] = (struct sc_opt){.help = "Accepted for compatibility with spark-submit:"};
     for (size_t i = 0; i < SC_IGNORED_COUNT; i++)
         ret[i + 1] = (struct sc_opt){ignored[i].option, NULL, ignored[i].value, NULL, ignored[i].help, &f->ignored[i]};
-    for (size_t i = 0; i < SC_COUNTOF(conditional); i++) ret[conditional[i].id + 1].help = conditional[i].help;
+    for (size_t i = 0; i < SC_COUNTOF(conditional); i++)
+        ret[conditional[i].id + 1].help = conditional[i].help;
 }
 
 /* Spark reads settings and its default time zone from the JVM's system properties, so these change results. */
@@ -51,11 +58,14 @@ static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const
         /* Without the value, which may be a password. */
         struct sc_str name = equals ? sc_str_sub(word, 0, n) : word;
         if (name.n && warns)
-            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored: the driver is not a JVM.\n", SC_STR_ARG(name), origin);
+            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored: the driver is not a JVM.\n", SC_STR_ARG(name),
+                    origin);
         return NULL;
     }
-    if (!sc_conf_get(c, SC_USER_TIME_ZONE)) SC_TRY(sc_conf_set(c, SC_STR(SC_USER_TIME_ZONE), value, origin));
-    if (sc_conf_str(c, SC_K_TIME_ZONE)) return NULL;
+    if (!sc_conf_get(c, SC_USER_TIME_ZONE))
+        SC_TRY(sc_conf_set(c, SC_STR(SC_USER_TIME_ZONE), value, origin));
+    if (sc_conf_str(c, SC_K_TIME_ZONE))
+        return NULL;
     return sc_conf_set(c, sc_str_c(sc_conf_info(SC_K_TIME_ZONE)->key), value, origin);
 }
 
@@ -64,7 +74,8 @@ static struct sc_error *java_options(struct sc_conf *c, const char *options, con
     struct sc_error *e = NULL;
     for (struct sc_str rest = sc_str_trim(sc_str_c(options)); rest.n && !e; word.n = 0) {
         sc_java_take_option(&rest, &word);
-        e = word.failed ? sc_error_no_memory() : java_option(c, (struct sc_str){(const char *)word.p, word.n}, origin, warns);
+        e = word.failed ? sc_error_no_memory()
+                        : java_option(c, (struct sc_str){(const char *)word.p, word.n}, origin, warns);
     }
     sc_buf_free(&word);
     return e;
@@ -76,7 +87,8 @@ static struct sc_error *default_java_options(struct sc_conf *c, const char *opti
     struct sc_error *e = options ? java_options(&found, options, origin, warns) : NULL;
     for (uint32_t i = 0; i < found.values.n && !e; i++) {
         const struct sc_map_entry *entry = &found.values.entries[i];
-        if (entry->value && !sc_map_get(&c->values, entry->key)) e = sc_conf_set(c, entry->key, sc_str_c(entry->value), origin);
+        if (entry->value && !sc_map_get(&c->values, entry->key))
+            e = sc_conf_set(c, entry->key, sc_str_c(entry->value), origin);
     }
     sc_conf_free(&found);
     return e;
@@ -85,9 +97,12 @@ static struct sc_error *default_java_options(struct sc_conf *c, const char *opti
 static struct sc_error *other_java_options(struct sc_conf *c) {
     static const char *const keys[] = {"spark.driver.extraJavaOptions", "spark.driver.defaultJavaOptions"};
     static const char *const variables[] = {"SPARK_SUBMIT_OPTS", "JAVA_TOOL_OPTIONS"};
-    const bool warns = !sc_conf_runs_jar(c) && !getenv("SPARKC_JAVA_OPTIONS_REPORTED"); /* by the sparkc submit above this server */
-    for (size_t i = 0; i < SC_COUNTOF(keys); i++) SC_TRY(default_java_options(c, sc_conf_get(c, keys[i]), keys[i], warns));
-    for (size_t i = 0; i < SC_COUNTOF(variables); i++) SC_TRY(default_java_options(c, getenv(variables[i]), variables[i], false));
+    const bool warns =
+        !sc_conf_runs_jar(c) && !getenv("SPARKC_JAVA_OPTIONS_REPORTED"); /* by the sparkc submit above this server */
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++)
+        SC_TRY(default_java_options(c, sc_conf_get(c, keys[i]), keys[i], warns));
+    for (size_t i = 0; i < SC_COUNTOF(variables); i++)
+        SC_TRY(default_java_options(c, getenv(variables[i]), variables[i], false));
     return NULL;
 }
 
@@ -103,8 +118,10 @@ static struct sc_error *environment(struct sc_conf *c) {
     for (size_t i = 0; i < SC_COUNTOF(names); i++) {
         const char *v = getenv(names[i][0]);
         bool overrides = !strcmp(names[i][0], "SPARK_LOCAL_DIRS");
-        if (!overrides && sc_map_get(&c->values, sc_str_c(names[i][1]))) continue;
-        if (v && *v) SC_TRY(sc_conf_set(c, sc_str_c(names[i][1]), sc_str_c(v), names[i][0]));
+        if (!overrides && sc_map_get(&c->values, sc_str_c(names[i][1])))
+            continue;
+        if (v && *v)
+            SC_TRY(sc_conf_set(c, sc_str_c(names[i][1]), sc_str_c(v), names[i][0]));
     }
     return NULL;
 }
@@ -114,11 +131,15 @@ static struct sc_error *check_deploy_mode(const struct sc_app_flags *f, struct s
     const char *mode = sc_conf_str(c, SC_K_DEPLOY_MODE);
     if (strcmp(mode, "cluster") != 0 && strcmp(mode, "client") != 0)
         return SC_ERR(CONFIG_INVALID, {"confValue", mode}, {"confName", "spark.submit.deployMode"},
-                      {"source", f->deploy_mode ? "--deploy-mode" : "configuration"}, {"reason", "expected client or cluster"});
+                      {"source", f->deploy_mode ? "--deploy-mode" : "configuration"},
+                      {"reason", "expected client or cluster"});
     const bool is_local = sc_str_starts(sc_str_c(sc_conf_str(c, SC_K_MASTER)), SC_STR("local"));
-    if (!sc_conf_deploys(c) || (f->can_deploy && (!is_local || f->deploy_mode))) return NULL;
-    if (f->deploy_mode) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "--deploy-mode cluster with this command (use sparkc submit)"});
-    fputs("WARN: spark.submit.deployMode=cluster is ignored: it applies to sparkc submit with a cluster only.\n", stderr);
+    if (!sc_conf_deploys(c) || (f->can_deploy && (!is_local || f->deploy_mode)))
+        return NULL;
+    if (f->deploy_mode)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "--deploy-mode cluster with this command (use sparkc submit)"});
+    fputs("WARN: spark.submit.deployMode=cluster is ignored: it applies to sparkc submit with a cluster only.\n",
+          stderr);
     sc_conf_unset(c, SC_STR("spark.submit.deployMode"));
     return NULL;
 }
@@ -127,16 +148,20 @@ static struct sc_error *conditional_options(const struct sc_app_flags *f, struct
     const struct sc_str master = sc_str_c(sc_conf_str(c, SC_K_MASTER));
     unsigned scopes = (f->takes_files ? PYTHON : 0) | (f->runs_jvm ? JVM : 0) | (sc_str_eqc(master, "yarn") ? YARN : 0);
     bool acts[SC_IGNORED_COUNT] = {0};
-    if (sc_conf_deploys(c)) scopes |= CLUSTER_MODE | (sc_str_starts(master, SC_STR("spark://")) ? STANDALONE_CLUSTER_MODE : 0);
+    if (sc_conf_deploys(c))
+        scopes |= CLUSTER_MODE | (sc_str_starts(master, SC_STR("spark://")) ? STANDALONE_CLUSTER_MODE : 0);
     for (size_t i = 0; i < SC_COUNTOF(conditional); i++) {
         const enum sc_ignored_option id = conditional[i].id;
         acts[id] = f->ignored[id] && (scopes & conditional[i].scopes);
         if (acts[id])
-            SC_TRY(sc_conf_set(c, sc_str_c(conditional[i].key), sc_str_c(ignored[id].value ? f->ignored[id] : "true"), ignored[id].option));
+            SC_TRY(sc_conf_set(c, sc_str_c(conditional[i].key), sc_str_c(ignored[id].value ? f->ignored[id] : "true"),
+                               ignored[id].option));
     }
     for (size_t i = 0; i < SC_IGNORED_COUNT; i++)
-        if (f->ignored[i] && !acts[i]) fprintf(stderr, "WARN: %s is ignored: %s.\n", ignored[i].option, ignored[i].why);
-    if (sc_conf_runs_jar(c) && !f->runs_jvm && !(scopes & YARN) && sc_conf_get(c, "spark.archives")) /* in its server, which has the builder's too */
+        if (f->ignored[i] && !acts[i])
+            fprintf(stderr, "WARN: %s is ignored: %s.\n", ignored[i].option, ignored[i].why);
+    if (sc_conf_runs_jar(c) && !f->runs_jvm && !(scopes & YARN) &&
+        sc_conf_get(c, "spark.archives")) /* in its server, which has the builder's too */
         fprintf(stderr, "WARN: spark.archives is ignored: %s.\n", ignored[SC_IGNORED_ARCHIVES].why);
     return NULL;
 }
@@ -144,9 +169,11 @@ static struct sc_error *conditional_options(const struct sc_app_flags *f, struct
 static struct sc_error *settings_files(const struct sc_app_flags *f, struct sc_conf *c) {
     for (uint32_t i = 0; f->submitted && i < f->submitted->values.n; i++) {
         const struct sc_map_entry *entry = &f->submitted->values.entries[i];
-        if (entry->value) SC_TRY(sc_conf_set(c, entry->key, sc_str_c(entry->value), "the submission"));
+        if (entry->value)
+            SC_TRY(sc_conf_set(c, entry->key, sc_str_c(entry->value), "the submission"));
     }
-    if (f->properties && f->load_defaults) SC_TRY(sc_cmd_defaults(c, NULL));
+    if (f->properties && f->load_defaults)
+        SC_TRY(sc_cmd_defaults(c, NULL));
     return f->submitted ? NULL : sc_cmd_defaults(c, f->properties);
 }
 
@@ -169,14 +196,18 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
         {f->keytab, "spark.kerberos.keytab", "--keytab"},
         {f->key_file, "spark.sparkc.keyFile", "--key-file"},
     };
-    if (f->java_options) SC_TRY(java_options(c, f->java_options, "--driver-java-options", !f->runs_jvm));
+    if (f->java_options)
+        SC_TRY(java_options(c, f->java_options, "--driver-java-options", !f->runs_jvm));
     SC_TRY(settings_files(f, c));
     SC_TRY(environment(c));
     SC_TRY(sc_cmd_conf(c, "--conf", &f->conf));
     for (size_t i = 0; i < SC_COUNTOF(flags); i++)
-        if (flags[i].value) SC_TRY(sc_conf_set(c, sc_str_c(flags[i].key), sc_str_c(flags[i].value), flags[i].flag));
-    if (f->runs_jvm && !sc_conf_runs_jar(c)) SC_TRY(sc_conf_set(c, SC_STR(SC_MAIN_CLASS), SC_STR(""), "the application"));
+        if (flags[i].value)
+            SC_TRY(sc_conf_set(c, sc_str_c(flags[i].key), sc_str_c(flags[i].value), flags[i].flag));
+    if (f->runs_jvm && !sc_conf_runs_jar(c))
+        SC_TRY(sc_conf_set(c, SC_STR(SC_MAIN_CLASS), SC_STR(""), "the application"));
     SC_TRY(other_java_options(c));
+    SC_TRY(sc_trial_announce(c, f->trial));
     SC_TRY(check_deploy_mode(f, c));
     return conditional_options(f, c);
 }

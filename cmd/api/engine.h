@@ -1,4 +1,5 @@
-/* Where queries run, for the commands that have a session: an executor in this process (spark.master = local…), or a cluster. */
+/* Where queries run, for the commands that have a session: an executor in this process (spark.master = local…), or a
+ * cluster. */
 #ifndef SC_CMD_ENGINE_H
 #define SC_CMD_ENGINE_H
 
@@ -17,17 +18,20 @@ struct sc_engine_options { /* what they point to is borrowed until sc_engine_sto
     bool uses_python;
     const struct sc_storage *local_files; /* NULL: the machine's */
 };
-struct sc_error *sc_engine_start(const struct sc_conf *conf, const struct sc_engine_options *options, struct sc_engine **ret);
+struct sc_error *sc_engine_start(const struct sc_conf *conf, const struct sc_engine_options *options,
+                                 struct sc_engine **ret);
 struct sc_runner *sc_engine_runner(struct sc_engine *e);
-struct sc_stores *sc_engine_stores(struct sc_engine *e);
+const struct sc_storage *sc_engine_storage(struct sc_engine *e); /* what all views of its sessions are bound from */
 struct sc_app *sc_engine_app(struct sc_engine *e);
-/* What statements are compiled in: spark.driver.memory, shared with the executor in local mode. Until sc_engine_stop. */
+/* What statements are compiled in: spark.driver.memory, shared with the executor in local mode. Until sc_engine_stop.
+ */
 struct sc_arena_bank *sc_engine_memory(struct sc_engine *e);
 const char *sc_engine_app_id(const struct sc_engine *e);
 const char *sc_engine_local_dir(const struct sc_engine *e); /* the first of spark.local.dir */
-void sc_engine_stop(struct sc_engine *e, bool failed); /* NULL is fine; leaves no thread and no file */
+void sc_engine_stop(struct sc_engine *e, bool failed);      /* NULL is fine; leaves no thread and no file */
 
-/* "local", "local[4]", "local[*]", "local[4,2]" (slots, failures): the slots; 0: not local. *ret_failures: 0 when not said. */
+/* "local", "local[4]", "local[*]", "local[4,2]" (slots, failures): the slots; 0: not local. *ret_failures: 0 when not
+ * said. */
 uint32_t sc_engine_local_slots(const char *master, uint32_t *ret_failures);
 
 #endif

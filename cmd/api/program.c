@@ -113,6 +113,8 @@ struct sc_error *sc_user_program_begin(struct sc_user_program *l, struct sc_conf
         SC_TRY(sc_conf_set(conf, SC_STR("spark.app.name"), sc_str_c(default_name), "the application's name"));
     if (remote)
         SC_TRY(sc_conf_set(conf, SC_STR("spark.remote"), sc_str_c(remote), "--remote"));
+    if (sc_conf_str(conf, SC_K_TRIAL_DIR) && sc_str_starts(sc_str_c(sc_conf_get(conf, "spark.remote")), SC_STR("sc:")))
+        return SC_ERR(TRIAL_REFUSED, {"action", "use a Spark Connect server that --remote or spark.remote names"});
     SC_TRY(make_scratch(l));
     SC_TRY(start_cleanup(l));
     if (setenv("SPARKC_BINARY", l->binary, 1) || setenv("SPARKC_LAUNCH_DIR", l->scratch.path, 1))

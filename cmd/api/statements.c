@@ -15,6 +15,7 @@
 #include "hadoop.h"
 #include "metastore.h"
 #include "rows.h"
+#include "trial.h"
 #include "roles/common/conf/storage.h"
 #include "roles/driver/cluster/local_cluster.h"
 #include "roles/driver/dispatch/dispatch.h"
@@ -24,12 +25,14 @@ static struct sc_error *open_catalog(struct sc_client *c) {
     const struct sc_storage *storage;
     const char *kind = sc_conf_str(&c->conf, SC_K_CATALOG_IMPLEMENTATION);
     bool has_metastore;
-    if (strcmp(kind, "hive") != 0) return NULL;
+    if (strcmp(kind, "hive") != 0)
+        return NULL;
     SC_TRY(sc_metastore_attach(c->catalog, &c->conf, &has_metastore));
-    if (has_metastore) return NULL;
+    if (has_metastore)
+        return NULL;
     const char *folder = sc_arena_printf(&c->conf.mem, "%s/_catalog", sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR));
     SC_TRY_ALLOC(folder);
-    SC_TRY(sc_storage_with_conf(&c->conf.mem, sc_stores_root(sc_engine_stores(c->engine)), &c->conf, NULL, &storage));
+    SC_TRY(sc_storage_with_conf(&c->conf.mem, sc_engine_storage(c->engine), &c->conf, NULL, &storage));
     return sc_catalog_open(c->catalog, storage, sc_str_c(folder));
 }
 
@@ -37,7 +40,8 @@ static struct sc_error *open_catalog(struct sc_client *c) {
 static struct sc_error *publish_app_id(struct sc_client *c) {
     void *id = (void *)(uintptr_t)sc_engine_app_id(c->engine);
     c->running.below = &c->conf;
-    if (sc_conf_explicit(&c->conf, "spark.app.id")) return NULL;
+    if (sc_conf_explicit(&c->conf, "spark.app.id"))
+        return NULL;
     return sc_map_put(&c->running.mem, &c->running.values, SC_STR("spark.app.id"), id) ? NULL : sc_error_no_memory();
 }
 
@@ -47,18 +51,27 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
     SC_TRY(sc_conf_apply_spark_version(&c->conf));
     SC_TRY(sc_protections_check_conf(SC_PROTECTS_APPLICATION, &c->conf));
     sc_conf_warn_all_ignored(sc_warnings_sink(c->warnings), &c->conf);
-    if (!c->prefers_metastore) sc_metastore_warn_unused(sc_warnings_sink(c->warnings), &c->conf);
+    if (!c->prefers_metastore)
+        sc_metastore_warn_unused(sc_warnings_sink(c->warnings), &c->conf);
     SC_TRY(sc_hadoop_configure(&c->conf, c->prefers_metastore));
     SC_TRY(sc_local_cluster_configure(&c->conf));
-    const struct sc_engine_options options = {name ? name : default_name, &c->bus, sc_warnings_sink(c->warnings), sc_interrupt_token(), c->uses_python};
+    SC_TRY(sc_trial_configure(&c->conf));
+    const struct sc_engine_options options = {name ? name : default_name, &c->bus, sc_warnings_sink(c->warnings),
+                                              sc_interrupt_token(), c->uses_python};
     SC_TRY(sc_engine_start(&c->conf, &options, &c->engine));
     SC_TRY(publish_app_id(c));
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
     SC_TRY(sc_footer_cache_new(4096, &c->files));
-    *ret = (struct sc_session_env){.catalog = c->catalog, .runner = sc_engine_runner(c->engine), .storage = sc_stores_root(sc_engine_stores(c->engine)),
-                                   .files = c->files, .clock = sc_system_clock(), .conf = &c->running, .user = sc_str_c(user ? user : "root"),
-                                   .warner = sc_warnings_sink(c->warnings), .memory = sc_engine_memory(c->engine)};
+    *ret = (struct sc_session_env){.catalog = c->catalog,
+                                   .runner = sc_engine_runner(c->engine),
+                                   .storage = sc_engine_storage(c->engine),
+                                   .files = c->files,
+                                   .clock = sc_system_clock(),
+                                   .conf = &c->running,
+                                   .user = sc_str_c(user ? user : "root"),
+                                   .warner = sc_warnings_sink(c->warnings),
+                                   .memory = sc_engine_memory(c->engine)};
     return NULL;
 }
 
@@ -86,14 +99,16 @@ int sc_client_fail(struct sc_client *c, struct sc_error *e) {
         return 1;
     }
     sc_cmd_fail(e);
-    if (*c->failed_at) fprintf(stderr, "  in %s\n", c->failed_at);
+    if (*c->failed_at)
+        fprintf(stderr, "  in %s\n", c->failed_at);
     return 1;
 }
 
 struct sc_error *sc_client_progress(struct sc_client *c) {
     uint32_t failures;
     const char *master = sc_conf_str(&c->conf, SC_K_MASTER);
-    const bool is_standalone = sc_str_starts(sc_str_c(master), SC_STR("spark://")); /* its master reports what is lacking */
+    const bool is_standalone =
+        sc_str_starts(sc_str_c(master), SC_STR("spark://")); /* its master reports what is lacking */
     bool useful = isatty(STDERR_FILENO) || (!is_standalone && !sc_engine_local_slots(master, &failures));
     return useful && sc_conf_bool(&c->conf, SC_K_SHOW_PROGRESS) ? sc_progress_new(&c->bus, stderr, &c->progress) : NULL;
 }
@@ -103,8 +118,11 @@ struct sc_error *sc_client_progress(struct sc_client *c) {
 static struct sc_error *print_rows(struct sc_client *c, struct sc_result *r, const struct sc_print *to) {
     struct sc_arena arena = {0};
     const struct sc_zone *zone = NULL;
-    struct sc_error *e = sc_zone_load(&arena, sc_str_c(sc_conf_str(sc_session_conf(c->session), SC_K_TIME_ZONE)), &zone);
-    if (!e) e = to->table ? sc_table_print(r, zone, to->table, to->rows) : sc_rows_print(r, sc_session_conf(c->session), zone, to->rows);
+    struct sc_error *e =
+        sc_zone_load(&arena, sc_str_c(sc_conf_str(sc_session_conf(c->session), SC_K_TIME_ZONE)), &zone);
+    if (!e)
+        e = to->table ? sc_table_print(r, zone, to->table, to->rows)
+                      : sc_rows_print(r, sc_session_conf(c->session), zone, to->rows);
     sc_arena_free(&arena);
     return e;
 }
@@ -123,19 +141,22 @@ static struct sc_error *print_schema(const struct sc_schema *s, FILE *to) {
     return ok ? NULL : sc_error_no_memory();
 }
 
-struct sc_error *sc_statement_run(struct sc_client *c, struct sc_str text, size_t from, const struct sc_cancel *cancel, const struct sc_print *to,
-                                  size_t *ret_end) {
+struct sc_error *sc_statement_run(struct sc_client *c, struct sc_str text, size_t from, const struct sc_cancel *cancel,
+                                  const struct sc_print *to, size_t *ret_end) {
     struct sc_result *r = NULL;
     sc_progress_begin(c->progress);
     struct sc_error *e = sc_session_run(c->session, text, from, cancel, &r, ret_end);
     sc_progress_end(c->progress);
     SC_TRY(e);
-    if (to->schema) e = print_schema(sc_result_schema(r), to->schema);
-    if (!e) e = print_rows(c, r, to);
+    if (to->schema)
+        e = print_schema(sc_result_schema(r), to->schema);
+    if (!e)
+        e = print_rows(c, r, to);
     if (!e && to->notes) {
         double s = (double)sc_result_elapsed_ms(r) / 1000;
         fprintf(to->notes, "Time taken: %.3f seconds", s);
-        if (sc_result_rows(r)) fprintf(to->notes, ", Fetched %" PRIu64 " row(s)", sc_result_rows(r));
+        if (sc_result_rows(r))
+            fprintf(to->notes, ", Fetched %" PRIu64 " row(s)", sc_result_rows(r));
         fputc('\n', to->notes);
     }
     sc_result_free(r);
@@ -161,7 +182,8 @@ static struct sc_error *run_script(struct script *s, struct sc_str text);
 static struct sc_error *run_file(struct script *s) {
     struct sc_buf text = {0};
     struct sc_error *e = sc_cmd_read(s->file, FILE_BYTES_MAX, &text);
-    if (!e) e = run_script(s, (struct sc_str){(char *)text.p, text.n});
+    if (!e)
+        e = run_script(s, (struct sc_str){(char *)text.p, text.n});
     sc_buf_free(&text);
     return e;
 }
@@ -169,10 +191,13 @@ static struct sc_error *run_file(struct script *s) {
 static struct sc_error *source(struct script *s, struct sc_str name) {
     char path[4096];
     struct script inner = *s;
-    if (!name.n) return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", "a file name is required"});
-    if (name.n >= sizeof path) return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", "the file name is too long"});
+    if (!name.n)
+        return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", "a file name is required"});
+    if (name.n >= sizeof path)
+        return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", "the file name is too long"});
     if (++inner.depth > SOURCE_DEPTH_MAX)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "source"}, {"reason", SC_F("files are nested more than %u levels deep", SOURCE_DEPTH_MAX)});
+        return SC_ERR(INVALID_ARGUMENT, {"what", "source"},
+                      {"reason", SC_F("files are nested more than %u levels deep", SOURCE_DEPTH_MAX)});
     memcpy(path, name.p, name.n);
     path[name.n] = 0;
     inner.file = path;
@@ -184,13 +209,15 @@ static struct sc_error *source(struct script *s, struct sc_str name) {
 /* Behind blanks and lines of comments. */
 static size_t skip(struct sc_str text, size_t at) {
     for (;;) {
-        while (at < text.n && (unsigned char)text.p[at] <= ' ') at++;
+        while (at < text.n && (unsigned char)text.p[at] <= ' ')
+            at++;
         struct sc_str rest = sc_str_sub(text, at, text.n);
         if (sc_str_starts(rest, SC_STR("\xef\xbb\xbf"))) { /* the byte-order mark of a concatenated file */
             at += 3;
             continue;
         }
-        if (!sc_str_starts(rest, SC_STR("--"))) return at;
+        if (!sc_str_starts(rest, SC_STR("--")))
+            return at;
         while (at < text.n && text.p[at] != '\n' && text.p[at] != '\r')
             at += sc_str_starts(sc_str_sub(text, at, text.n), SC_STR("\\\n")) ? 2 : 1; /* as the lexer */
     }
@@ -198,28 +225,38 @@ static size_t skip(struct sc_str text, size_t at) {
 
 size_t sc_count_lines(struct sc_str text) {
     size_t n = 0;
-    for (size_t i = 0; i < text.n; i++) n += text.p[i] == '\r' || (text.p[i] == '\n' && (!i || text.p[i - 1] != '\r'));
+    for (size_t i = 0; i < text.n; i++)
+        n += text.p[i] == '\r' || (text.p[i] == '\n' && (!i || text.p[i - 1] != '\r'));
     return n;
 }
 
-bool sc_statements_blank(struct sc_str text, size_t from) { return skip(text, from) == text.n; }
+bool sc_statements_blank(struct sc_str text, size_t from) {
+    return skip(text, from) == text.n;
+}
 
 /* quit, exit, source FILE and !COMMAND are the client's own; *ret_own: it was one of them. */
 static struct sc_error *own_command(struct script *s, struct sc_str text, size_t from, size_t *ret_end, bool *ret_own) {
     static const char *const words[] = {"quit", "exit", "source"};
     size_t at = skip(text, from), word = at, w = 0;
-    while (word < text.n && sc_lower(text.p[word]) >= 'a' && sc_lower(text.p[word]) <= 'z') word++;
-    while (w < SC_COUNTOF(words) && !sc_str_ieqc(sc_str_sub(text, at, word), words[w])) w++;
+    while (word < text.n && sc_lower(text.p[word]) >= 'a' && sc_lower(text.p[word]) <= 'z')
+        word++;
+    while (w < SC_COUNTOF(words) && !sc_str_ieqc(sc_str_sub(text, at, word), words[w]))
+        w++;
     bool shell = at < text.n && text.p[at] == '!';
     *ret_own = false;
-    if (!shell && w == SC_COUNTOF(words)) return NULL;
+    if (!shell && w == SC_COUNTOF(words))
+        return NULL;
     sc_statement_end(text, at, ret_end);
     struct sc_str rest = sc_str_sub(text, word, *ret_end);
-    if (sc_str_ends(rest, SC_STR(";"))) rest.n--;
+    if (sc_str_ends(rest, SC_STR(";")))
+        rest.n--;
     rest = sc_str_trim(rest);
     *ret_own = shell || w == 2 || !rest.n;
-    if (shell) return SC_ERR(INVALID_ARGUMENT, {"what", "!"}, {"reason", "shell commands are not supported; run the command in another terminal"});
-    if (w == 2) return source(s, rest);
+    if (shell)
+        return SC_ERR(INVALID_ARGUMENT, {"what", "!"},
+                      {"reason", "shell commands are not supported; run the command in another terminal"});
+    if (w == 2)
+        return source(s, rest);
     s->quit = *ret_own;
     return NULL;
 }
@@ -233,8 +270,10 @@ static void echo(struct sc_str text, size_t from, FILE *to) {
     size_t end, at = skip(text, from);
     sc_statement_end(text, at, &end);
     struct sc_str own = sc_str_trim(sc_str_sub(text, at, end));
-    if (sc_str_ends(own, SC_STR(";"))) own.n--;
-    if (own.n) fprintf(to, SC_STR_FMT "\n", SC_STR_ARG(own));
+    if (sc_str_ends(own, SC_STR(";")))
+        own.n--;
+    if (own.n)
+        fprintf(to, SC_STR_FMT "\n", SC_STR_ARG(own));
 }
 
 static struct sc_error *run_script(struct script *s, struct sc_str text) {
@@ -242,20 +281,24 @@ static struct sc_error *run_script(struct script *s, struct sc_str text) {
         bool own;
         end = text.n;
         struct sc_error *e = own_command(s, text, at, &end, &own);
-        if (!own && s->to->echo) echo(text, at, s->to->echo);
-        if (!e && !own) e = sc_statement_run(s->client, text, at, s->cancel, s->to, &end);
+        if (!own && s->to->echo)
+            echo(text, at, s->to->echo);
+        if (!e && !own)
+            e = sc_statement_run(s->client, text, at, s->cancel, s->to, &end);
         if (e && e->cls == SC_E_PARSE_EMPTY) { /* blanks and comments behind the last semicolon */
             sc_error_free(e);
             continue;
         }
-        if (e && s->file && !*s->client->failed_at) note_place(s, text, at);
-        if (e) return e;
+        if (e && s->file && !*s->client->failed_at)
+            note_place(s, text, at);
+        if (e)
+            return e;
     }
     return NULL;
 }
 
-struct sc_error *sc_statements_run(struct sc_client *c, const char *file, struct sc_str text, const struct sc_cancel *cancel,
-                                   const struct sc_print *to, bool *ret_quit) {
+struct sc_error *sc_statements_run(struct sc_client *c, const char *file, struct sc_str text,
+                                   const struct sc_cancel *cancel, const struct sc_print *to, bool *ret_quit) {
     struct script s = {.client = c, .file = file, .cancel = cancel, .to = to};
     *c->failed_at = 0;
     struct sc_error *e = run_script(&s, text);
@@ -263,7 +306,8 @@ struct sc_error *sc_statements_run(struct sc_client *c, const char *file, struct
     return e;
 }
 
-struct sc_error *sc_statements_run_file(struct sc_client *c, const char *file, const struct sc_cancel *cancel, const struct sc_print *to, bool *ret_quit) {
+struct sc_error *sc_statements_run_file(struct sc_client *c, const char *file, const struct sc_cancel *cancel,
+                                        const struct sc_print *to, bool *ret_quit) {
     struct script s = {.client = c, .file = file, .cancel = cancel, .to = to};
     *c->failed_at = 0;
     struct sc_error *e = run_file(&s);

@@ -176,6 +176,7 @@ int sc_cmd_connect(int argc, char **argv) {
         {"--port", "-p", "PORT", NULL, "port to listen on; 0 selects a free one (default: 15002)", &o.port},
         /* Hidden, for a program with a private server: it stops at the end of this file. */
         {"--parent-fd", NULL, "FD", NULL, NULL, &o.parent_fd},
+        SC_TRIAL_OPTION(o.app),
         SC_APP_OPTIONS(o.app),
     };
     struct sc_opt opts[SC_COUNTOF(own) + SC_IGNORED_ROWS];

@@ -25,6 +25,7 @@ int sc_cmd_shell(int argc, char **argv) {
         {"--ipython", NULL, NULL, NULL, "use IPython", &ipython},
         {"--scala", NULL, NULL, NULL, "start Scala's shell, as spark-shell does", &scala},
         {"--remote", NULL, "URL", NULL, "use the Spark Connect server at sc://HOST:PORT", &l.remote},
+        SC_TRIAL_OPTION(f),
         SC_APP_OPTIONS(f),
     };
     struct sc_opt opts[SC_COUNTOF(own) + SC_IGNORED_ROWS];

@@ -8,9 +8,11 @@
 #include <unistd.h>
 
 #include "cmd/api/hadoop.h"
+#include "cmd/api/trial.h"
 #include "cmd/api/warnings.h"
 #include "cmd/cmd.h"
 #include "net/store/store.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/storage.h"
@@ -61,7 +63,11 @@ static struct sc_error *configure(struct server *x) {
         SC_TRY(sc_conf_set(&x->conf, x->words[i], x->words[i + 1], "the application"));
     SC_TRY(sc_hadoop_configure(&x->conf, false));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), directory ? directory : "/tmp"}, &x->stores));
-    return sc_storage_with_conf(&x->mem, sc_stores_root(x->stores), &x->conf, NULL, &x->storage);
+    SC_TRY(sc_trial_configure(&x->conf));
+    SC_TRY(sc_trial_storage(&x->mem, sc_stores_root(x->stores), &x->conf, &x->storage));
+    SC_TRY(sc_storage_with_conf(&x->mem, x->storage, &x->conf, NULL, &x->storage));
+    return sc_trial_directory(x->storage) && sc_conf_str(&x->conf, SC_K_TRIAL_DIR) ? sc_trial_open(x->storage, false)
+                                                                                   : NULL;
 }
 
 static struct sc_error *delegate(struct server *x) {
@@ -159,6 +165,8 @@ static struct sc_error *begin(struct server *x) {
         return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has begun a second write"});
     if (x->n_words > 1)
         SC_TRY(sc_conf_set(&x->conf, sc_str_c(sc_conf_info(SC_K_LOCK_TIMEOUT)->key), x->words[1], "the application"));
+    if (!x->storage && getenv(SC_TRIAL_VARIABLE) && *getenv(SC_TRIAL_VARIABLE))
+        return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has begun a write of a trial without settings"});
     SC_TRY(sc_warnings_new(stderr, &x->warnings));
     const struct sc_locker locker = {x->storage ? x->storage : sc_storage_local(), NULL, sc_warnings_sink(x->warnings),
                                      sc_conf_int(&x->conf, SC_K_LOCK_TIMEOUT)};

@@ -220,12 +220,16 @@ struct sc_error *sc_remote_remove_files(void *self, const struct sc_str *paths, 
 
 /* ---- moving ---- */
 
+struct sc_error *sc_stores_cannot_move(void) {
+    return SC_ERR(UNSUPPORTED_FEATURE,
+                  {"feature", "moving a directory in an object store or between file systems, which cannot be "
+                              "atomic; copy the rows with CREATE TABLE … AS SELECT or INSERT instead"});
+}
+
 static struct sc_error *move(struct sc_stores *s, struct sc_remote_call *c, struct sc_str to, bool replaces) {
     struct sc_file_info moved = {0};
     if (!c->client->backend->rename || !sc_str_eq(sc_uri_root(c->path), sc_uri_root(to)))
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "moving a directory in an object store or between file systems, which cannot be "
-                                  "atomic; copy the rows with CREATE TABLE … AS SELECT or INSERT instead"});
+        return sc_stores_cannot_move();
     SC_TRY(c->client->backend->rename(c, sc_key_of(to), replaces));
     if (memchr(sc_last_name(to).p, '.', sc_last_name(to).n)) /* a data file: no table's name has a dot */
         return NULL;

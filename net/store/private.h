@@ -5,6 +5,7 @@
 #include "client.h"
 #include "jobs.h"
 #include "store.h"
+#include "trial/trial.h"
 
 #define SC_RETRY_TOKENS 2000
 #define SC_LEASE_PREFIX ".sparkc-lease-"
@@ -34,6 +35,7 @@ struct sc_stores {
     struct sc_remote_client *clients; /* the most recently used first */
     pthread_mutex_t leases_lock;
     struct sc_store_lease *leases; /* those that this process renews */
+    struct sc_trials trials;
 };
 
 /* ---- router.c ---- */
@@ -105,6 +107,7 @@ void sc_read_cache_free(struct sc_read_cache *cache); /* after the pool has stop
 struct sc_error *sc_remote_open(const struct sc_storage_view *v, const struct sc_file_info *file,
                                 struct sc_remote_file **ret);
 void sc_remote_close(struct sc_remote_file *f);
+struct sc_str sc_remote_path(const struct sc_remote_file *f);
 uint64_t sc_remote_size(const struct sc_remote_file *f);
 struct sc_error *sc_remote_read(const struct sc_storage_view *v, struct sc_remote_file *f, struct sc_byte_range range,
                                 void *to, const struct sc_cancel *cancel);

@@ -505,6 +505,10 @@ void sc_remote_close(struct sc_remote_file *f) {
     pthread_mutex_unlock(&cache->lock);
 }
 
+struct sc_str sc_remote_path(const struct sc_remote_file *f) {
+    return f->info.path;
+}
+
 uint64_t sc_remote_size(const struct sc_remote_file *f) {
     return f->info.size;
 }

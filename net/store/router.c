@@ -33,7 +33,7 @@ static bool is_local(struct sc_str path) {
 
 #define LOCAL(function, ...) local_of(self)->function(local_of(self)->self, __VA_ARGS__)
 
-static enum sc_storage_kind kind(struct sc_str path) {
+enum sc_storage_kind sc_stores_kind(struct sc_str path) {
     const struct sc_store_backend *backend = is_local(path) ? NULL : sc_backend_of(sc_scheme_of(path));
     return backend ? backend->kind : is_local(path) ? SC_STORAGE_LOCAL : SC_STORAGE_FILE_SYSTEM;
 }
@@ -146,6 +146,10 @@ static struct sc_error *read_file(void *self, struct sc_file *f, uint64_t off, v
     return sc_remote_read(self, f->remote, (struct sc_byte_range){off, n}, to, cancel);
 }
 
+struct sc_str sc_stores_remote_path(const struct sc_file *f) {
+    return f->local ? SC_STR("") : sc_remote_path(f->remote);
+}
+
 static uint64_t size_of(void *self, const struct sc_file *f) {
     return f->local ? LOCAL(size, f->local) : sc_remote_size(f->remote);
 }
@@ -252,7 +256,7 @@ static const char *value_in_view(const void *view, struct sc_str key) {
 /* In the view, so that executors get what the driver's environment says. */
 static struct sc_error *expand_setting(struct sc_arena *a, const struct sc_storage_view *v, struct sc_setting *s) {
     struct sc_text scratch = {0};
-    bool is_own = sc_str_starts(s->key, SC_STR(SC_ENVIRONMENT_PREFIX));
+    bool is_own = sc_str_starts(s->key, SC_STR(SC_ENVIRONMENT_PREFIX)) || sc_str_eqc(s->key, SC_TRIAL_SETTING);
     const char *expanded = is_own ? s->value.p : sc_expand_variables(&scratch, s->value.p, value_in_view, v);
     if (expanded != s->value.p)
         s->value = sc_arena_str(a, sc_str_trim(sc_str_c(expanded)));
@@ -261,8 +265,9 @@ static struct sc_error *expand_setting(struct sc_arena *a, const struct sc_stora
 }
 
 /* By the last value of each key, and not by their order: a client sends the same options in any. */
-static struct sc_error *identify(struct sc_arena *scratch, struct sc_storage_view *v) {
+static struct sc_error *identify_in(struct sc_arena *scratch, struct sc_storage_view *v) {
     struct sc_map seen = {0};
+    v->identity = 0;
     for (size_t i = v->n_settings; i--;) {
         const struct sc_setting *s = &v->settings[i];
         char *lower = sc_arena_alloc(scratch, s->key.n + 1);
@@ -277,6 +282,31 @@ static struct sc_error *identify(struct sc_arena *scratch, struct sc_storage_vie
         v->identity += sc_mix64(sc_mix64(sc_hash_bytes(key.p, key.n)) ^ sc_hash_bytes(s->value.p, s->value.n));
     }
     return NULL;
+}
+
+static struct sc_error *identify(struct sc_storage_view *v) {
+    struct sc_arena scratch = {0};
+    struct sc_error *e = identify_in(&scratch, v);
+    sc_arena_free(&scratch);
+    return e;
+}
+
+/* The first trial counts, so no later setting can end or move it. */
+static struct sc_error *present(struct sc_arena *a, struct sc_storage_view *v, const struct sc_storage **ret) {
+    size_t at = 0;
+    while (at < v->n_settings && !(sc_str_eqc(v->settings[at].key, SC_TRIAL_SETTING) && v->settings[at].value.n))
+        at++;
+    if (at == v->n_settings) {
+        *ret = &v->storage;
+        return NULL;
+    }
+    struct sc_storage_view *own = SC_NEW(a, struct sc_storage_view);
+    SC_TRY_ALLOC(own);
+    *own = *v;
+    own->storage.self = own;
+    own->n_settings = at;
+    SC_TRY(identify(own));
+    return sc_trial_wrap(a, &v->stores->trials, v->settings[at].value, &v->storage, &own->storage, v->cancel, ret);
 }
 
 static struct sc_error *bind_view(void *self, struct sc_arena *a, const struct sc_setting *settings, size_t n,
@@ -296,12 +326,8 @@ static struct sc_error *bind_view(void *self, struct sc_arena *a, const struct s
     SC_TRY(add_settings(a, v, settings, n));
     for (size_t i = 0; i < v->n_settings; i++)
         SC_TRY(expand_setting(a, v, &v->settings[i]));
-    struct sc_arena scratch = {0};
-    struct sc_error *e = identify(&scratch, v);
-    sc_arena_free(&scratch);
-    SC_TRY(e);
-    *ret = &v->storage;
-    return NULL;
+    SC_TRY(identify(v));
+    return present(a, v, ret);
 }
 
 static const struct sc_storage *root_of(void *self) {
@@ -317,7 +343,7 @@ static void join(void *self, struct sc_io_job *job) {
 }
 
 static const struct sc_remote_ops remote_ops = {
-    .kind = kind,
+    .kind = sc_stores_kind,
     .bind = bind_view,
     .root = root_of,
     .settings = sc_view_settings,
@@ -372,7 +398,8 @@ struct sc_error *sc_stores_new(const struct sc_stores_options *o, struct sc_stor
                             o->local,
                             strdup(o->temporary_directory),
                             .lock = PTHREAD_MUTEX_INITIALIZER,
-                            .leases_lock = PTHREAD_MUTEX_INITIALIZER};
+                            .leases_lock = PTHREAD_MUTEX_INITIALIZER,
+                            .trials = {PTHREAD_MUTEX_INITIALIZER}};
     s->root.storage.self = &s->root;
     sc_libraries_init(&s->libraries);
     sc_transport_init(&s->transport, &s->libraries);
@@ -395,6 +422,7 @@ void sc_stores_free(struct sc_stores *s) {
     sc_io_pool_destroy(&s->pool);
     sc_read_cache_free(s->reads);
     sc_clients_free(s);
+    sc_trials_destroy(&s->trials);
     sc_transport_destroy(&s->transport);
     sc_libraries_destroy(&s->libraries);
     free(s->temporary_directory);
@@ -406,6 +434,7 @@ const struct sc_storage *sc_stores_root(struct sc_stores *s) {
 }
 
 const struct sc_storage_view *sc_view_of(const struct sc_storage *storage) {
+    storage = sc_trial_real(storage);
     return storage && storage->remote == storage_ops.remote ? storage->self : NULL;
 }
 

@@ -33,6 +33,11 @@ const struct sc_storage *sc_stores_root(struct sc_stores *s);
 /* The idle Kafka clients that are kept with the other connections of a storage; NULL if it is not one of these. */
 struct sc_kafka_pool *sc_stores_kafka_pool(const struct sc_storage *storage);
 
+/* For a storage that is built on these. */
+enum sc_storage_kind sc_stores_kind(struct sc_str path);
+struct sc_str sc_stores_remote_path(const struct sc_file *f); /* empty for a local file */
+struct sc_error *sc_stores_cannot_move(void);                 /* in an object store, or between file systems */
+
 #define SC_HIVE_SITE "hive-site.xml"
 
 /* What the *-site.xml files in `directory` say about file systems, ResourceManagers and metastores, variables expanded.

@@ -316,7 +316,7 @@ static void start(struct fixture *f) {
     ok(sc_engine_start(&f->conf, &(struct sc_engine_options){"test", .local_files = sim_disk_storage(f->disk)},
                        &f->engine));
     f->env = (struct sc_session_env){.runner = sc_engine_runner(f->engine),
-                                     .storage = sc_stores_root(sc_engine_stores(f->engine)),
+                                     .storage = sc_engine_storage(f->engine),
                                      .clock = sc_system_clock(),
                                      .conf = &f->conf,
                                      .user = SC_STR("test")};

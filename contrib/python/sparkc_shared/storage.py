@@ -40,8 +40,8 @@ def path_of(path: str) -> str:
 
 def name_of(path: str) -> str:
     """As Spark shows it; without a URL's query, which may be a signature."""
-    if not is_reference(path):
-        return f"file:{path}"
+    if not is_reference(path) or path_of(path).startswith("/"):
+        return f"file:{path_of(path)}"
     return path_of(path).partition("?")[0] if path_of(path).startswith("http") else path_of(path)
 
 

@@ -1,5 +1,6 @@
 /* From the settings to a backend (roles/driver/cluster/backend.h), and a cluster manager's events onto the loop. */
 #include "net/loop/socket.h"
+#include "net/store/trial/trial.h"
 #include "private.h"
 #include "roles/common/conf/storage.h"
 #include "roles/driver/cluster/local.h"
@@ -43,7 +44,10 @@ struct sc_error *sc_app_choose_backend(struct sc_app *a) {
                                              .cancel = a->o.cancel,
                                              .binary = a->o.binary,
                                              .uses_python = a->o.uses_python};
-    SC_TRY(sc_storage_with_conf(&a->mem, a->o.storage, a->o.conf, NULL, &a->context.storage));
+    /* The manager itself reads what is staged for it, so that is outside a trial. */
+    const struct sc_storage *s =
+        sc_trial_directory(a->o.storage) ? a->o.storage->remote->root(a->o.storage->self) : a->o.storage;
+    SC_TRY(sc_storage_with_conf(&a->mem, s, a->o.conf, NULL, &a->context.storage));
     const char *host = NULL;
     SC_TRY(a->manager_ops->endpoint(&a->context, &a->mem, &host, &a->masters[0].port));
     snprintf(a->masters[0].host, sizeof a->masters[0].host, "%s", host);

@@ -4,6 +4,7 @@
 
 #include "base/remote.h"
 #include "commit.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 
@@ -41,8 +42,9 @@ struct sc_error *sc_part_files_begin(struct sc_arena *a, const struct sc_locker 
     struct sc_locker locker = *l;
     SC_TRY_ALLOC(p);
     SC_TRY_ALLOC((path = sc_arena_str(a, path)).p);
-    if (!sc_storage_is_remote(l->storage, path)) {
+    if (!sc_storage_is_remote(l->storage, path))
         SC_TRY(check_empty(a, l->storage, path));
+    if (!sc_storage_is_remote(l->storage, path) && !sc_trial_directory(l->storage)) {
         p->unsynced = *sc_storage_local();
         p->unsynced.sync = skip_sync;
         p->unsynced.commit = commit_unsynced;

@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include "base/remote.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/storage/storage.h"
 
 static struct sc_error *write_record(const struct sc_storage *s, struct sc_str path, const char *mark,
@@ -34,8 +35,12 @@ struct sc_error *sc_record_write(const struct sc_storage *s, struct sc_str path,
 
 struct sc_error *sc_record_write_secret(const struct sc_storage *s, struct sc_str path, const char *mark,
                                         const struct sc_buf *body, enum sc_durable how) {
-    const bool is_local = sc_storage_kind(s, path) == SC_STORAGE_LOCAL;
-    return write_record(is_local ? sc_storage_local() : s, path, mark, body, how, is_local);
+    struct sc_arena a = {0};
+    struct sc_error *e = path.p && sc_trial_directory(s) ? sc_trial_redirect(&a, s, &path) : NULL;
+    const bool is_local = !e && sc_storage_kind(s, path) == SC_STORAGE_LOCAL;
+    e = e ? e : write_record(is_local ? sc_storage_local() : s, path, mark, body, how, is_local);
+    sc_arena_free(&a);
+    return e;
 }
 
 struct sc_error *sc_record_load(struct sc_arena *a, const struct sc_storage *s, struct sc_str path,

@@ -149,7 +149,8 @@ static struct sc_error *verbose(struct sc_run *x) {
 /* What the cluster was started with cannot change under a running session. */
 static struct sc_error *check_changeable(struct sc_str key, bool rejects_core) {
     static const char *const fixed[] = {"spark.sql.warehouse.dir", "spark.sql.catalogImplementation", "spark.sql.extensions", "spark.sql.queryExecutionListeners",
-                                        "spark.sql.cache.serializer", "spark.sql.ui.retainedExecutions", SC_SPARK_VERSION_KEY};
+                                        "spark.sql.cache.serializer", "spark.sql.ui.retainedExecutions", SC_SPARK_VERSION_KEY,
+                                        "spark.sparkc.trial.dir", "fs.sparkc.trial", "spark.hadoop.fs.sparkc.trial"};
     const char *name = SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(key));
     if (sc_str_eqc(key, "spark.master") || sc_str_eqc(key, "spark.app.name")) return NULL; /* Spark lets them be said: nothing changes */
     for (size_t i = 0; i < SC_COUNTOF(fixed); i++)

@@ -39,6 +39,10 @@ public final class Application {
     this.settings = settings;
     Map<String, String> given = new TreeMap<>(settings);
     given.keySet().removeAll(CLIENT_SETTINGS);
+    if (settings.containsKey("spark.remote") && System.getenv("SPARKC_TRIAL") != null) {
+      throw Failures.unsupported(
+          "A trial cannot use a remote server, which would make its changes for real.");
+    }
     server = settings.containsKey("spark.remote") ? null : new Server(given);
     setLogLevel(settings.getOrDefault("spark.log.level", "WARN"));
     url = server == null ? settings.get("spark.remote") : server.awaitAddress();

@@ -12,9 +12,10 @@ from typing import Any
 
 from pyspark.sql import HiveContext, SparkSession
 
-from sparkc.base import launch
+from sparkc.base import launch, trial
 from sparkc.base.callers import connect_caller
 from sparkc.base.errors import error
+from sparkc.base.refusals import unsupported
 from sparkc.state import application as applications
 
 from .context import PublicContext, SparkContext, active, get_or_start
@@ -37,6 +38,8 @@ def _remote_builder(options: Mapping[str, str]) -> Any:
     url = options.get("spark.remote") or launch.settings().get("spark.remote", "")
     if not url.startswith("sc://"):
         return None
+    if trial.IS_ON:
+        raise unsupported("a remote server in a trial", "It would make its changes for real; remove builder.remote().")
     from pyspark.sql.connect.session import SparkSession as ConnectSession
 
     os.environ["SPARK_CONNECT_MODE_ENABLED"] = "1"  # as PySpark's builder does

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
 import sys
 from collections.abc import Callable, Mapping
 
-from sparkc_shared.storage import LOCAL, OBJECTS, Storage
+from sparkc_shared.storage import FILE_SYSTEM, LOCAL, OBJECTS, Storage
 
+from sparkc.base import paths, trial
 from sparkc.base import storage as stores
 
 from . import application as applications
@@ -24,7 +26,7 @@ def _connect() -> Storage:
 
 def _may_be_remote(path: str) -> bool:
     running = applications.current()
-    return stores.may_be_remote(path, running.settings if running else {})
+    return trial.IS_ON or stores.may_be_remote(path, running.settings if running else {})
 
 
 def _reference(storage: Storage, path: str, **facts: object) -> Callable[[str, str], str]:
@@ -32,13 +34,21 @@ def _reference(storage: Storage, path: str, **facts: object) -> Callable[[str, s
     return lambda name, listed: json.dumps({"settings": settings, "listed": listed, **facts}) + "\0" + (name or path)
 
 
+def _locate(storage: Storage, given: str) -> tuple[str, int]:
+    """LOCAL is for paths that Python reaches by itself, as it must not in a trial."""
+    [(path, kind)] = storage.pairs("locate", given)
+    if int(kind) == LOCAL and trial.IS_ON and path:
+        return paths.absolute(re.sub(r"^file:(//(localhost)?(?=/))?", "", path)), FILE_SYSTEM
+    return path, int(kind)
+
+
 def list_files(pattern: str, is_recursive: bool) -> list[tuple[str, int]] | None:
     """References with sizes, and -1 for a directory in one that has matched. None: the path is local."""
     if not _may_be_remote(pattern):
         return None
     with _connect() as storage:
-        [(path, kind)] = storage.pairs("locate", pattern)
-        if int(kind) == LOCAL:
+        path, kind = _locate(storage, pattern)
+        if kind == LOCAL:
             return None
         files = storage.pairs("expand", path)
         reference = _reference(storage, path)
@@ -53,8 +63,8 @@ def directory(path: str) -> str | None:
     if not _may_be_remote(path):
         return None
     with _connect() as storage:
-        [(path, kind)] = storage.pairs("locate", path)
-        if int(kind) == LOCAL:
+        path, kind = _locate(storage, path)
+        if kind == LOCAL:
             return None
         storage.entries(path)  # so that there is a delegation token to hand on
-        return _reference(storage, path, uploads=int(kind) == OBJECTS)(path, "")
+        return _reference(storage, path, uploads=kind == OBJECTS)(path, "")

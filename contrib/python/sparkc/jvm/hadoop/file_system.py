@@ -6,6 +6,7 @@ import atexit
 import os
 from typing import Any
 
+from sparkc.base import trial
 from sparkc.base.errors import java_error
 from sparkc.base.java_object import JavaObject
 from sparkc.base.paths import working_directory
@@ -23,6 +24,7 @@ from .remote import STORES, RemoteStore
 from .status import STORE_CLIENT, ContentSummary, FileStatus, FsPermission
 from .store import Store
 from .tools import FileUtil, UserGroupInformation
+from .trial import TrialStore
 
 HDFS_PORT = ":8020"
 # Below org.apache.hadoop, by scheme.
@@ -34,6 +36,10 @@ def _accepted(statuses: list[FileStatus], path_filter: Any) -> list[FileStatus]:
     return [status for status in statuses if path_filter is None or path_filter.accept(status.getPath())]
 
 
+def _local_store(conf: Configuration, hides_checksums: bool) -> Store:
+    return TrialStore(conf._storage_settings(), hides_checksums) if trial.IS_ON else LocalStore(hides_checksums)
+
+
 @throws_io
 class FileSystem(JavaObject):
     _java_name = "org.apache.hadoop.fs.FileSystem"
@@ -41,12 +47,12 @@ class FileSystem(JavaObject):
 
     def __init__(self, root: Path, store: Store, conf: Configuration) -> None:
         self._root, self._store, self._conf = root, store, conf
-        self._is_local = isinstance(store, LocalStore)
+        self._is_local = isinstance(store, (LocalStore, TrialStore))
         self._working = root._with(working_directory()) if self._is_local else self.getHomeDirectory()
         self._temporary: list[Path] = []
 
     def _java_classes(self) -> set[str]:
-        has_checksums = isinstance(self._store, LocalStore) and self._store.hides_checksums
+        has_checksums = isinstance(self._store, (LocalStore, TrialStore)) and self._store.hides_checksums
         own = WITH_CHECKSUMS if has_checksums else [JAVA_CLASSES.get(self.getScheme(), "fs.FileSystem")]
         return super()._java_classes() | {f"org.apache.hadoop.{name}" for name in own}
 
@@ -74,7 +80,7 @@ class FileSystem(JavaObject):
 
     @staticmethod
     def getLocal(conf: Configuration) -> FileSystem:
-        return FileSystem(Path("file:/"), LocalStore(), conf)
+        return FileSystem(Path("file:/"), _local_store(conf, hides_checksums=True), conf)
 
     @staticmethod
     def getDefaultUri(conf: Configuration) -> URI:
@@ -88,9 +94,14 @@ class FileSystem(JavaObject):
         if not self._is_local:
             raise no_jvm(f"{self._java_name}.{method} on {self.getScheme()}", STORE_CLIENT)
 
+    def _require_attributes(self, method: str) -> None:
+        self._require_local(method)
+        if trial.IS_ON:
+            raise no_jvm(f"{self._java_name}.{method} in a trial", "It would change the original; skip this step.")
+
     def getRawFileSystem(self) -> FileSystem:
         self._require_local("getRawFileSystem")
-        return FileSystem(self._root, LocalStore(hides_checksums=False), self._conf)
+        return FileSystem(self._root, _local_store(self._conf, hides_checksums=False), self._conf)
 
     getRaw = getRawFileSystem
 
@@ -174,7 +185,7 @@ class FileSystem(JavaObject):
 
     def mkdirs(self, path: Path, permission: FsPermission | None = None) -> bool:
         if permission:
-            self._require_local("mkdirs with a permission")
+            self._require_attributes("mkdirs with a permission")
             os.makedirs(self.makeQualified(path)._path, permission.toShort(), exist_ok=True)
         else:
             self._store.make_directory(self.makeQualified(path))
@@ -197,11 +208,11 @@ class FileSystem(JavaObject):
         return not source.isRoot() and self._store.rename(source, target)
 
     def setPermission(self, path: Path, permission: FsPermission) -> None:
-        self._require_local("setPermission")
+        self._require_attributes("setPermission")
         os.chmod(self.makeQualified(path)._path, permission.toShort())
 
     def setTimes(self, path: Path, modified_ms: int, accessed_ms: int) -> None:
-        self._require_local("setTimes")
+        self._require_attributes("setTimes")
         old = self.getFileStatus(path)
         accessed_ms = old.getAccessTime() if accessed_ms < 0 else accessed_ms
         modified_ms = old.getModificationTime() if modified_ms < 0 else modified_ms

@@ -8,6 +8,7 @@ from typing import Any
 
 import pyspark
 
+from sparkc.base import trial
 from sparkc.base.errors import java_error
 from sparkc.base.java_object import JavaObject
 
@@ -33,7 +34,7 @@ def _identity(store: Store, path: Path) -> Path:
 
 def _copy(origin: Store, status: FileStatus, store: Store, target: Path, overwrite: bool) -> None:
     source = status.getPath()
-    is_linked = source._scheme == target._scheme == "file" and store.status(target)
+    is_linked = source._scheme == target._scheme == "file" and not trial.IS_ON and store.status(target)
     if _identity(origin, source)._contains(_identity(store, target)) or (
         is_linked and os.path.samefile(source._path, target._path)
     ):
