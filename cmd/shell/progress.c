@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "metrics/web/ui/page.h"
 
 #define STAGES_MAX 64u
 #define SHOWN_MAX 3u
@@ -16,6 +17,7 @@
 struct stage {
     uint32_t id;
     uint64_t tasks, done, running;
+    double share; /* as last estimated */
 };
 
 struct sc_progress {
@@ -30,6 +32,7 @@ struct sc_progress {
     struct timespec begun, due;
     uint32_t executors, n;
     bool job; /* its query runs; before that it waits for executors */
+    struct sc_estimate estimate; /* of the job; zeroed: none yet */
     struct stage stages[STAGES_MAX];
 };
 
@@ -47,6 +50,14 @@ static void submitted(struct sc_progress *p, const struct sc_event *e) {
     if (s) *s = (struct stage){.id = e->stage, .tasks = e->count};
 }
 
+static void progressed(struct sc_progress *p, const struct sc_progress_info *info) {
+    p->estimate = info->estimate;
+    for (uint32_t i = 0; i < info->n_stages; i++) {
+        struct stage *s = find(p, info->stages[i].stage);
+        if (s) s->share = sc_share_clamp(info->stages[i].estimate.share);
+    }
+}
+
 static void on_event(void *arg, const struct sc_event *e) {
     struct sc_progress *p = arg;
     pthread_mutex_lock(&p->lock);
@@ -54,8 +65,11 @@ static void on_event(void *arg, const struct sc_event *e) {
     switch (e->type) {
     case SC_EV_EXECUTOR_ADDED: p->executors++; break;
     case SC_EV_EXECUTOR_REMOVED: p->executors -= p->executors > 0; break;
-    case SC_EV_JOB_START: p->n = 0, p->job = true; break;
-    case SC_EV_JOB_END: p->n = 0, p->job = false; break;
+    case SC_EV_JOB_START: p->n = 0, p->job = true, p->estimate.share = 0; break;
+    case SC_EV_JOB_END: p->n = 0, p->job = false, p->estimate.share = 0; break;
+    case SC_EV_JOB_PROGRESS:
+        if (e->progress) progressed(p, e->progress);
+        break;
     case SC_EV_STAGE_SUBMITTED: submitted(p, e); break;
     case SC_EV_STAGE_COMPLETED:
         if (s) *s = p->stages[--p->n];
@@ -78,18 +92,27 @@ static void put_stage(struct sc_buf *line, const struct stage *s, uint32_t width
     snprintf(head, sizeof head, "[Stage %" PRIu32 ":", s->id);
     snprintf(tail, sizeof tail, "(%" PRIu64 " + %" PRIu64 ") / %" PRIu64 "]", s->done, s->running, s->tasks);
     size_t taken = strlen(head) + strlen(tail), room = width > taken ? width - taken : 0, full = s->tasks ? room * s->done / s->tasks : 0;
+    full = SC_MAX(full, (size_t)((double)room * s->share));
     sc_put_bytes(line, head, strlen(head));
     for (size_t i = 0; i < room; i++) sc_put_u8(line, i < full ? '=' : i == full ? '>' : ' ');
     sc_put_bytes(line, tail, strlen(tail));
+}
+
+/* " 12 s", or " 12 s, 40%, 18 s left". */
+static void describe_time(char *text, size_t capacity, const struct sc_progress *now) {
+    const struct sc_estimate *e = &now->estimate;
+    const char *left = e->left_ms < 60000 ? SC_F("%" PRId64 " s", e->left_ms / 1000 + 1) : SC_TIME_TEXT(e->left_ms);
+    snprintf(text, capacity, " %" PRId64 " s%s%s", (int64_t)(now->due.tv_sec - now->begun.tv_sec),
+             e->share > 0 ? SC_F(", %u%%", sc_share_percent(e->share)) : "", e->share > 0 && e->left_ms >= 0 ? SC_F(", %s left", left) : "");
 }
 
 static void draw(FILE *to, const struct sc_progress *now) {
     struct winsize w = {0};
     struct sc_buf line = {0};
     uint32_t n = SC_MIN(now->n, SHOWN_MAX), width = ioctl(fileno(to), TIOCGWINSZ, &w) == 0 && w.ws_col > 20 ? w.ws_col - 1u : 79;
-    char seconds[24];
-    snprintf(seconds, sizeof seconds, " %" PRId64 " s", (int64_t)(now->due.tv_sec - now->begun.tv_sec));
-    width -= (uint32_t)strlen(seconds);
+    char seconds[80];
+    describe_time(seconds, sizeof seconds, now);
+    width -= SC_MIN(width, (uint32_t)strlen(seconds));
     sc_put_fmt(&line, "\r\033[K");
     for (uint32_t i = 0; i < n; i++) put_stage(&line, &now->stages[i], SC_MIN(width / n, 100));
     if (!now->executors) sc_put_fmt(&line, "waiting for executors");

@@ -1,5 +1,5 @@
-/* The line that tells how far a long query is, on a terminal: [Stage 3:====>   (12 + 2) / 40]. It appears after half a second, is
- * written over five times a second and is gone before anything else is printed. Elsewhere one line tells of a query that has waited
+/* The line that tells how far a long query is, on a terminal: [Stage 3:====>   (12 + 2) / 40] 6 s, 33%, 12 s left.
+ * It appears after half a second, is written over five times a second and is gone before anything else is printed. Elsewhere one line tells of a query that has waited
  * long for executors. */
 #ifndef SC_CMD_PROGRESS_H
 #define SC_CMD_PROGRESS_H

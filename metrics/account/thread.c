@@ -155,21 +155,37 @@ static void limit_to_elapsed(struct sc_usage_counters *before, const struct sc_u
     }
 }
 
+static void charge_sample(struct thread *t, uint64_t now_ns) {
+    struct sc_usage_counters before = t->sample;
+    take_sample(t, now_ns);
+    now_ns = clock_ns(CLOCK_MONOTONIC);
+    limit_to_elapsed(&before, &t->sample, now_ns - t->entered_ns);
+    sc_account_charge(t->account, t->role, &before, &t->sample);
+    t->entered_ns = now_ns;
+}
+
+void sc_thread_settle(void) {
+    struct thread *t = &self;
+    if (!t->account)
+        return;
+    const uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
+    if (now_ns - t->entered_ns >= SC_SETTLE_NS)
+        charge_sample(t, now_ns);
+}
+
 void sc_thread_leave(void) {
     struct thread *t = &self;
     if (!t->account)
         return;
     sc_sampling_remove(sc_account_sampling(t->account), &t->sampled);
     const uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
-    struct sc_usage_counters before = t->sample;
     if (now_ns - t->entered_ns < SHORT_WORK_NS && !t->has_marked) {
+        const struct sc_usage_counters before = t->sample;
         struct sc_usage_counters after = before;
         after.v[SC_U_CPU_NS] += now_ns - t->entered_ns;
         sc_account_charge(t->account, t->role, &before, &after);
     } else {
-        take_sample(t, now_ns);
-        limit_to_elapsed(&before, &t->sample, clock_ns(CLOCK_MONOTONIC) - t->entered_ns);
-        sc_account_charge(t->account, t->role, &before, &t->sample);
+        charge_sample(t, now_ns);
     }
     t->account = NULL;
 }
@@ -268,13 +284,15 @@ static void measure_wait(struct thread *t) {
 
 ssize_t sc_wait_end(ssize_t result) {
     struct thread *t = &self;
-    if (t->account && t->row) {
+    if (!t->account)
+        return result;
+    const int saved = errno;
+    if (t->row)
         __atomic_store_n(&t->row->cause, SC_WAIT_OTHER, __ATOMIC_RELAXED);
-    } else if (t->account) {
-        const int saved = errno;
+    else
         measure_wait(t);
-        errno = saved;
-    }
+    sc_thread_settle();
+    errno = saved;
     return result;
 }
 

@@ -10,6 +10,10 @@
  * charged as CPU time, without a system call. */
 void sc_thread_enter(struct sc_usage_account *a, enum sc_account_role role);
 void sc_thread_leave(void);
+/* Charges the work so far if the last charge is older than SC_SETTLE_NS, so that the account of a running task is
+ * recent. The end of every marked wait does this too. Not during such a wait. */
+#define SC_SETTLE_NS 250000000u
+void sc_thread_settle(void);
 /* Before a thread that has entered an account exits. */
 void sc_thread_finish(void);
 

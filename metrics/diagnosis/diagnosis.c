@@ -59,6 +59,13 @@ struct sc_diagnosis *sc_diagnosis_new(void) {
     return calloc(1, sizeof(struct sc_diagnosis));
 }
 
+struct sc_diagnosis *sc_diagnosis_copy(const struct sc_diagnosis *d) {
+    struct sc_diagnosis *copy = sc_diagnosis_new();
+    if (copy && d)
+        *copy = *d;
+    return copy;
+}
+
 void sc_diagnosis_free(struct sc_diagnosis *d) {
     free(d);
 }

@@ -32,8 +32,9 @@ struct sc_diagnosis;
 struct sc_diagnosis *sc_diagnosis_new(void);              /* NULL: out of memory */
 void sc_diagnosis_free(struct sc_diagnosis *d);           /* NULL is fine */
 struct sc_diagnosis *sc_diagnosis_in(struct sc_arena *a); /* one that ends with the arena; NULL: out of memory */
+struct sc_diagnosis *sc_diagnosis_copy(const struct sc_diagnosis *d); /* of NULL: a new one. NULL: out of memory */
 
-/* A task attempt that has succeeded. One without metrics is left out. */
+/* A task attempt that has succeeded, or what is known of an unfinished one. One without metrics is left out. */
 void sc_diagnosis_add(struct sc_diagnosis *d, const struct sc_task_info *task, sc_ms duration_ms);
 
 /* The first cause that applies, in the order of docs/troubleshooting.md. `slots`: of the application; 0: unknown.

@@ -214,6 +214,19 @@ void sc_log_decode_sql_metrics(struct sc_log_decoder *d, json_t *json) {
         add_update(x, json_array_get(pair, 0), json_array_get(pair, 1));
 }
 
+void sc_log_decode_sql_progress(struct sc_log_decoder *d, json_t *json) {
+    sc_log_decode_sql_plan(d, json);
+    sc_log_decode_sql_metrics(d, json);
+    struct sc_logged_execution *x = *find_link(d, execution_id(json));
+    if (!x || d->is_out_of_memory)
+        return;
+    apply_totals(x);
+    const struct sc_plan_info plan = {x->text, x->nodes.v, (uint32_t)x->nodes.n};
+    struct sc_event event = {SC_EV_SQL_PROGRESS, sc_log_time(d, json, "time"), .execution = x->id, .plan = &plan,
+                             .is_milestone = true};
+    sc_log_emit(d, &event, NULL);
+}
+
 void sc_log_decode_sql_end(struct sc_log_decoder *d, json_t *json) {
     struct sc_logged_execution **link = find_link(d, execution_id(json)), *x = *link;
     struct sc_event event = {SC_EV_SQL_END, sc_log_time(d, json, "time"), .execution = execution_id(json)};

@@ -215,6 +215,15 @@ struct sc_error *sc_log_encode(struct sc_log_encoder *encoder, const struct sc_e
     case SC_EV_TASK_END:
         sc_log_encode_scheduling(encoder, event, now);
         break;
+    case SC_EV_TASK_PROGRESS:
+    case SC_EV_JOB_PROGRESS:
+        if (event->is_milestone && event->progress)
+            sc_log_encode_scheduling(encoder, event, now);
+        break;
+    case SC_EV_SQL_PROGRESS:
+        if (event->is_milestone && event->plan)
+            sc_log_encode_sql(encoder, event);
+        break;
     case SC_EV_BLOCKS_LOST:
         encode_blocks_lost(out, event, unix_ms);
         break;

@@ -348,6 +348,8 @@ static void encode_in_job(struct sc_log_encoder *encoder, struct sc_logged_job *
         submit_stage(out, job, event, unix_ms);
     } else if (event->type == SC_EV_STAGE_COMPLETED) {
         complete_stage(out, job, event, unix_ms);
+    } else if (event->type == SC_EV_TASK_PROGRESS || event->type == SC_EV_JOB_PROGRESS) {
+        sc_log_put_progress(out, event, unix_ms);
     } else {
         struct stage *stage = find_stage(job, event->stage);
         sc_log_put_task(out, event, encoder->epoch_ms, stage ? &stage->total : &(struct sc_task_metrics){0});

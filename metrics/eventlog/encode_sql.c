@@ -1,5 +1,5 @@
-/* SQL executions. An operator's metrics are known only at the end, so they are logged as accumulators of the driver
- * that belong to a final plan. */
+/* SQL executions. An operator's metrics are summed by the driver, so they are logged as its accumulators, which
+ * belong to a final plan. The progress of a running execution has both in one event, which Spark skips. */
 #include "encoder.h"
 
 enum {
@@ -120,12 +120,8 @@ static void encode_start(struct sc_log_encoder *encoder, const struct sc_event *
     sc_log_end(out);
 }
 
-static void encode_final_plan(struct sc_log_encoder *encoder, const struct sc_event *event) {
+static void put_updates(struct sc_log_encoder *encoder, const struct sc_event *event) {
     struct sc_buf *out = &encoder->lines;
-    begin(out, "SparkListenerSQLAdaptiveExecutionUpdate", event);
-    put_plan(encoder, event->plan);
-    sc_log_end(out);
-    begin(out, "SparkListenerDriverAccumUpdates", event);
     sc_json_open(out, "accumUpdates", '[');
     uint64_t value;
     for (uint32_t node = 0; node < count_nodes(event->plan); node++) {
@@ -139,6 +135,25 @@ static void encode_final_plan(struct sc_log_encoder *encoder, const struct sc_ev
         }
     }
     sc_json_close(out, ']');
+}
+
+static void encode_final_plan(struct sc_log_encoder *encoder, const struct sc_event *event) {
+    struct sc_buf *out = &encoder->lines;
+    begin(out, "SparkListenerSQLAdaptiveExecutionUpdate", event);
+    put_plan(encoder, event->plan);
+    sc_log_end(out);
+    begin(out, "SparkListenerDriverAccumUpdates", event);
+    put_updates(encoder, event);
+    sc_log_end(out);
+}
+
+static void encode_progress(struct sc_log_encoder *encoder, const struct sc_event *event) {
+    struct sc_buf *out = &encoder->lines;
+    sc_log_begin(out, sc_event_name(event->type));
+    sc_json_uint(out, "executionId", event->execution - SC_LOG_FIRST_EXECUTION);
+    sc_json_uint(out, "time", (uint64_t)(encoder->epoch_ms + event->at));
+    put_plan(encoder, event->plan);
+    put_updates(encoder, event);
     sc_log_end(out);
 }
 
@@ -161,6 +176,8 @@ void sc_log_encode_sql(struct sc_log_encoder *encoder, const struct sc_event *ev
         return;
     if (event->type == SC_EV_SQL_START)
         encode_start(encoder, event);
+    else if (event->type == SC_EV_SQL_PROGRESS)
+        encode_progress(encoder, event);
     else
         encode_end(encoder, event);
     encoder->n_accumulators += (uint64_t)count_nodes(event->plan) * SC_LOG_NODE_METRIC_COUNT;

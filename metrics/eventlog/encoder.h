@@ -40,6 +40,7 @@ void sc_log_encode_sql(struct sc_log_encoder *encoder, const struct sc_event *ev
 void sc_log_encode_stream(struct sc_log_encoder *encoder, const struct sc_event *event);
 /* Adds the task's metrics to `total`, those of its stage. */
 void sc_log_put_task(struct sc_buf *out, const struct sc_event *event, int64_t epoch_ms, struct sc_task_metrics *total);
+void sc_log_put_progress(struct sc_buf *out, const struct sc_event *event, uint64_t unix_ms); /* of a task or job */
 /* "Accumulables":[…] of a task, or of a stage if `update` is NULL. */
 void sc_log_put_accumulables(struct sc_buf *out, const struct sc_task_metrics *update,
                              const struct sc_task_metrics *total);

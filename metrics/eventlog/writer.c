@@ -81,6 +81,8 @@ static void record_dropped(struct sc_log_writer *w) {
 
 static struct sc_error *enqueue(struct sc_log_writer *w, const struct sc_event *event) {
     size_t backlog = sc_log_encoder_backlog(&w->encoder), limit = w->options.limits.queue_bytes;
+    if (backlog > limit && event->is_milestone) /* a later one replaces it */
+        return NULL;
     if (backlog > 2 * limit)
         return too_slow(w);
     if (backlog > limit && (event->type == SC_EV_TASK_START || event->type == SC_EV_TASK_END)) {
@@ -96,6 +98,8 @@ static struct sc_error *enqueue(struct sc_log_writer *w, const struct sc_event *
 
 void sc_log_writer_event(void *writer, const struct sc_event *event) {
     struct sc_log_writer *w = writer;
+    if (event->progress && !event->is_milestone) /* the most frequent ones need no lock */
+        return;
     pthread_mutex_lock(&w->lock);
     struct sc_error *e = w->has_failed ? NULL : enqueue(w, event);
     if (e)

@@ -60,6 +60,40 @@ struct sc_task_info {
     const struct sc_task_metrics *metrics; /* NULL at its start, and if it reported none */
 };
 
+/* How far a task, stage or job has come. */
+struct sc_estimate {
+    double share;    /* of its work, from 0 to 1 */
+    int64_t left_ms; /* negative: unknown */
+};
+
+struct sc_stage_estimate {
+    uint32_t stage, attempt;
+    struct sc_estimate estimate;
+};
+
+struct sc_progress_info {
+    struct sc_estimate estimate;
+    uint64_t splits_done, splits;           /* of a task, in the inputs that it has begun to read */
+    const struct sc_stage_estimate *stages; /* of a job */
+    uint32_t n_stages;
+};
+
+/* For a number from another process or a file, which may be anything. */
+static inline double sc_share_clamp(double share) {
+    return share > 1 ? 1 : share > 0 ? share : 0;
+}
+
+/* Assumes that the rest goes as fast. The first thousandth says too little for that. */
+static inline struct sc_estimate sc_estimate_after(double share, int64_t elapsed_ms) {
+    share = sc_share_clamp(share);
+    return (struct sc_estimate){share, share < 0.001 ? -1 : (int64_t)((double)elapsed_ms * (1 - share) / share)};
+}
+
+/* Rounded down, so that 100 means complete. */
+static inline unsigned sc_share_percent(double share) {
+    return (unsigned)(100 * sc_share_clamp(share));
+}
+
 /* An operator of a physical plan. The array is in preorder: a node is followed by the subtrees of its children. */
 struct sc_plan_node {
     const char *name, *detail;

@@ -44,6 +44,8 @@ struct sc_event {
     const struct sc_dataset_info *dataset;
     const struct sc_streaming_info *stream;
     const struct sc_session_info *session_info;
+    const struct sc_progress_info *progress;
+    bool is_milestone; /* of progress: one of a few, ever rarer, that are worth storing */
 };
 
 #define SC_BUS_MAX 16u

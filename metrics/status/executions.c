@@ -71,6 +71,12 @@ void sc_status_sql_start(struct sc_status *s, const struct sc_event *e) {
         session->n_executions++;
 }
 
+void sc_status_sql_progress(struct sc_status *s, const struct sc_event *e) {
+    struct sc_status_execution *execution = e->execution ? sc_collection_find(&s->executions, e->execution - 1) : NULL;
+    if (execution && !execution->entry.is_finished)
+        set_plan(s, execution, e->plan);
+}
+
 void sc_status_sql_end(struct sc_status *s, const struct sc_event *e) {
     struct sc_status_execution *execution = need_execution(s, e, sc_event_start(e));
     if (!execution)

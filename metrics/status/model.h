@@ -29,7 +29,13 @@ struct sc_status_run {
     enum sc_run_state state;
 };
 
-/* Over all task attempts, evicted ones included. */
+/* The latest estimate of a task, stage attempt or job. Read with sc_status_*_estimate. */
+struct sc_status_progress {
+    bool is_known;
+    struct sc_estimate estimate;
+};
+
+/* Over all task attempts, evicted ones included; of running ones, as last reported. */
 struct sc_task_totals {
     uint64_t active, succeeded, failed, killed, time_ms;
     struct sc_task_metrics metrics;
@@ -47,6 +53,9 @@ struct sc_status_task {
     bool is_end_presumed; /* its job ended before it did */
     uint64_t metric_mask; /* which metrics are not 0 */
     uint64_t *metrics;    /* those, in order: see sc_status_task_metric */
+    uint64_t counted_ms;  /* of its duration, in totals */
+    struct sc_status_progress progress;
+    uint64_t splits_done, splits;
 };
 
 /* What one executor did for a stage attempt. */
@@ -63,6 +72,8 @@ struct sc_status_attempt {
     struct sc_status_attempt *previous;
     struct sc_status_stage *stage;
     uint32_t id, slots;
+    const struct sc_status *status;
+    struct sc_status_progress progress;
     uint32_t n_tasks, n_done; /* partitions, however many attempts each took */
     struct sc_status_run run;
     sc_ms first_launch;
@@ -105,6 +116,7 @@ struct sc_status_job {
     struct sc_task_totals totals;
     enum sc_cause cause; /* of its longest stage that has a finding */
     sc_ms cause_ms;
+    struct sc_status_progress progress;
 };
 
 /* One allocation with its nodes and text. */
@@ -202,6 +214,11 @@ static inline uint64_t sc_status_task_metric(const struct sc_status_task *task, 
     return task->metric_mask & bit ? task->metrics[__builtin_popcountll(task->metric_mask & (bit - 1))] : 0;
 }
 
+static inline void sc_status_task_metrics(const struct sc_status_task *task, struct sc_task_metrics *ret) {
+    for (enum sc_task_metric i = 0; i < SC_TM_COUNT; i++)
+        ret->v[i] = sc_status_task_metric(task, i);
+}
+
 /* A measure is the sum of a set of metrics that have one unit. */
 #define SC_MEASURE(id) ((uint64_t)1 << SC_TM_##id)
 #define SC_MEASURE_SHUFFLE_READ (SC_MEASURE(SHUFFLE_LOCAL_BYTES) | SC_MEASURE(SHUFFLE_REMOTE_BYTES))
@@ -232,6 +249,13 @@ struct sc_status_share *sc_status_find_share(const struct sc_status *, const str
                                              uint32_t executor);
 const struct sc_status_job *sc_status_stage_job(const struct sc_status *,
                                                 const struct sc_status_stage *); /* the latest */
+
+/* The share is 1 after a success and stays after another end; only what runs has a time left. Without an estimate, as
+ * in a log of Spark's, the share is that of finished tasks. A query has that of its latest job. */
+struct sc_estimate sc_status_task_estimate(const struct sc_status_task *task);
+struct sc_estimate sc_status_attempt_estimate(const struct sc_status_attempt *attempt);
+struct sc_estimate sc_status_job_estimate(const struct sc_status_job *job);
+struct sc_estimate sc_status_execution_estimate(const struct sc_status *, const struct sc_status_execution *);
 
 /* The diagnosis of an attempt; of a running one, so far. */
 void sc_status_finding(const struct sc_status_attempt *attempt, sc_ms now, struct sc_finding *ret);

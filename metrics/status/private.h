@@ -63,14 +63,20 @@ void sc_status_delete_stage(struct sc_status *s, void *record);
 /* tasks.c */
 void sc_status_task_start(struct sc_status *s, const struct sc_event *e);
 void sc_status_task_end(struct sc_status *s, const struct sc_event *e);
+void sc_status_task_progress(struct sc_status *s, const struct sc_event *e);
 void sc_status_presume_tasks_killed(struct sc_status *s, struct sc_status_attempt *attempt, sc_ms at);
 void sc_status_delete_tasks(struct sc_status *s, struct sc_status_attempt *attempt); /* and its shares */
 void sc_status_delete_task(struct sc_status *s, void *record);
 void sc_status_delete_share(struct sc_status *s, void *record);
 
+/* progress.c */
+void sc_status_set_progress(struct sc_status_progress *progress, struct sc_estimate estimate);
+void sc_status_job_progress(struct sc_status *s, const struct sc_event *e);
+
 /* executions.c */
 void sc_status_sql_start(struct sc_status *s, const struct sc_event *e);
 void sc_status_sql_end(struct sc_status *s, const struct sc_event *e);
+void sc_status_sql_progress(struct sc_status *s, const struct sc_event *e);
 void sc_status_add_execution_job(struct sc_status *s, uint64_t id, uint32_t job);
 void sc_status_delete_execution(struct sc_status *s, void *record);
 

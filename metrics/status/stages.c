@@ -9,11 +9,43 @@ struct sc_status_attempt *sc_status_find_attempt(const struct sc_status_stage *s
     return attempt;
 }
 
+/* Those in this state, also if they have not reported yet: they hold slots. False: none has reported. */
+static bool add_unfinished(struct sc_diagnosis *d, const struct sc_link_list *tasks, enum sc_run_state state,
+                           sc_ms now) {
+    bool has_metrics = false;
+    for (const struct sc_link_node *node = tasks->first; node; node = node->next) {
+        const struct sc_status_task *task = SC_CONTAINER_OF(node, struct sc_status_task, in_attempt);
+        struct sc_task_metrics metrics;
+        if (task->run.state != state)
+            continue;
+        sc_status_task_metrics(task, &metrics);
+        const struct sc_task_info info = {.partition = task->partition,
+                                          .slots = task->slots,
+                                          .host = sc_status_task_host(task->owner->status, task),
+                                          .metrics = &metrics};
+        sc_diagnosis_add(d, &info, sc_run_duration(&task->run, now));
+        has_metrics |= task->metric_mask != 0;
+    }
+    return has_metrics;
+}
+
+/* Of an attempt that has not succeeded, the tasks that run or were killed say most. */
+static void diagnose(const struct sc_status_attempt *attempt, sc_ms now, struct sc_finding *ret) {
+    const enum sc_run_state state = attempt->run.state;
+    struct sc_diagnosis *all = state == SC_RUN_SUCCEEDED ? NULL : sc_diagnosis_copy(attempt->diagnosis);
+    bool knows_more = all && add_unfinished(all, &attempt->running_tasks, SC_RUN_RUNNING, now);
+    if (all && state != SC_RUN_RUNNING)
+        knows_more |= add_unfinished(all, &attempt->finished_tasks, SC_RUN_KILLED, now);
+    if (knows_more || attempt->diagnosis)
+        sc_diagnose(knows_more ? all : attempt->diagnosis, sc_run_duration(&attempt->run, now), attempt->slots,
+                    attempt->stage->operators, ret);
+    sc_diagnosis_free(all);
+}
+
 void sc_status_finding(const struct sc_status_attempt *attempt, sc_ms now, struct sc_finding *ret) {
     *ret = attempt->finding ? *attempt->finding : (struct sc_finding){0};
-    if (attempt->diagnosis && !attempt->finding)
-        sc_diagnose(attempt->diagnosis, sc_run_duration(&attempt->run, now), attempt->slots, attempt->stage->operators,
-                    ret);
+    if (!attempt->finding && attempt->run.state == SC_RUN_RUNNING)
+        diagnose(attempt, now, ret);
 }
 
 static struct sc_status_attempt *new_attempt(struct sc_status *s, struct sc_status_stage *stage, uint32_t id) {
@@ -21,6 +53,7 @@ static struct sc_status_attempt *new_attempt(struct sc_status *s, struct sc_stat
     if (!attempt)
         return NULL;
     attempt->stage = stage;
+    attempt->status = s;
     attempt->id = id;
     attempt->run.start = attempt->run.end = attempt->first_launch = SC_TIME_UNKNOWN;
     if (stage->latest) /* the first is covered by the limit on stages */
@@ -67,10 +100,8 @@ struct sc_status_stage *sc_status_declare_stage(struct sc_status *s, const struc
 
 static void end_attempt(struct sc_status_attempt *attempt, enum sc_run_state state, sc_ms at) {
     sc_run_end(&attempt->run, state, at);
-    if (!attempt->diagnosis)
-        return;
-    struct sc_finding finding;
-    sc_status_finding(attempt, at, &finding);
+    struct sc_finding finding = {0};
+    diagnose(attempt, at, &finding);
     sc_diagnosis_free(attempt->diagnosis);
     attempt->diagnosis = NULL;
     if (finding.cause != SC_CAUSE_NONE && !attempt->finding && (attempt->finding = malloc(sizeof finding)))

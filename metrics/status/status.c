@@ -128,6 +128,9 @@ static void (*const handlers[SC_EV_COUNT])(struct sc_status *s, const struct sc_
     [SC_EV_STREAM_TERMINATED] = sc_status_stream_terminated,
     [SC_EV_SESSION_STARTED] = sc_status_session_started,
     [SC_EV_SESSION_CLOSED] = sc_status_session_closed,
+    [SC_EV_TASK_PROGRESS] = sc_status_task_progress,
+    [SC_EV_JOB_PROGRESS] = sc_status_job_progress,
+    [SC_EV_SQL_PROGRESS] = sc_status_sql_progress,
 };
 
 void sc_status_event(void *status, const struct sc_event *event) {

@@ -1,4 +1,5 @@
-/* A task is added to the totals of everything it belongs to when its event arrives, so evicting it changes none. */
+/* A task is added to the totals of everything it belongs to when its event arrives, so evicting it changes none.
+ * Each event of a task replaces what the previous one has added. */
 #include "base/map.h"
 #include "private.h"
 
@@ -160,7 +161,8 @@ void sc_status_task_start(struct sc_status *s, const struct sc_event *e) {
     recount(&ledger, SC_RUN_PENDING, SC_RUN_RUNNING);
 }
 
-static void keep_metrics(struct sc_status_task *task, const struct sc_task_metrics *metrics) {
+/* False: out of memory, and it keeps those that it had. */
+static bool keep_metrics(struct sc_status_task *task, const struct sc_task_metrics *metrics) {
     uint64_t values[SC_TM_COUNT], mask = 0;
     size_t n = 0;
     for (enum sc_task_metric i = 0; i < SC_TM_COUNT; i++) {
@@ -169,10 +171,56 @@ static void keep_metrics(struct sc_status_task *task, const struct sc_task_metri
         mask |= (uint64_t)1 << i;
         values[n++] = metrics->v[i];
     }
-    if (!n || !(task->metrics = malloc(n * sizeof *values)))
-        return;
-    memcpy(task->metrics, values, n * sizeof *values);
+    if (n) {
+        uint64_t *kept = realloc(task->metrics, n * sizeof *values);
+        if (!kept)
+            return false;
+        task->metrics = memcpy(kept, values, n * sizeof *values);
+    }
     task->metric_mask = mask;
+    return true;
+}
+
+struct usage {
+    uint64_t ms;
+    struct sc_task_metrics metrics;
+};
+
+/* `task` may be NULL. */
+static struct usage counted_usage(const struct sc_status_task *task) {
+    struct usage usage = {task ? task->counted_ms : 0};
+    if (task)
+        sc_status_task_metrics(task, &usage.metrics);
+    return usage;
+}
+
+/* A record that is younger than the task may have less than is taken back. */
+static void replace_usage(const struct ledger *ledger, const struct usage *before, sc_ms ms,
+                          const struct sc_task_metrics *metrics) {
+    for (size_t i = 0; i < ledger->n; i++) {
+        struct sc_task_totals *totals = ledger->totals[i];
+        totals->time_ms += (uint64_t)ms - SC_MIN(before->ms, totals->time_ms);
+        for (enum sc_task_metric m = 0; m < SC_TM_COUNT; m++)
+            if (sc_task_metric_info(m)->merge == SC_MERGE_SUM)
+                totals->metrics.v[m] -= SC_MIN(before->metrics.v[m], totals->metrics.v[m]);
+        sc_task_metrics_merge(&totals->metrics, metrics);
+    }
+}
+
+void sc_status_task_progress(struct sc_status *s, const struct sc_event *e) {
+    struct sc_status_task *task = sc_collection_find(&s->tasks, task_key(e));
+    if (!task || task->entry.is_finished || !e->progress || !e->task_info || !e->task_info->metrics)
+        return;
+    const struct usage before = counted_usage(task);
+    if (!keep_metrics(task, e->task_info->metrics))
+        return;
+    struct ledger ledger;
+    open_ledger(s, task->owner, task->executor, &ledger);
+    replace_usage(&ledger, &before, e->ms, e->task_info->metrics);
+    task->counted_ms = (uint64_t)e->ms;
+    task->splits_done = e->progress->splits_done;
+    task->splits = e->progress->splits;
+    sc_status_set_progress(&task->progress, e->progress->estimate);
 }
 
 static void add_success(struct sc_status *s, struct sc_status_attempt *attempt, const struct sc_event *e) {
@@ -223,10 +271,8 @@ void sc_status_task_end(struct sc_status *s, const struct sc_event *e) {
     struct ledger ledger;
     open_ledger(s, attempt, task ? task->executor : e->executor, &ledger);
     recount(&ledger, from, to);
-    for (size_t i = 0; i < ledger.n; i++) {
-        ledger.totals[i]->time_ms += (uint64_t)e->ms;
-        sc_task_metrics_merge(&ledger.totals[i]->metrics, metrics);
-    }
+    const struct usage before = counted_usage(task);
+    replace_usage(&ledger, &before, e->ms, metrics);
     sc_histogram_add(&s->task_ms, (uint64_t)e->ms);
     if (attempt && to == SC_RUN_SUCCEEDED)
         add_success(s, attempt, e);
@@ -234,7 +280,8 @@ void sc_status_task_end(struct sc_status *s, const struct sc_event *e) {
         return;
     finish_task(s, task, to, e->at);
     task->is_end_presumed = false;
-    keep_metrics(task, metrics);
+    task->counted_ms = (uint64_t)e->ms;
+    (void)keep_metrics(task, metrics);
     sc_status_set_error(&s->tasks, &task->entry, &task->run, e->error);
 }
 

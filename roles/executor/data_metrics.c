@@ -11,13 +11,36 @@ static void add_input_rows(const struct sc_plan *p, struct sc_op_metrics *ops, s
         add_input_rows(p->children[i], ops, to);
 }
 
-void sc_executor_add_data_metrics(struct task *t, const struct sc_task_spec *spec) {
-    struct sc_task_metrics *to = &t->metrics;
-    add_input_rows(spec->stage->root, spec->metrics, to);
+void sc_executor_add_data_metrics(const struct task_view *view, struct sc_op_metrics *ops, struct sc_task_metrics *to) {
+    const struct sc_task_spec *spec = view->spec;
+    sc_shuffle_source_add_metrics(view->source, to);
+    add_input_rows(spec->stage->root, ops, to);
     for (uint32_t i = 0; i < spec->n_metrics; i++) {
-        to->v[SC_TM_SPILL_BYTES] += spec->metrics[i].spilled_bytes;
-        to->v[SC_TM_PEAK_MEMORY] += spec->metrics[i].peak_bytes;
+        to->v[SC_TM_SPILL_BYTES] += ops[i].spilled_bytes;
+        to->v[SC_TM_PEAK_MEMORY] += ops[i].peak_bytes;
     }
     for (enum sc_task_metric i = 0; i < SC_TM_COUNT; i++)
         to->v[i] += spec->counters->v[i];
+}
+
+struct sc_error *sc_executor_list_figures(struct sc_arena *a, const struct sc_op_metrics *ops, uint32_t n,
+                                          Sc__OpFigures ***ret, size_t *ret_n) {
+    Sc__OpFigures *v = SC_NEW_N(a, Sc__OpFigures, n);
+    *ret = SC_NEW_N(a, Sc__OpFigures *, n);
+    *ret_n = 0;
+    if (!v || !*ret)
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i < n; i++) {
+        if (!ops[i].batches && !ops[i].cpu_ns)
+            continue;
+        sc__op_figures__init(&v[i]);
+        v[i].op = i;
+        v[i].rows = ops[i].rows;
+        v[i].batches = ops[i].batches;
+        v[i].cpu_ns = ops[i].cpu_ns;
+        v[i].spilled = ops[i].spilled_bytes;
+        v[i].peak = ops[i].peak_bytes;
+        (*ret)[(*ret_n)++] = &v[i];
+    }
+    return NULL;
 }

@@ -129,6 +129,13 @@ static struct sc_error *take_map_range(struct task *t, const Sc__TaskDescriptor 
     return NULL;
 }
 
+static struct sc_error *take_expected_reads(struct task *t, const Sc__TaskDescriptor *d) {
+    if (d->n_read_stages != d->n_read_bytes) return protocol("a task's stages and their sizes differ in number");
+    SC_TRY_ALLOC(t->reads = SC_NEW_N(&t->mem, struct sc_expected_read, d->n_read_stages));
+    for (size_t i = 0; i < d->n_read_stages; i++) t->reads[t->n_reads++] = (struct sc_expected_read){d->read_stages[i], d->read_bytes[i]};
+    return NULL;
+}
+
 /* No executor is told when a stage is complete. But stages run one after another, so a task of another one is the sign that
  * idle broadcast tables are no longer worth their memory. */
 static void trim_broadcasts(struct sc_executor *x, const struct plan *current) {
@@ -175,6 +182,9 @@ static struct sc_error *fill_task(struct sc_executor *x, struct task *t, const S
     t->splits = SC_NEW_N(&t->mem, struct sc_split, d->n_splits);
     if (!t->partitions || !t->splits || !find_places(x, t)) return sc_error_no_memory();
     SC_TRY(take_map_range(t, d));
+    SC_TRY(take_expected_reads(t, d));
+    t->reports_progress = d->reports_progress;
+    t->reported = sc_now(sc_loop_clock(x->o.loop));
     t->union_branch = d->union_branch;
     trim_broadcasts(x, p);
     if (d->n_partitions) memcpy(t->partitions, d->partitions, d->n_partitions * sizeof *t->partitions);
@@ -207,6 +217,7 @@ static bool is_stale(struct sc_executor *x, uint64_t epoch) {
 static struct sc_error *take_launch(struct sc_executor *x, const Sc__LaunchTasks *m) {
     if (is_stale(x, m->epoch)) return NULL;
     for (size_t i = 0; i < m->n_tasks; i++) SC_TRY(take_task(x, m->tasks[i]));
+    sc_executor_start_pulse(x);
     return NULL;
 }
 
@@ -400,12 +411,6 @@ void sc_executor_attach(struct sc_executor *x, struct sc_link *driver) {
     m.log_server = x->o.log_server;
     if (!sc_msg_send(driver, SC_MSG_RegisterExecutor, &m.base))
         close_with(x, SC_ERR(PEER_LOST, {"peer", "the driver"}, {"reason", "the registration could not be sent"}));
-}
-
-void sc_executor_heartbeat(struct sc_executor *x) {
-    Sc__ExecutorHeartbeat m = SC__EXECUTOR_HEARTBEAT__INIT;
-    m.epoch = x->epoch;
-    if (x->driver) (void)sc_msg_send(x->driver, SC_MSG_ExecutorHeartbeat, &m.base); /* a link that fails says so itself */
 }
 
 sc_ms sc_executor_decommission(struct sc_executor *x) {

@@ -42,7 +42,8 @@ void sc_executor_attach(struct sc_executor *x, struct sc_link *driver);
 void sc_executor_stop(struct sc_executor *x);
 void sc_executor_free(struct sc_executor *x); /* NULL is fine */
 
-/* To be called at this interval on the loop's thread, unless the driver is the same process. */
+/* To be called at this interval on the loop's thread, unless the driver is the same process: then the executor
+ * does that itself, while it has tasks. A heartbeat also reports their progress. */
 #define SC_EXECUTOR_HEARTBEAT_MS 1000
 void sc_executor_heartbeat(struct sc_executor *x);
 

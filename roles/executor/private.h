@@ -13,6 +13,7 @@
 #include "roles/common/formats/format.h"
 #include "roles/executor/dataset/store.h"
 #include "roles/executor/operators/join/broadcast.h"
+#include "roles/executor/task/watch.h"
 #include "suspension.h"
 
 /* Open files and their footers, which the tasks of one job would otherwise each parse again. */
@@ -43,6 +44,13 @@ struct plan {
     struct sc_shard_group *group; /* where retained rows go; else NULL */
 };
 
+/* What there is to see of a task while its plan runs. It lives on the stack of the task's thread. */
+struct task_view {
+    const struct sc_task_spec *spec;
+    const struct sc_shuffle_source *source;
+    const struct sc_map_writer *map; /* NULL: it writes no map output */
+};
+
 struct task {
     struct task *next;     /* in the queue, then among those that run */
     struct sc_arena mem;
@@ -62,6 +70,11 @@ struct task {
     struct sc_barrier barrier;
     struct sc_suspension suspension;
     struct sc_result_writer *result; /* while the driver may peek at it; under x->lock */
+    const struct task_view *view;    /* while heartbeats may report it; under x->lock */
+    struct sc_expected_read *reads;
+    uint32_t n_reads;
+    bool reports_progress;           /* the driver has asked for that */
+    sc_ms reported;                  /* when a heartbeat last had it, or else when it arrived; loop thread */
     const struct sc_storage *storage; /* its plan's, with `cancel` */
     struct sc_usage_account *account; /* NULL: there was no memory for it */
     struct sc_task_metrics metrics;   /* sent with the status */
@@ -83,6 +96,8 @@ struct sc_executor {
     sc_ms decommission_ms;
     struct sc_cipher cipher;   /* o.shuffle.cipher points here if the driver has sent a key */
     struct sc_cancel transfers; /* of blocks; set when it stops */
+    struct sc_timer *pulse;    /* heartbeat.c; the loop frees it */
+    bool has_pulse;
 
     pthread_mutex_t lock;      /* of all below */
     pthread_cond_t wake;
@@ -103,8 +118,13 @@ void sc_executor_plan_unref(struct sc_executor *x, struct plan *p);
 /* task_run.c: runs it and fills its status. */
 void sc_executor_run_task(struct task *t);
 void sc_executor_fail_task(struct task *t, struct sc_error *e); /* owns e */
-/* data_metrics.c: after the plan has run, also if it failed. It consumes the rows of spec->metrics. */
-void sc_executor_add_data_metrics(struct task *t, const struct sc_task_spec *spec);
+/* data_metrics.c; any thread. `ops`: the figures of the task's operators, by plan id. */
+void sc_executor_add_data_metrics(const struct task_view *view, struct sc_op_metrics *ops, struct sc_task_metrics *to); /* consumes their rows */
+/* Those that have done anything, by rising id. In `a`. */
+struct sc_error *sc_executor_list_figures(struct sc_arena *a, const struct sc_op_metrics *ops, uint32_t n, Sc__OpFigures ***ret, size_t *ret_n);
+/* heartbeat.c */
+void sc_executor_show_task(struct task *t, const struct task_view *view); /* NULL: no longer */
+void sc_executor_start_pulse(struct sc_executor *x); /* a task has arrived; on the loop's thread */
 /* peek.c */
 void sc_executor_allow_peek(struct task *t, struct sc_result_writer *w); /* NULL: no longer */
 struct sc_error *sc_executor_take_peek(struct sc_executor *x, const Sc__PeekResult *m);

@@ -28,24 +28,6 @@ void sc_executor_fail_task(struct task *t, struct sc_error *e) {
     sc_error_free(e);
 }
 
-static struct sc_error *report_figures(struct task *t, const struct sc_op_metrics *m, uint32_t n) {
-    Sc__OpFigures *v = SC_NEW_N(&t->mem, Sc__OpFigures, n);
-    t->status.figures = SC_NEW_N(&t->mem, Sc__OpFigures *, n);
-    if (!v || !t->status.figures) return sc_error_no_memory();
-    for (uint32_t i = 0; i < n; i++) {
-        if (!m[i].batches && !m[i].cpu_ns) continue;
-        sc__op_figures__init(&v[i]);
-        v[i].op = i;
-        v[i].rows = m[i].rows;
-        v[i].batches = m[i].batches;
-        v[i].cpu_ns = m[i].cpu_ns;
-        v[i].spilled = m[i].spilled_bytes;
-        v[i].peak = m[i].peak_bytes;
-        t->status.figures[t->status.n_figures++] = &v[i];
-    }
-    return NULL;
-}
-
 static uint32_t highest_id(const struct sc_plan *p) {
     uint32_t max = p->id;
     for (uint32_t i = 0; i < p->n_children; i++) max = SC_MAX(max, highest_id(p->children[i]));
@@ -93,11 +75,13 @@ static bool await_inputs(void *arg, const struct sc_lost *lost, const struct sc_
     return true;
 }
 
-static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, struct sc_task_output *out) {
+/* `map`: the writer that `out` is of, if it is one of map output. */
+static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, struct sc_task_output *out, const struct sc_map_writer *map) {
     const struct sc_executor_options *o = &t->x->o;
     struct sc_shuffle_source *source = NULL;
     struct sc_task_counters counters = {0};
     struct sc_task_warnings warnings;
+    struct sc_task_watch watch = {.lock = PTHREAD_MUTEX_INITIALIZER};
     atomic_bool may_have_committed = false;
     uint32_t n_metrics = highest_id(st->root) + 1;
     struct sc_op_metrics *metrics = SC_NEW_N(&t->mem, struct sc_op_metrics, n_metrics);
@@ -120,15 +104,18 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
         .cancel = &t->cancel, .time_zone = t->plan->time_zone, .local_dirs = o->local_dirs, .batch_rows = t->plan->batch_rows,
         .python = t->x->python, .stage_number = t->status.stage, .attempt = t->status.attempt,
         .shards = t->x->shards, .states = t->x->states, .index = t->index, .metrics = metrics, .n_metrics = n_metrics,
-        .barrier = &t->barrier, .counters = &counters, .may_have_committed = &may_have_committed, .warner = &warnings.sink};
+        .barrier = &t->barrier, .counters = &counters, .may_have_committed = &may_have_committed, .warner = &warnings.sink,
+        .watch = &watch, .reads = t->reads, .n_reads = t->n_reads};
+    const struct task_view view = {&spec, source, map};
+    sc_executor_show_task(t, &view);
     sc_task_warnings_begin(&warnings);
     struct sc_error *e = sc_task_warnings_end(&warnings, run_with_accumulators(t, &spec), &t->mem, &t->status);
+    sc_executor_show_task(t, NULL);
     t->status.committed_nothing = !atomic_load(&may_have_committed);
     if (e) sc_executor_describe_loss(t, sc_shuffle_source_lost(source), &t->status);
-    sc_shuffle_source_add_metrics(source, &t->metrics);
+    if (!e) e = sc_executor_list_figures(&t->mem, metrics, n_metrics, &t->status.figures, &t->status.n_figures);
+    sc_executor_add_data_metrics(&view, metrics, &t->metrics);
     sc_shuffle_source_free(source);
-    if (!e) e = report_figures(t, metrics, n_metrics);
-    sc_executor_add_data_metrics(t, &spec);
     return e;
 }
 
@@ -147,7 +134,7 @@ static struct sc_error *sample_sizes(struct task *t) {
 static struct sc_error *run_map(struct task *t, const struct sc_stage *st, const struct sc_shuffle_spec *spec) {
     struct sc_map_writer *w = NULL;
     SC_TRY(sc_map_writer_new(spec, &w));
-    struct sc_error *e = run_plan(t, st, sc_map_writer_output(w));
+    struct sc_error *e = run_plan(t, st, sc_map_writer_output(w), w);
     if (!e) {
         t->status.partition_bytes = SC_NEW_N(&t->mem, uint64_t, st->n_partitions);
         t->status.n_partition_bytes = st->n_partitions;
@@ -156,6 +143,7 @@ static struct sc_error *run_map(struct task *t, const struct sc_stage *st, const
     if (!e) sc_map_writer_measure(w, t->status.partition_bytes, &t->status.result_rows, &t->status.data_bytes);
     t->status.output_checksum = sc_map_writer_checksum(w);
     if (!e) sc_map_writer_add_metrics(w, t->status.partition_bytes, &t->metrics);
+    if (e) sc_map_writer_add_progress(w, &t->metrics);
     sc_map_writer_free(w);
     return e ? e : sample_sizes(t);
 }
@@ -178,7 +166,7 @@ static struct sc_error *run_result(struct task *t, const struct sc_stage *st, co
     struct sc_result_blocks r = {0};
     SC_TRY(sc_result_writer_new(spec, &w));
     sc_executor_allow_peek(t, w);
-    struct sc_error *e = run_plan(t, st, sc_result_writer_output(w));
+    struct sc_error *e = run_plan(t, st, sc_result_writer_output(w), NULL);
     sc_executor_allow_peek(t, NULL);
     if (!e) e = sc_result_writer_commit(w, &r);
     if (!e) e = take_result(t, &r);
@@ -215,7 +203,7 @@ static struct sc_error *run_retained(struct task *t, const struct sc_stage *st) 
     struct sc_shard_writer *w = NULL;
     struct sc_manifest manifest;
     SC_TRY(sc_shard_writer_new(&spec, &w));
-    struct sc_error *e = run_plan(t, st, sc_shard_writer_output(w));
+    struct sc_error *e = run_plan(t, st, sc_shard_writer_output(w), NULL);
     if (!e)
         e = sc_shard_writer_commit(w, &manifest);
     if (!e)

@@ -66,6 +66,8 @@ struct details {
     struct sc_dataset_info dataset;
     struct sc_streaming_info stream;
     struct sc_session_info session;
+    struct sc_stage_estimate stage_estimate;
+    struct sc_progress_info progress;
 };
 
 /* Fills the details of every type from the event's ids, text and count. */
@@ -89,6 +91,9 @@ static void describe(struct sc_event *e, struct details *d) {
     d->dataset = (struct sc_dataset_info){e->job, text, text, (uint32_t)n, &d->block, 1};
     d->stream = (struct sc_streaming_info){text, text, text, text, n, n, n, n, (double)n / (double)e->task, -1};
     d->session = (struct sc_session_info){text, text};
+    d->stage_estimate = (struct sc_stage_estimate){e->stage, e->attempt, {(double)n / (double)e->task, (int64_t)n}};
+    d->progress = (struct sc_progress_info){d->stage_estimate.estimate, n, n, &d->stage_estimate, 1};
+    e->progress = &d->progress;
     e->session = text;
     e->app = &d->app;
     e->environment = &d->environment;

@@ -6,8 +6,6 @@ import os
 import sys
 from typing import Any
 
-from .base import launch
-
 
 def _connect() -> dict[str, Any]:
     from pyspark.sql import SparkSession
@@ -17,9 +15,8 @@ def _connect() -> dict[str, Any]:
 
     if not hasattr(sys, "ps1"):  # the REPL sets it only after this file has run
         console.install_tracebacks()
-    if sys.stdout.isatty() and launch.settings().get("spark.ui.showConsoleProgress", "").lower() != "false":
-        os.environ.setdefault("SPARK_CONNECT_PROGRESS_BAR_ENABLED", "1")
-        console.install_progress_bar()
+    if sys.stdout.isatty():
+        console.enable_progress_bar()
     spark = SparkSession.builder.getOrCreate()
     names = {"SparkSession": SparkSession, "spark": spark, "sql": spark.sql}
     context = None if is_really_remote() else spark.sparkContext

@@ -94,6 +94,13 @@ void sc_rest_date(struct sc_buf *out, const char *name, int64_t unix_ms) {
                          utc.tm_hour, utc.tm_min, utc.tm_sec, ms));
 }
 
+void sc_rest_open_progress(struct sc_buf *out, struct sc_estimate estimate) {
+    sc_json_open(out, "sparkcProgress", '{');
+    sc_json_double(out, "shareDone", estimate.share);
+    if (estimate.left_ms >= 0)
+        sc_json_int(out, "timeLeft", estimate.left_ms);
+}
+
 void sc_rest_put_killed(struct sc_buf *out, uint64_t n_tasks) {
     sc_json_open(out, "killedTasksSummary", '{');
     if (n_tasks)

@@ -31,7 +31,9 @@ bool sc_rest_count(struct sc_rest_call *call, const char *name, uint64_t *value)
 /* A parameter that may be repeated: a bit for each of `names`, in any case, that it has. All bits if it is absent. */
 bool sc_rest_choices(struct sc_rest_call *call, const char *name, const char *const *names, size_t n, unsigned *ret);
 bool sc_rest_read_quantiles(struct sc_rest_call *call, const char *otherwise, struct sc_rest_quantiles *ret);
-void sc_rest_put_killed(struct sc_buf *out, uint64_t n_tasks);            /* "killedTasksSummary" */
+void sc_rest_put_killed(struct sc_buf *out, uint64_t n_tasks); /* "killedTasksSummary" */
+/* Opens "sparkcProgress" and leaves it open. */
+void sc_rest_open_progress(struct sc_buf *out, struct sc_estimate estimate);
 void sc_rest_date(struct sc_buf *out, const char *name, int64_t unix_ms); /* "2026-01-31T12:00:00.000GMT" */
 void sc_rest_time(struct sc_rest_call *call, const char *name, sc_ms at); /* no member if it is unknown */
 

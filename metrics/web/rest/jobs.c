@@ -50,6 +50,8 @@ static void put_job(struct sc_rest_call *call, const struct sc_status_job *job) 
     sc_json_uint(out, "numSkippedStages", stages[SC_RUN_SKIPPED]);
     sc_json_uint(out, "numFailedStages", stages[SC_RUN_FAILED] + stages[SC_RUN_KILLED]);
     sc_rest_put_killed(out, job->totals.killed);
+    sc_rest_open_progress(out, sc_status_job_estimate(job));
+    sc_json_close(out, '}');
     sc_json_close(out, '}');
 }
 

@@ -78,6 +78,8 @@ static void put_execution(struct sc_rest_call *call, const struct sc_status_exec
     sc_json_string(out, "errorMessage", execution->run.error);
     sc_json_uint(out, "rootExecutionId", execution->entry.key);
     sc_json_literal(out, "modifiedConfigs", "{}");
+    sc_rest_open_progress(out, sc_status_execution_estimate(call->status, execution));
+    sc_json_close(out, '}');
     sc_json_close(out, '}');
 }
 

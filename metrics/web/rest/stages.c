@@ -36,8 +36,14 @@ static void put_task(struct sc_rest_call *call, const char *name, const struct s
     sc_json_bool(out, "speculative", task->is_speculative);
     sc_json_literal(out, "accumulatorUpdates", "[]");
     sc_json_optional(out, "errorMessage", task->run.error);
-    if (task->entry.is_finished)
+    if (task->entry.is_finished || task->progress.is_known)
         sc_rest_put_task_metrics(out, task);
+    if (task->progress.is_known && task->run.state != SC_RUN_SUCCEEDED) {
+        sc_rest_open_progress(out, sc_status_task_estimate(task));
+        sc_json_uint(out, "splitsDone", task->splits_done);
+        sc_json_uint(out, "splits", task->splits);
+        sc_json_close(out, '}');
+    }
     sc_rest_put_logs(out, sc_collection_find(&call->status->executors, task->executor));
     sc_json_uint(out, "schedulerDelay", 0);
     sc_json_uint(out, "gettingResultTime", 0);
@@ -115,6 +121,8 @@ static void put_progress(struct sc_rest_call *call, const struct sc_status_attem
     sc_rest_time(call, "completionTime", attempt->run.end);
     sc_json_optional(out, "failureReason", attempt->run.error);
     sc_rest_put_killed(out, totals->killed);
+    sc_rest_open_progress(out, sc_status_attempt_estimate(attempt));
+    sc_json_close(out, '}');
 }
 
 static void put_attempt(struct sc_rest_call *call, const struct sc_status_attempt *attempt,

@@ -212,8 +212,7 @@ void sc_rest_put_task_metrics(struct sc_buf *out, const struct sc_status_task *t
     put_nested(out, "shufflePushReadMetrics", &subject);
     PUT_FIELDS(out, task_fields, &subject);
     sc_json_close(out, '}');
-    for (enum sc_task_metric i = 0; i < SC_TM_COUNT; i++)
-        metrics.v[i] = sc_status_task_metric(task, i);
+    sc_status_task_metrics(task, &metrics);
     sc_rest_put_own_metrics(out, &metrics);
 }
 

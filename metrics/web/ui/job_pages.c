@@ -57,7 +57,7 @@ static void put_stages(struct sc_ui_view *v, const void *record) {
 
 static void put_tasks(struct sc_ui_view *v, const void *record) {
     const struct sc_status_job *job = record;
-    sc_ui_progress_cell(v, job->n_done, job->n_tasks - job->n_skipped_tasks, &job->totals);
+    sc_ui_progress_cell(v, job->n_done, job->n_tasks - job->n_skipped_tasks, &job->totals, sc_status_job_estimate(job));
 }
 
 void sc_ui_job_table(struct sc_ui_view *v, const char *name, const char *title, struct sc_status_rows *jobs) {
@@ -276,6 +276,7 @@ void sc_ui_job_page(struct sc_ui_view *v) {
     sc_ui_findings(v, &attempts);
     sc_page_tiles(v->out);
     sc_page_tile(v->out, "Duration", -1, "%s", SC_TIME_TEXT(sc_run_duration(&job->run, v->now)));
+    sc_ui_estimate_tile(v, "Done", sc_status_job_estimate(job));
     sc_page_tile(v->out, "Tasks", sc_ui_ratio(job->n_done, n_tasks), "%s of %s", SC_COUNT_TEXT(job->n_done),
                  SC_COUNT_TEXT(n_tasks));
     sc_ui_data_tiles(v, &job->totals);

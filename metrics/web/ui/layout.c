@@ -130,7 +130,36 @@ void sc_ui_finding(struct sc_ui_view *v, const struct sc_status_attempt *attempt
     sc_html(v->out, "<p>%s</p></div>\n", finding.text);
 }
 
-void sc_ui_progress_cell(struct sc_ui_view *v, uint64_t done, uint64_t all, const struct sc_task_totals *totals) {
+/* A log may be that of a driver that was killed, whose jobs never end. */
+static bool has_time_left(const struct sc_ui_view *v, struct sc_estimate estimate) {
+    return v->app->is_live && estimate.left_ms >= 0;
+}
+
+static const char *time_left(char text[SC_PAGE_TEXT], sc_ms ms) {
+    return ms < 60000 ? sc_fmt_into(text, SC_PAGE_TEXT, "%" PRId64 " s", ms / 1000 + 1) : sc_page_time(text, ms);
+}
+
+void sc_ui_estimate(struct sc_ui_view *v, struct sc_estimate estimate) {
+    char text[SC_PAGE_TEXT];
+    if (estimate.share <= 0 || estimate.share >= 1)
+        return;
+    sc_html(v->out, " <small>%u%% done", sc_share_percent(estimate.share));
+    if (has_time_left(v, estimate))
+        sc_html(v->out, ", %s left", time_left(text, estimate.left_ms));
+    sc_html(v->out, "</small>");
+}
+
+void sc_ui_estimate_tile(struct sc_ui_view *v, const char *label, struct sc_estimate estimate) {
+    char text[SC_PAGE_TEXT];
+    if (estimate.share <= 0 || estimate.share >= 1)
+        return;
+    sc_page_tile(v->out, label, estimate.share, "%u%%", sc_share_percent(estimate.share));
+    if (has_time_left(v, estimate))
+        sc_page_tile(v->out, "Time left", -1, "about %s", time_left(text, estimate.left_ms));
+}
+
+void sc_ui_progress_cell(struct sc_ui_view *v, uint64_t done, uint64_t all, const struct sc_task_totals *totals,
+                         struct sc_estimate estimate) {
     sc_html(v->out, "<td>%s of %s", SC_COUNT_TEXT(done), SC_COUNT_TEXT(all));
     if (totals->active)
         sc_html(v->out, " <small>%s running</small>", SC_COUNT_TEXT(totals->active));
@@ -138,10 +167,12 @@ void sc_ui_progress_cell(struct sc_ui_view *v, uint64_t done, uint64_t all, cons
         sc_html(v->out, " <small class=\"t3\">%s failed</small>", SC_COUNT_TEXT(totals->failed));
     if (totals->killed)
         sc_html(v->out, " <small>%s killed</small>", SC_COUNT_TEXT(totals->killed));
+    sc_ui_estimate(v, estimate);
+    const double begun = sc_ui_ratio(done + totals->active, all);
     sc_html(
         v->out,
         "<span class=\"bar\"><i style=\"width:%.1f%%\"></i><i class=\"now\" style=\"width:%.1f%%\"></i></span></td>",
-        100 * sc_ui_ratio(done, all), 100 * sc_ui_ratio(totals->active, all));
+        100 * estimate.share, 100 * SC_MAX(begun - estimate.share, 0.0));
 }
 
 void sc_ui_kill_button(struct sc_ui_view *v, const char *what, uint64_t id, const struct sc_status_run *run) {

@@ -35,6 +35,14 @@ static void put_description(struct sc_ui_view *v, const void *record) {
     sc_html(v->out, "</td>");
 }
 
+static void put_state(struct sc_ui_view *v, const void *record) {
+    const struct sc_status_execution *execution = record;
+    sc_html(v->out, "<td>");
+    sc_ui_state(v, execution->run.state);
+    sc_ui_estimate(v, sc_status_execution_estimate(v->status, execution));
+    sc_html(v->out, "</td>");
+}
+
 static void put_job_links(struct sc_ui_view *v, const struct sc_status_execution *execution) {
     uint32_t n = SC_MIN(execution->n_jobs, (uint32_t)MAX_JOB_LINKS);
     for (uint32_t i = 0; i < n; i++) {
@@ -57,7 +65,7 @@ void sc_ui_execution_table(struct sc_ui_view *v, const char *name, const char *t
     static const struct sc_ui_column columns[] = {
         {"Query", SC_COLUMN_COUNT, EXECUTION(entry.key), .cell = put_id},
         {"Description", SC_COLUMN_CUSTOM, .cell = put_description},
-        {"State", SC_COLUMN_STATE, EXECUTION(run)},
+        {"State", SC_COLUMN_STATE, EXECUTION(run), .cell = put_state},
         {"Submitted", SC_COLUMN_START, EXECUTION(run)},
         {"Duration", SC_COLUMN_DURATION, EXECUTION(run)},
         {"Jobs", SC_COLUMN_CUSTOM, .cell = put_jobs},
@@ -153,6 +161,8 @@ void sc_ui_execution_page(struct sc_ui_view *v) {
     sc_ui_findings(v, &work.attempts);
     sc_page_tiles(v->out);
     sc_page_tile(v->out, "Duration", -1, "%s", SC_TIME_TEXT(sc_run_duration(&execution->run, v->now)));
+    sc_ui_estimate_tile(v, execution->n_jobs > 1 ? "Done of the latest job" : "Done",
+                        sc_status_execution_estimate(v->status, execution));
     sc_ui_data_tiles(v, &work.totals);
     sc_page_tiles_end(v->out);
     sc_ui_time_split(v, &work.totals);

@@ -57,7 +57,8 @@ static void put_state(struct sc_ui_view *v, const void *record) {
 static void put_tasks(struct sc_ui_view *v, const void *record) {
     const struct sc_status_attempt *attempt = record;
     if (attempt->n_tasks || attempt->run.start != SC_TIME_UNKNOWN)
-        sc_ui_progress_cell(v, attempt->n_done, attempt->n_tasks, &attempt->totals);
+        sc_ui_progress_cell(v, attempt->n_done, attempt->n_tasks, &attempt->totals,
+                            sc_status_attempt_estimate(attempt));
     else
         sc_html(v->out, "<td></td>");
 }
@@ -166,6 +167,7 @@ static void put_stage_tiles(struct sc_ui_view *v, const struct sc_status_attempt
     const struct sc_task_totals *totals = &attempt->totals;
     sc_page_tiles(v->out);
     sc_page_tile(v->out, "Duration", -1, "%s", SC_TIME_TEXT(sc_run_duration(&attempt->run, v->now)));
+    sc_ui_estimate_tile(v, "Done", sc_status_attempt_estimate(attempt));
     sc_page_tile(v->out, "Tasks", sc_ui_ratio(attempt->n_done, attempt->n_tasks), "%s of %s",
                  SC_COUNT_TEXT(attempt->n_done), SC_COUNT_TEXT(attempt->n_tasks));
     if (totals->failed || totals->killed)

@@ -115,6 +115,10 @@ static void put_state(struct sc_ui_view *v, const void *record) {
     const struct sc_status_task *task = record;
     sc_html(v->out, "<td>");
     sc_ui_state(v, task->run.state);
+    sc_ui_estimate(v, sc_status_task_estimate(task));
+    if (task->splits && task->run.state != SC_RUN_SUCCEEDED)
+        sc_html(v->out, " <small>%s of %s splits</small>", SC_COUNT_TEXT(task->splits_done),
+                SC_COUNT_TEXT(task->splits));
     sc_html(v->out, " <small>%s</small></td>", task->is_speculative ? "speculative" : "");
 }
 

@@ -72,7 +72,7 @@ void sc_ui_time_split(struct sc_ui_view *v, const struct sc_task_totals *totals)
     char time[SC_PAGE_TEXT];
     if (!split_time(totals, &split))
         return;
-    sc_ui_heading(v, "Where the time went", "summed over the threads of finished tasks");
+    sc_ui_heading(v, "Where the time went", "summed over the threads of the tasks");
     sc_html(v->out, "<div class=\"card\">");
     put_bar(v, &split, "big");
     sc_html(v->out, "<div class=\"legend\">");

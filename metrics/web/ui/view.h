@@ -46,7 +46,11 @@ void sc_ui_heading(struct sc_ui_view *v, const char *title, const char *note);
 void sc_ui_state(struct sc_ui_view *v, enum sc_run_state state);
 void sc_ui_cause(struct sc_ui_view *v, enum sc_cause cause);
 void sc_ui_finding(struct sc_ui_view *v, const struct sc_status_attempt *attempt, bool names_stage);
-void sc_ui_progress_cell(struct sc_ui_view *v, uint64_t done, uint64_t all, const struct sc_task_totals *totals);
+void sc_ui_progress_cell(struct sc_ui_view *v, uint64_t done, uint64_t all, const struct sc_task_totals *totals,
+                         struct sc_estimate estimate);
+/* The share done and the time left, of what is under way or was cut short; else nothing. */
+void sc_ui_estimate(struct sc_ui_view *v, struct sc_estimate estimate);
+void sc_ui_estimate_tile(struct sc_ui_view *v, const char *label, struct sc_estimate estimate);
 void sc_ui_kill_button(struct sc_ui_view *v, const char *what, uint64_t id,
                        const struct sc_status_run *run); /* "job", "stage" */
 void sc_ui_data_tiles(struct sc_ui_view *v, const struct sc_task_totals *totals);

@@ -74,7 +74,7 @@ static void on_tick(void *arg) {
 static struct sc_error *add_progress(struct sc_app *a, uint32_t job, struct sc_error *loss) {
     struct sc_job_progress progress;
     uint64_t n_done = 0;
-    sc_sched_progress(sc_core_sched(a->core), job, &progress);
+    sc_sched_progress(sc_core_sched(a->core), now(a).ms, job, &progress);
     for (uint32_t i = 0; i < progress.n_stages; i++) n_done += progress.stages[i].n_done;
     struct sc_error *e = SC_ERR(DATASET_LOST, {"name", sc_error_param(loss, SC_STR("name"))}, {"partition", sc_error_param(loss, SC_STR("partition"))},
                                 {"executor", sc_error_param(loss, SC_STR("executor"))}, {"finishedTasks", SC_F("%" PRIu64, n_done)});
@@ -94,6 +94,15 @@ static void on_lacking_shards(void *arg, uint32_t job) {
     pthread_mutex_lock(&a->lock);
     find_wait(a, job)->lacks_shards = true;
     pthread_cond_broadcast(&a->changed);
+    pthread_mutex_unlock(&a->lock);
+}
+
+/* The lock keeps the statement from releasing the job, and with it the query. */
+static void on_progressed(void *arg, uint32_t job, bool is_milestone) {
+    struct sc_app *a = arg;
+    pthread_mutex_lock(&a->lock);
+    struct wait *w = find_wait(a, job);
+    if (w && !w->done) sc_app_emit_live_plan(a, w, is_milestone);
     pthread_mutex_unlock(&a->lock);
 }
 
@@ -175,6 +184,7 @@ static struct sc_error *make_core(struct sc_app *a) {
     }
     SC_TRY(sc_app_read_pools(a));
     o.limits.fair = a->fair;
+    o.progressed = on_progressed;
     SC_TRY(sc_core_new(&o, &a->core));
     sc_core_roster(a->core)->executor_memory = a->o.master ? (uint64_t)sc_conf_executor_share(c) : a->o.executor_memory_bytes;
     return sc_app_start_backend(a, &o);
@@ -375,7 +385,7 @@ static struct sc_error *post(struct sc_app *a, void (*fn)(void *), struct call c
 static void progress_on_loop(void *arg) {
     struct call *c = arg;
     pthread_mutex_lock(&c->app->lock);
-    sc_sched_progress(sc_core_sched(c->app->core), c->job, &c->wait->progress);
+    sc_sched_progress(sc_core_sched(c->app->core), now(c->app).ms, c->job, &c->wait->progress);
     c->wait->has_progress = true;
     pthread_cond_broadcast(&c->app->changed);
     pthread_mutex_unlock(&c->app->lock);
@@ -477,6 +487,7 @@ void sc_app_forget(struct sc_app *a, struct wait *w) {
     pthread_mutex_unlock(&a->lock);
     sc_error_free(w->why);
     sc_buf_free(&w->early.blocks);
+    sc_arena_free(&w->live_mem);
     sc_arena_free(&w->mem);
     free(w);
 }

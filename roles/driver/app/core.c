@@ -24,6 +24,11 @@ static void act_lacks_shards(void *arg, uint32_t job) {
     c->o.lacks_shards(c->o.arg, job);
 }
 
+static void act_progressed(void *arg, uint32_t job, bool is_milestone) {
+    struct sc_core *c = arg;
+    if (c->o.progressed) c->o.progressed(c->o.arg, job, is_milestone);
+}
+
 static void act_warn(void *arg, const char *message) {
     struct sc_core *c = arg;
     sc_warn(c->o.warner, "%s", message);
@@ -51,7 +56,7 @@ struct sc_error *sc_core_new(const struct sc_core_options *o, struct sc_core **r
     c->roster.aborted = o->removed;
     c->roster.arg = o->arg;
     sc_allocation_init(&c->allocation, &c->roster, &o->allocation);
-    const struct sc_sched_actions act = {act_send, act_done, act_forget, c, act_warn, act_lacks_shards};
+    const struct sc_sched_actions act = {act_send, act_done, act_forget, c, act_warn, act_lacks_shards, act_progressed};
     c->o.limits.growth_limit = o->allocation.is_on ? o->allocation.most : 0;
     struct sc_error *e = sc_sched_new(&c->o.limits, &act, o->bus, &c->roster.sched);
     if (!e) e = sc_decommission_new(&c->roster, &o->decommission);
@@ -91,6 +96,9 @@ static bool on_executor_message(struct sc_roster *r, uint64_t peer, uint32_t typ
         if (x) show_warnings(r, (const Sc__StatusUpdate *)m);
         if (x) sc_sched_status(r->sched, r->now.ms, x->id, (const Sc__StatusUpdate *)m);
         return true;
+    case SC_MSG_ExecutorHeartbeat:
+        if (x) sc_sched_heartbeat(r->sched, r->now.ms, x->id, (const Sc__ExecutorHeartbeat *)m);
+        return true;
     case SC_MSG_OutputsMerged:
         if (x) sc_sched_merged(r->sched, r->now.ms, x->id, (const Sc__OutputsMerged *)m);
         return true;
@@ -104,7 +112,7 @@ static bool on_executor_message(struct sc_roster *r, uint64_t peer, uint32_t typ
         if (x && r->decommission) sc_decommission_transferred(r->decommission, x, (const Sc__BlocksTransferred *)m);
         return true;
     default:
-        return type == SC_MSG_ExecutorHeartbeat || type == SC_MSG_StackSamples;
+        return type == SC_MSG_StackSamples;
     }
 }
 

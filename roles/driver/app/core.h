@@ -21,6 +21,7 @@ struct sc_core_options {
     void (*lacks_shards)(void *arg, uint32_t job); /* likewise */
     void (*removed)(void *arg, struct sc_error *why); /* the cluster has given the application up, and its jobs have ended; owns why */
     void *arg;
+    void (*progressed)(void *arg, uint32_t job, bool is_milestone); /* as in sc_sched_actions; may be NULL */
 };
 
 /* Before the first event, create a backend for its roster. The core frees that too. */

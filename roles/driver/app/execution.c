@@ -10,6 +10,7 @@
 /* Of a loop with thousands of jobs only the first plans are drawn. Half of the room is kept for jobs that return rows,
  * because the main job of a statement follows those that fill its caches. */
 #define PLANS_MAX 16u
+#define TREES_MAX 16u
 
 struct sc_execution {
     struct sc_posted_event *end; /* its arena has everything, also this structure */
@@ -90,6 +91,109 @@ uint64_t sc_app_start_execution(struct sc_app *a, struct sc_execution *x) {
     return end->execution;
 }
 
+/* ---- The plan of a running job. Under adaptive execution that is the stages that are planned by now, which form
+ * several trees until the last one is. ---- */
+
+static void mark_inputs(const struct sc_plan *p, bool *is_read, uint32_t n_stages) {
+    if (p->op == SC_OP_READ && p->read.stage < n_stages)
+        is_read[p->read.stage] = true;
+    for (uint32_t i = 0; i < p->n_children; i++)
+        mark_inputs(p->children[i], is_read, n_stages);
+}
+
+/* The tree that ends in this stage. */
+static bool draw_tree(struct sc_arena *a, const struct sc_query *q, uint32_t stage, const struct sc_live_figures *live,
+                      struct sc_plan_graph *ret) {
+    struct sc_query part = *q;
+    part.n_stages = stage + 1;
+    if (!sc_plan_graph_make(a, &part, ret))
+        return false;
+    sc_plan_graph_measure(ret, live->first_stage, live->figures, live->n_figures);
+    return true;
+}
+
+static bool join_trees(struct sc_arena *a, const struct sc_plan_graph *trees, uint32_t n_trees,
+                       struct sc_plan_info *ret) {
+    struct sc_buf text = {0};
+    uint32_t n = 1;
+    for (uint32_t i = 0; i < n_trees; i++)
+        n += trees[i].n_nodes;
+    struct sc_plan_node *next = SC_NEW_N(a, struct sc_plan_node, n);
+    *ret = (struct sc_plan_info){.nodes = next, .n_nodes = n};
+    if (!next)
+        return false;
+    *next++ = (struct sc_plan_node){"AdaptiveSparkPlan", "later stages are not planned yet", n_trees, UINT32_MAX};
+    for (uint32_t i = 0; i < n_trees; i++) {
+        memcpy(next, trees[i].nodes, trees[i].n_nodes * sizeof *next);
+        next += trees[i].n_nodes;
+        sc_put_fmt(&text, "%s%s", i ? "\n" : "", trees[i].text);
+    }
+    ret->text = sc_buf_to_arena(a, &text);
+    return ret->text != NULL;
+}
+
+static bool describe_live(struct sc_arena *a, const struct sc_query *q, const struct sc_live_figures *live,
+                          struct sc_plan_info *ret) {
+    struct sc_plan_graph trees[TREES_MAX];
+    uint32_t n_trees = 0, n_nodes = 0;
+    if (q->stages[q->n_stages - 1].output == SC_OUT_RESULT) {
+        if (!draw_tree(a, q, q->n_stages - 1, live, trees))
+            return false;
+        *ret = (struct sc_plan_info){trees->text, trees->nodes, trees->n_nodes};
+        return true;
+    }
+    bool *is_read = SC_NEW_N(a, bool, q->n_stages);
+    if (!is_read)
+        return false;
+    for (uint32_t i = 0; i < q->n_stages; i++)
+        mark_inputs(q->stages[i].root, is_read, q->n_stages);
+    for (uint32_t i = q->n_stages; i-- && n_trees < TREES_MAX && n_nodes < SC_GRAPH_NODES_MAX;) {
+        if (is_read[i])
+            continue;
+        if (!draw_tree(a, q, i, live, &trees[n_trees]))
+            return false;
+        n_nodes += trees[n_trees++].n_nodes;
+    }
+    return join_trees(a, trees, n_trees, ret);
+}
+
+/* Without memory, the previous one stays. */
+void sc_app_emit_live_plan(struct sc_app *a, struct wait *w, bool is_milestone) {
+    const struct sc_query *q = sc_query_final(w->query);
+    struct sc_arena mem = {0};
+    struct sc_live_figures live;
+    struct sc_plan_info plan;
+    if (!w->execution || !q->n_stages || !sc_sched_live_figures(sc_core_sched(a->core), w->job, &mem, &live) ||
+        !describe_live(&mem, q, &live, &plan)) {
+        sc_arena_free(&mem);
+        return;
+    }
+    sc_arena_free(&w->live_mem);
+    w->live_mem = mem;
+    w->live_plan = plan;
+    sc_bus_emit(&a->bus, &(struct sc_event){.type = SC_EV_SQL_PROGRESS,
+                                            .at = sc_now(sc_loop_clock(a->loop)),
+                                            .execution = w->execution->end->event.execution,
+                                            .plan = &plan,
+                                            .is_milestone = is_milestone});
+}
+
+static bool copy_live_plan(struct sc_arena *a, const struct wait *w, struct sc_plan_info *ret) {
+    const struct sc_plan_info *from = &w->live_plan;
+    struct sc_plan_node *nodes = from->n_nodes ? SC_NEW_N(a, struct sc_plan_node, from->n_nodes) : NULL;
+    for (uint32_t i = 0; nodes && i < from->n_nodes; i++) {
+        nodes[i] = from->nodes[i];
+        nodes[i].name = sc_arena_strdup(a, nodes[i].name);
+        nodes[i].detail = sc_arena_strdup(a, nodes[i].detail ? nodes[i].detail : "");
+        if (!nodes[i].name || !nodes[i].detail)
+            return false;
+    }
+    *ret = (struct sc_plan_info){nodes ? sc_arena_strdup(a, from->text) : NULL, nodes, from->n_nodes};
+    return ret->text != NULL;
+}
+
+/* ---- after a job ---- */
+
 void sc_app_measure_job(struct wait *w) {
     struct job_plan *plan = w->plan;
     if (!plan || !w->submitted)
@@ -99,6 +203,10 @@ void sc_app_measure_job(struct wait *w) {
     const struct sc_job_result *result = w->result;
     struct sc_plan_graph graph = plan->graph;
     plan->title = sc_arena_printf(mem, "Job %" PRIu32, w->job);
+    struct sc_plan_info live;
+    if (!result && copy_live_plan(mem, w, &live)) /* how far it came */
+        plan->graph = (struct sc_plan_graph){
+            .text = live.text, .n_nodes = live.n_nodes, .nodes = (struct sc_plan_node *)(uintptr_t)live.nodes};
     if (!result || (final != w->query && !sc_plan_graph_make(mem, final, &graph)))
         return;
     sc_plan_graph_measure(&graph, result->stage + 1 - final->n_stages, result->figures, result->n_figures);

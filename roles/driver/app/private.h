@@ -35,6 +35,8 @@ struct wait {
     struct sc_job_labels labels;
     struct sc_execution *execution;
     struct job_plan *plan;
+    struct sc_arena live_mem;       /* of the next; execution.c, under the application's lock until the job is done */
+    struct sc_plan_info live_plan;  /* as last emitted; zeroed: it never was */
     const struct sc_retain_job *retain; /* NULL: its rows are returned */
     uint32_t job;
     bool begun;     /* the loop's thread has taken it, and says no more of how that went */
@@ -153,6 +155,7 @@ void sc_app_check_pool(struct sc_app *a, const char *name); /* warns once of one
 void sc_app_label_job(struct sc_app *a, struct wait *w);                   /* before it is submitted */
 uint64_t sc_app_start_execution(struct sc_app *a, struct sc_execution *x); /* on the loop's thread; its id, 0 for NULL */
 void sc_app_measure_job(struct wait *w);                                   /* after it has ended */
+void sc_app_emit_live_plan(struct sc_app *a, struct wait *w, bool is_milestone); /* of a running job, on the loop's thread */
 
 /* retain.c: members of the runner. */
 struct sc_error *sc_app_retain(struct sc_runner *r, const struct sc_retain_job *job, struct sc_arena *a, struct sc_retained *ret);

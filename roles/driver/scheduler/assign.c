@@ -176,7 +176,8 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     d->partitions = SC_NEW_N(a, uint32_t, d->n_partitions);
     d->n_splits = t->split_to - t->split_from;
     d->splits = SC_NEW_N(a, ProtobufCBinaryData, d->n_splits);
-    if (!d->partitions || !d->splits) return false;
+    d->reports_progress = true;
+    if (!d->partitions || !d->splits || !sc_sched_expect_reads(a, j, st, t, d)) return false;
     for (uint32_t p = 0; p < d->n_partitions; p++) d->partitions[p] = t->part_from + p;
     for (uint32_t i = 0; i < d->n_splits; i++) {
         struct sc_buf b = {0};

@@ -193,6 +193,21 @@ void sc_sched_emit_task_start(struct sc_sched *s, sc_ms now, struct job *j, stru
     emit_task(s, j, st, t, &(struct sc_event){.type = SC_EV_TASK_START, .at = now, .task_info = &info});
 }
 
+void sc_sched_emit_task_progress(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const struct task *t,
+                                 bool is_milestone) {
+    const struct task_report *report = t->label.report;
+    const struct sc_progress_info progress = {sc_estimate_after(report->share, now - t->started), report->splits_done,
+                                              report->splits};
+    struct sc_task_info info = describe_task(s, j, st, t);
+    info.metrics = &report->metrics;
+    emit_task(s, j, st, t,
+              &(struct sc_event){.type = SC_EV_TASK_PROGRESS,
+                                 .at = now,
+                                 .task_info = &info,
+                                 .progress = &progress,
+                                 .is_milestone = is_milestone});
+}
+
 void sc_sched_emit_task_end(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const struct task *t,
                             const Sc__TaskStatus *status, const struct sc_error *why) {
     struct sc_task_info info = describe_task(s, j, st, t);
@@ -200,6 +215,8 @@ void sc_sched_emit_task_end(struct sc_sched *s, sc_ms now, struct job *j, struct
     if (status && status->n_metrics) {
         memcpy(metrics.v, status->metrics, SC_MIN(status->n_metrics, (size_t)SC_TM_COUNT) * sizeof *metrics.v);
         info.metrics = &metrics;
+    } else if (t->label.report) { /* it was killed or lost: this is all that will be known */
+        info.metrics = &t->label.report->metrics;
     }
     info.is_killed = why && why->cls == SC_E_CANCELLED;
     if (!why)

@@ -196,6 +196,7 @@ void sc_sched_unplace(struct sc_sched *s, struct stage *st, struct task *t) {
     if (t->state != TASK_ON) return;
     sc_sched_end_suspension(s, st, t);
     s->execs.v[t->executor].busy -= t->slots;
+    sc_sched_drop_report(st, t);
     s->execs.v[t->executor].express -= !t->slots;
     sc_sched_refresh(s, t->executor);
     st->wrote = true; /* whatever it left */

@@ -108,6 +108,7 @@ struct sc_sched_actions {
     void *arg;
     void (*warn)(void *arg, const char *message); /* for the user; may be NULL */
     void (*lacks_shards)(void *arg, uint32_t job); /* relocation.h; NULL if no job awaits repairs */
+    void (*progressed)(void *arg, uint32_t job, bool is_milestone); /* after its JOB_PROGRESS; may be NULL */
 };
 
 struct sc_error *sc_sched_new(const struct sc_sched_limits *limits, const struct sc_sched_actions *actions, const struct sc_bus *bus,
@@ -190,6 +191,8 @@ void sc_sched_epoch(struct sc_sched *s, uint64_t epoch);
 void sc_sched_tick(struct sc_sched *s, sc_ms now);
 
 void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__StatusUpdate *u);
+/* Keeps the progress of its tasks, and emits that of the jobs for which it is due. It changes no decision. */
+void sc_sched_heartbeat(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__ExecutorHeartbeat *m);
 void sc_sched_merged(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__OutputsMerged *reply);
 void sc_sched_barrier_call(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__BarrierCall *call);
 

@@ -6,6 +6,7 @@
 #include "base/vec.h"
 #include "roles/common/plan/adaptive.h"
 #include "profile.h"
+#include "progress.h"
 #include "scheduler.h"
 
 #define SC_NO_EXECUTOR UINT32_MAX
@@ -27,10 +28,23 @@ struct failure {
     bool is_strike; /* it counts against the executor if the task succeeds elsewhere */
 };
 
+struct task_report { /* the latest TaskProgress of an attempt (progress.c) */
+    struct task_report *next; /* among its stage's unused ones */
+    double share;
+    uint64_t splits_done, splits;
+    struct sc_task_metrics metrics;
+    struct reported_op {
+        uint32_t op;
+        uint64_t rows, cpu_ns, spilled, peak;
+    } *ops;
+    uint32_t n_ops, ops_capacity;
+};
+
 struct attempt_label { /* as events know an attempt */
     uint64_t id;
     uint32_t slots;
     bool is_speculative;
+    struct task_report *report; /* NULL: none has come, or the attempt has ended */
 };
 
 struct rival { /* the second of two attempts that run at once; each holds as many slots */
@@ -168,6 +182,8 @@ struct stage {
     unsigned char hash[16];
     uint64_t *part_bytes; /* summed over tasks when done; estimates if there are many tasks and partitions (sizes.c) */
     sc_ms started;
+    uint64_t input_bytes; /* of attempts that have succeeded */
+    struct task_report *unused_reports;
     struct sc_stage_info info; /* this and the next two: events.c */
     uint32_t n_submissions;
     bool is_submitted;
@@ -229,6 +245,7 @@ struct job {
     struct usage usage;
     bool is_satisfied;  /* it can start no more tasks in this round */
     bool is_announced;  /* its JOB_END is yet to come */
+    sc_ms reported, milestone; /* progress.c: ages of the job at the latest of each */
     sc_ms started;
     struct job *next;
 };
@@ -389,6 +406,13 @@ void sc_sched_emit_task_killed(struct sc_sched *s, sc_ms now, struct job *j, str
                                const char *reason);
 void sc_sched_emit_task_lost(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const struct task *t,
                              const char *reason);
+
+/* events.c: of an attempt that has a report. */
+void sc_sched_emit_task_progress(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st, const struct task *t, bool is_milestone);
+
+/* progress.c */
+void sc_sched_drop_report(struct stage *st, struct task *t); /* its attempt ends */
+bool sc_sched_expect_reads(struct sc_arena *a, const struct job *j, const struct stage *st, const struct task *t, Sc__TaskDescriptor *d); /* false: out of memory */
 
 /* fair.c */
 struct sc_error *sc_sched_join_pool(struct sc_sched *s, struct job *j); /* by j->labels.pool, which it corrects */

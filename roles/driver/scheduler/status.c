@@ -102,6 +102,7 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     t->state = TASK_DONE;
     t->rows = u->result_rows;
     t->data_bytes = u->data_bytes;
+    st->input_bytes += u->n_metrics > SC_TM_INPUT_BYTES ? u->metrics[SC_TM_INPUT_BYTES] : 0;
     t->input_rows = sc_sched_input_rows(st->plan->root, u);
     t->result.executor = s->execs.v[t->executor].id;
     st->n_done++;

@@ -76,6 +76,7 @@ struct sc_source_fns {
     struct sc_error *(*morsel)(void *state, uint64_t m); /* begin morsel m; the one before may have been left half read */
     struct sc_error *(*next)(void *state, struct sc_batch **ret); /* NULL: the morsel's end */
     void (*close)(void *state);
+    double (*position)(const void *state); /* about which share of the morsel it has given out; may exceed 1. May be NULL */
 };
 
 struct sc_transform_fns {
@@ -135,6 +136,7 @@ struct sc_node {
     uint32_t max_readers;              /* of a source: threads that may read it at once, final after `start`; 0: any number */
     bool few_morsels;                  /* a source whose morsels may become files: one for each thread is best */
     bool many_morsels;                 /* a source whose rows go to Python, where even a few may take long: every thread should get some */
+    uint64_t input_rows;               /* a leaf: roughly how many it will read, to weigh its progress; 0: unknown */
     struct sc_node *next;              /* all nodes of the run */
     struct {                           /* task/run.c's, guarded by its lock */
         uint32_t feeds;                /* pipelines that still fill this sink */
@@ -142,6 +144,7 @@ struct sc_node {
         uint32_t users;                /* pipelines that still read or feed it in any part */
         uint32_t round;
         uint64_t jobs, next_job, busy; /* of the round */
+        double fed_rows;               /* the estimated rows of the pipelines that fill this sink */
         bool complete;
     } run;
 };

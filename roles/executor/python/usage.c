@@ -1,5 +1,7 @@
 #include "usage.h"
 
+#include <time.h>
+
 #include "metrics/account/process.h"
 #include "metrics/account/thread.h"
 
@@ -20,6 +22,12 @@ static void charge(struct sc_python_usage *u, int pid, enum sc_account_role role
     u->charged = now;
 }
 
+static int64_t now_s(void) {
+    struct timespec t = {0};
+    clock_gettime(CLOCK_MONOTONIC_COARSE, &t);
+    return t.tv_sec;
+}
+
 void sc_python_usage_requested(struct sc_python_usage *u) {
     (void)read_counters(u->daemon, &u->charged);
 }
@@ -35,8 +43,16 @@ void sc_python_usage_started(struct sc_python_usage *u, int worker) {
 void sc_python_usage_begin(struct sc_python_usage *u) {
     u->account = sc_account_ref(sc_thread_account());
     u->sampled.id = u->worker;
+    u->charged_s = now_s();
     if (u->account)
         sc_sampling_add(sc_account_sampling(u->account), &u->sampled);
+}
+
+void sc_python_usage_settle(struct sc_python_usage *u) {
+    if (!u->account || !u->worker || now_s() == u->charged_s)
+        return;
+    u->charged_s = now_s();
+    charge(u, u->worker, SC_ROLE_PYTHON);
 }
 
 void sc_python_usage_charge(struct sc_python_usage *u) {

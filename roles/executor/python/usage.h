@@ -9,6 +9,7 @@
 struct sc_python_usage {              /* zeroed at first */
     int daemon, worker;               /* process IDs; 0: not known yet */
     struct sc_usage_counters charged; /* the daemon's until the worker has started, then the worker's */
+    int64_t charged_s;                /* when sc_python_usage_settle was last due, on the monotonic clock */
     struct sc_sampled sampled;
     struct sc_usage_account *account; /* that samples its job; NULL: none */
 };
@@ -17,6 +18,8 @@ struct sc_python_usage {              /* zeroed at first */
 void sc_python_usage_requested(struct sc_python_usage *u);
 void sc_python_usage_started(struct sc_python_usage *u, int worker);
 void sc_python_usage_begin(struct sc_python_usage *u); /* of a job */
+/* During a job, as often as convenient: charges the worker about once a second. */
+void sc_python_usage_settle(struct sc_python_usage *u);
 /* At the end of a job, before the worker is killed. */
 void sc_python_usage_charge(struct sc_python_usage *u);
 

@@ -101,6 +101,7 @@ struct sc_error *sc_python_exchange(struct sc_python_worker *w, int wait_ms, str
     if (w->has_frame)
         w->in.n = 0;
     w->has_frame = false;
+    sc_python_usage_settle(&w->usage);
     if (wait_ms && SC_WAIT(PYTHON, poll(events, SC_COUNTOF(events), wait_ms)) <= 0)
         return NULL;
     send_some(w);

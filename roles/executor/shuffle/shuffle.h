@@ -34,6 +34,7 @@ struct sc_error *sc_map_writer_commit(struct sc_map_writer *w, uint64_t *sizes);
 void sc_map_writer_measure(const struct sc_map_writer *w, uint64_t *sizes, uint64_t *ret_rows, uint64_t *ret_data_bytes);
 uint64_t sc_map_writer_checksum(const struct sc_map_writer *w); /* checksum.h; 0 if the stage is determinate */
 void sc_map_writer_add_metrics(const struct sc_map_writer *w, const uint64_t *sizes, struct sc_task_metrics *to); /* after the commit */
+void sc_map_writer_add_progress(const struct sc_map_writer *w, struct sc_task_metrics *to); /* without a commit; any thread */
 void sc_map_writer_free(struct sc_map_writer *w); /* removes what was not committed; NULL is fine */
 
 /* The result stage's output: blocks in the rows' order, kept in memory up to inline_bytes, else stored as partition 0. */

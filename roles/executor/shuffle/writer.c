@@ -47,6 +47,7 @@ struct sc_map_writer {
     uint64_t checksum;
     struct sc_buf scratch;     /* of blocks, during a run */
     uint64_t n_rows, *data_bytes; /* written; by partition */
+    _Atomic uint64_t taken_rows, flushed_bytes; /* for sc_map_writer_add_progress */
     const char *path;          /* of the data file */
     int fd, runs_fd;
     bool committed;
@@ -267,6 +268,8 @@ static struct sc_error *writer_put(struct sc_task_output *o, uint32_t thread, ui
     (void)thread, (void)order; /* a task with readers has one thread: rows come in order */
     pthread_mutex_lock(&w->lock);
     struct sc_error *e = put_locked(w, b);
+    atomic_store_explicit(&w->taken_rows, w->n_rows + w->rows.n, memory_order_relaxed);
+    atomic_store_explicit(&w->flushed_bytes, w->runs_end + w->single_size, memory_order_relaxed);
     pthread_mutex_unlock(&w->lock);
     return e;
 }
@@ -353,6 +356,11 @@ void sc_map_writer_add_metrics(const struct sc_map_writer *w, const uint64_t *si
     to->v[SC_TM_SHUFFLE_WRITE_ROWS] += w->n_rows;
     to->v[SC_TM_SPILL_BYTES] += w->account.spilled;
     to->v[SC_TM_PEAK_MEMORY] += w->account.peak;
+}
+
+void sc_map_writer_add_progress(const struct sc_map_writer *w, struct sc_task_metrics *to) {
+    to->v[SC_TM_SHUFFLE_WRITE_BYTES] += atomic_load_explicit(&w->flushed_bytes, memory_order_relaxed);
+    to->v[SC_TM_SHUFFLE_WRITE_ROWS] += atomic_load_explicit(&w->taken_rows, memory_order_relaxed);
 }
 
 void sc_map_writer_free(struct sc_map_writer *w) {

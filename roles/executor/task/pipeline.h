@@ -3,6 +3,7 @@
 #define SC_EXECUTOR_PIPELINE_H
 
 #include "roles/executor/operators/operator.h"
+#include "watch.h"
 
 /* The pipelines that go through or end in one operator: the branches of a union, or a join's probe side and its late
  * rows. Their partitions must have distinct numbers there, or monotonically_increasing_id() and rand() would repeat. */
@@ -40,15 +41,27 @@ struct sc_pipe {
     uint64_t morsels, next_morsel;
     uint32_t active; /* threads */
     bool stop;       /* no more rows are wanted */
+    uint64_t done_morsels;
+    double partial_morsels; /* the shares of those that threads are in, as last looked at */
+    double weight;          /* progress.c */
 };
 
 struct sc_pipes {
     struct sc_pipe *first, *last;
     struct sc_node *nodes;
     uint32_t n;
+    double weight, ended_weight; /* these three: progress.c */
+    uint64_t ended_splits;
 };
 
 /* Operators and pipelines for the plan in x->spec, in x->arena. `ret` is usable for release also after an error. */
 struct sc_error *sc_pipes_build(struct sc_exec *x, struct sc_pipes *ret);
+
+/* progress.c. The last two are called with run.c's lock. */
+void sc_pipes_weigh(struct sc_pipes *pipes);          /* before any starts */
+uint32_t sc_pipe_find_python(const struct sc_pipe *p); /* the first such transform; n_ops: there is none */
+void sc_pipes_count_end(struct sc_pipes *pipes, const struct sc_pipe *p);
+/* `ops`: the figures so far, by plan id. */
+void sc_pipes_position(const struct sc_pipes *pipes, const struct sc_op_metrics *ops, uint32_t n_ops, struct sc_task_position *ret);
 
 #endif

@@ -28,6 +28,7 @@ struct thread {
     struct thread *helper;      /* that it starts as soon as it has released the lock */
     const struct sc_pipe *pipe; /* that it reads morsels of */
     uint64_t morsel;            /* being pushed; NONE between two */
+    struct chain *chain;        /* whose figures the task does not have yet; NULL: none */
 };
 #define NONE UINT64_MAX
 
@@ -45,6 +46,16 @@ struct run {
     struct sc_error *error;
 };
 
+/* Written by one thread, and read by sc_task_watch_read. */
+struct figures {
+    _Atomic uint64_t rows, batches, cpu_ns;
+};
+
+static inline uint64_t peek(const _Atomic uint64_t *count) { return atomic_load_explicit(count, memory_order_relaxed); }
+
+/* Not a locked addition, since nobody else writes. */
+static inline void grow(_Atomic uint64_t *count, uint64_t n) { atomic_store_explicit(count, peek(count) + n, memory_order_relaxed); }
+
 /* A thread's part in a pipeline. */
 struct chain {
     struct run *run;
@@ -53,8 +64,11 @@ struct chain {
     uint64_t partition; /* among the pipeline's own */
     void *source, *sink, **ops;
     bool metered;
-    uint64_t clock_ns;
-    struct sc_op_metrics *figures; /* of the source, each transform, the sink */
+    uint64_t clock_ns, settled_ns;
+    _Atomic double position;       /* the share of the current morsel that is done */
+    uint32_t python;               /* sc_pipe_find_python */
+    uint64_t python_in, python_out; /* its rows before the current morsel */
+    struct figures *figures;       /* of the source, each transform, the sink */
     struct part {                  /* of batches whose values take much memory; per transform, and the sink */
         uint32_t rows;             /* at a time */
         uint32_t calm;             /* parts of so many rows that went well one after another */
@@ -74,11 +88,28 @@ static uint64_t now_ns(void) {
 static void charge(struct chain *c, uint32_t i, const struct sc_batch *b) {
     if (!c->metered) return;
     uint64_t now = now_ns();
-    c->figures[i].cpu_ns += now - c->clock_ns;
+    grow(&c->figures[i].cpu_ns, now - c->clock_ns);
     c->clock_ns = now;
+    if (now - c->settled_ns >= SC_SETTLE_NS) {
+        c->settled_ns = now;
+        sc_thread_settle();
+    }
     if (!b) return;
-    c->figures[i].rows += sc_batch_count(b);
-    c->figures[i].batches++;
+    grow(&c->figures[i].rows, sc_batch_count(b));
+    grow(&c->figures[i].batches, 1);
+}
+
+/* After a batch has passed. Python takes rows long before it answers them, so only its answers count. */
+static void note_position(struct chain *c) {
+    const struct sc_source_fns *source = c->pipe->source->source;
+    if (!source->position) return;
+    double share = source->position(c->source);
+    share = SC_MIN(share, 1.0);
+    if (c->python < c->pipe->n_ops) {
+        const uint64_t in = peek(&c->figures[c->python].rows) - c->python_in, out = peek(&c->figures[c->python + 1].rows) - c->python_out;
+        if (out < in) share *= (double)out / (double)in;
+    }
+    atomic_store_explicit(&c->position, share, memory_order_relaxed);
 }
 
 static uint64_t number_in(const struct sc_inflow *in, uint64_t partition) {
@@ -188,10 +219,12 @@ static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, en
     return NULL;
 }
 
-static void set_place(struct run *r, uint32_t thread, const struct sc_pipe *p, uint64_t morsel) {
+static void leave_morsel(struct chain *c) {
+    struct run *r = c->run;
     pthread_mutex_lock(&r->lock);
-    r->thread[thread].pipe = p;
-    r->thread[thread].morsel = morsel;
+    c->pipe->done_morsels += r->thread[c->w.thread].morsel != NONE;
+    r->thread[c->w.thread].morsel = NONE;
+    atomic_store_explicit(&c->position, 0, memory_order_relaxed);
     pthread_mutex_unlock(&r->lock);
 }
 
@@ -220,13 +253,14 @@ static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_f
         if (!b) break;
         *flow = SC_NEED_INPUT;
         SC_TRY(pass_on(c, i + 1, b, flow));
+        note_position(c);
     }
     return NULL;
 }
 
 static struct sc_error *end_morsel(struct chain *c, enum sc_flow *flow) {
     const struct sc_pipe *p = c->pipe;
-    set_place(c->run, c->w.thread, p, NONE);
+    leave_morsel(c);
     return p->sink->sink->morsel_end ? p->sink->sink->morsel_end(c->sink, flow) : NULL;
 }
 
@@ -238,6 +272,8 @@ static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *fl
     else
         c->partition = p->by_task ? c->run->x.spec->index : m;
     c->w.partition = c->w.united = c->partition;
+    c->python_in = peek(&c->figures[c->python].rows);
+    c->python_out = peek(&c->figures[c->python + 1].rows);
     SC_TRY(p->source->source->morsel(c->source, m));
     while (*flow < SC_MORSEL_DONE) {
         struct sc_batch *b;
@@ -247,6 +283,7 @@ static struct sc_error *run_morsel(struct chain *c, uint64_t m, enum sc_flow *fl
         if (!b) break;
         *flow = SC_NEED_INPUT;
         if (sc_batch_count(b)) SC_TRY(pass_on(c, 0, b, flow));
+        note_position(c);
     }
     for (uint32_t i = 0; i < p->n_ops; i++)
         if (p->ops[i]->transform->drain) SC_TRY(drain(c, i, m, flow));
@@ -270,27 +307,31 @@ static void chain_close(struct chain *c) {
 }
 
 /* Takes the next morsel of a pipeline. */
-static bool take_morsel(struct run *r, struct sc_pipe *p, uint32_t thread, uint64_t *ret) {
+static bool take_morsel(struct chain *c, uint64_t *ret) {
+    struct run *r = c->run;
+    struct sc_pipe *p = c->pipe;
+    const uint32_t thread = c->w.thread;
     pthread_mutex_lock(&r->lock);
     bool ok = !p->stop && !r->error && p->next_morsel < p->morsels;
     if (ok) {
         *ret = r->thread[thread].morsel = p->next_morsel++;
         r->thread[thread].pipe = p;
+        r->thread[thread].chain = c;
     }
     pthread_mutex_unlock(&r->lock);
     return ok;
 }
 
-static void add_figures(struct chain *c) {
+static void add_figures(const struct chain *c, struct sc_op_metrics *ops) {
     const struct sc_task_spec *t = c->run->x.spec;
     struct sc_pipe *p = c->pipe;
     for (uint32_t i = 0; c->metered && i < p->n_ops + 2; i++) {
         const struct sc_node *n = i == 0 ? p->source : i <= p->n_ops ? p->ops[i - 1] : p->sink;
         if (!n->plan || n->plan->id >= t->n_metrics) continue;
-        struct sc_op_metrics *to = &t->metrics[n->plan->id];
-        to->rows += c->figures[i].rows;
-        to->batches += c->figures[i].batches;
-        to->cpu_ns += c->figures[i].cpu_ns;
+        struct sc_op_metrics *to = &ops[n->plan->id];
+        to->rows += peek(&c->figures[i].rows);
+        to->batches += peek(&c->figures[i].batches);
+        to->cpu_ns += peek(&c->figures[i].cpu_ns);
     }
 }
 
@@ -299,7 +340,8 @@ static struct sc_error *join_pipe(struct run *r, struct sc_pipe *p, uint32_t thr
     struct chain c = {
         .run = r, .pipe = p, .w = {.exec = &r->x, .thread = thread, .sink = p->sink}, .metered = r->x.spec->metrics != NULL};
     c.ops = SC_NEW_N(&mem, void *, p->n_ops);
-    c.figures = SC_NEW_N(&mem, struct sc_op_metrics, p->n_ops + 2);
+    c.figures = SC_NEW_N(&mem, struct figures, p->n_ops + 2);
+    c.python = sc_pipe_find_python(p);
     c.parts = SC_NEW_N(&mem, struct part, p->n_ops + 1);
     c.mem = &mem;
     if (!c.ops || !c.figures || !c.parts) {
@@ -307,10 +349,10 @@ static struct sc_error *join_pipe(struct run *r, struct sc_pipe *p, uint32_t thr
         return sc_error_no_memory();
     }
     for (uint32_t i = 0; i <= p->n_ops; i++) c.parts[i].rows = SC_BATCH_ROWS_MAX;
-    if (c.metered) c.clock_ns = now_ns();
+    if (c.metered) c.settled_ns = c.clock_ns = now_ns();
     struct sc_error *e = chain_open(&c);
     enum sc_flow flow = SC_NEED_INPUT;
-    for (uint64_t m; !e && flow != SC_DONE && take_morsel(r, p, thread, &m);) {
+    for (uint64_t m; !e && flow != SC_DONE && take_morsel(&c, &m);) {
         flow = SC_NEED_INPUT;
         e = run_morsel(&c, m, &flow);
         if (e && sc_is_function_exception(e) && p->sink->sink->defer) {
@@ -324,9 +366,11 @@ static struct sc_error *join_pipe(struct run *r, struct sc_pipe *p, uint32_t thr
     chain_close(&c);
     pthread_mutex_lock(&r->lock);
     if (flow == SC_DONE) p->stop = true;
-    add_figures(&c);
+    add_figures(&c, r->x.spec->metrics);
+    r->thread[thread].chain = NULL;
     pthread_mutex_unlock(&r->lock);
     sc_arena_free(&mem);
+    sc_thread_settle();
     return e;
 }
 
@@ -359,6 +403,7 @@ static struct sc_error *finish_sink(struct run *r, struct sc_node *n) {
 static struct sc_error *end_pipe(struct run *r, struct sc_pipe *p) {
     p->state = SC_PIPE_ENDED;
     r->left--;
+    sc_pipes_count_end(&r->pipes, p);
     for (uint32_t i = 0; i < p->n_ops; i++) p->ops[i]->run.passes--;
     for (uint32_t i = 0; i < p->n_ops; i++) unuse(r, p->ops[i]);
     unuse(r, p->source);
@@ -455,6 +500,7 @@ static struct sc_error *work_job(struct run *r, struct sc_node *n, uint32_t thre
     unlock_to_work(r, thread);
     struct sc_error *e = sc_cancel_check(&r->x.cancel);
     if (!e) e = n->sink->job(n, &w, n->run.round, i);
+    sc_thread_settle();
     pthread_mutex_lock(&r->lock);
     n->run.busy--;
     SC_TRY(e);
@@ -525,13 +571,44 @@ static void *work(void *thread) {
     return NULL;
 }
 
-static void add_memory_figures(struct run *r) {
+static void add_memory_figures(const struct run *r, struct sc_op_metrics *ops) {
     const struct sc_task_spec *t = r->x.spec;
     for (struct sc_node *n = r->pipes.nodes; n; n = n->next) {
-        if (!t->metrics || !n->plan || n->plan->id >= t->n_metrics) continue;
-        t->metrics[n->plan->id].spilled_bytes += atomic_load(&n->mem.spilled);
-        t->metrics[n->plan->id].peak_bytes += atomic_load(&n->mem.peak);
+        if (!ops || !n->plan || n->plan->id >= t->n_metrics) continue;
+        ops[n->plan->id].spilled_bytes += atomic_load(&n->mem.spilled);
+        ops[n->plan->id].peak_bytes += atomic_load(&n->mem.peak);
     }
+}
+
+static void read_run(struct run *r, struct sc_op_metrics *ops, struct sc_task_position *ret) {
+    const struct sc_task_spec *t = r->x.spec;
+    pthread_mutex_lock(&r->lock);
+    memcpy(ops, t->metrics, t->n_metrics * sizeof *ops);
+    for (struct sc_pipe *p = r->pipes.first; p; p = p->next) p->partial_morsels = 0;
+    for (uint32_t i = 0; i < r->started; i++) {
+        struct chain *c = r->thread[i].chain;
+        if (!c) continue;
+        add_figures(c, ops);
+        c->pipe->partial_morsels += atomic_load_explicit(&c->position, memory_order_relaxed);
+    }
+    sc_pipes_position(&r->pipes, ops, t->n_metrics, ret);
+    pthread_mutex_unlock(&r->lock);
+    add_memory_figures(r, ops);
+}
+
+bool sc_task_watch_read(struct sc_task_watch *w, struct sc_op_metrics *ret_ops, struct sc_task_position *ret) {
+    pthread_mutex_lock(&w->lock);
+    const bool runs = w->run != NULL;
+    if (runs) read_run(w->run, ret_ops, ret);
+    pthread_mutex_unlock(&w->lock);
+    return runs;
+}
+
+static void show_run(struct sc_task_watch *w, struct run *r) {
+    if (!w) return;
+    pthread_mutex_lock(&w->lock);
+    w->run = r;
+    pthread_mutex_unlock(&w->lock);
 }
 
 static struct sc_error *run_threads(struct run *r) {
@@ -540,7 +617,10 @@ static struct sc_error *run_threads(struct run *r) {
     SC_TRY_ALLOC(r->finishing = SC_NEW_N(&r->x.arena, struct sc_node *, r->pipes.n));
     r->thread[0] = (struct thread){.run = r, .morsel = NONE};
     r->started = 1;
+    sc_pipes_weigh(&r->pipes);
+    show_run(r->x.spec->watch, r);
     work(&r->thread[0]);
+    show_run(r->x.spec->watch, NULL);
     for (uint32_t i = 1; i < r->started; i++)
         if (r->thread[i].is_joinable) pthread_join(r->thread[i].id, NULL);
     return r->error;
@@ -574,7 +654,7 @@ struct sc_error *sc_task_run(const struct sc_task_spec *t) {
     if (!e) e = run_threads(&r);
     for (struct sc_node *n = r.pipes.nodes; n; n = n->next)
         if (n->release) n->release(n);
-    add_memory_figures(&r);
+    add_memory_figures(&r, t->metrics);
     sc_file_cache_free(r.x.own_files);
     sc_pool_free(r.x.pool);
     sc_arena_free(&r.x.arena);

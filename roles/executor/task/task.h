@@ -18,6 +18,7 @@ struct sc_broadcasts;  /* operators/join/broadcast.h */
 struct sc_state_registry; /* state/store.h */
 struct sc_barrier;        /* barrier.h */
 struct sc_warner;         /* base/warn.h */
+struct sc_task_watch;     /* watch.h */
 
 /* Where a task's rows go. put is called by `width` threads, each with its own number; batches are borrowed.
  * Row order is a contract: `order` never falls within a thread, no two threads use the same value, and reading all batches by
@@ -44,6 +45,11 @@ struct sc_block_source {
 /* Figures of one operator, by plan id, summed over threads when the task ends. */
 struct sc_op_metrics {
     uint64_t rows, batches, cpu_ns, spilled_bytes, peak_bytes;
+};
+
+struct sc_expected_read { /* an estimate of what the task reads of an earlier stage */
+    uint32_t stage;
+    uint64_t bytes;
 };
 
 struct sc_task_spec {
@@ -75,6 +81,9 @@ struct sc_task_spec {
     struct sc_task_counters *counters; /* may be NULL */
     atomic_bool *may_have_committed;   /* set before a database can keep rows of this attempt; may be NULL */
     const struct sc_warner *warner;    /* the driver shows them if the task succeeds; may be NULL */
+    struct sc_task_watch *watch;       /* may be NULL; requires `metrics` */
+    const struct sc_expected_read *reads; /* only for its progress */
+    uint32_t n_reads;
 };
 
 struct sc_error *sc_task_run(const struct sc_task_spec *t);

@@ -6,7 +6,6 @@ import functools
 import os
 import sys
 import sysconfig
-import time
 from collections.abc import Callable
 from types import TracebackType
 from typing import Any
@@ -75,17 +74,3 @@ def with_short_tracebacks(hook: Callable[..., Any]) -> Callable[..., Any]:
 
 def show_in_ipython(shell: Any, kind: type, error: BaseException, entry: Any, tb_offset: int | None = None) -> None:
     _show(error, lambda short: shell.showtraceback((kind, error, short), tb_offset=tb_offset))
-
-
-def with_elapsed_time(draw_bar: Any) -> Any:
-    """On a single executor a query is one task, whose bar would stay at 0 % until the end."""
-
-    def output(self: Any) -> None:
-        if self._ticks != 1 or not self._enabled:
-            draw_bar(self)
-            return
-        text = f"\rRunning for {int(time.time() - self._started)} s"
-        self._max_printed = max(len(text), self._max_printed)
-        print(text, end="", flush=True, file=self._out)
-
-    return output

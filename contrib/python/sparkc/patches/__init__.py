@@ -35,9 +35,10 @@ def _install_connect(module: ModuleType) -> None:
         from . import pyspark35
 
         pyspark35.install_connect()
-    from . import connect, rdd
+    from . import connect, console, rdd
 
     connect.install()
+    console.install_progress()
     rdd.install(module.SparkSession)
 
 

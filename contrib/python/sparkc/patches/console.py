@@ -2,22 +2,36 @@
 
 from __future__ import annotations
 
+import os
 import sys
 
 from sparkc_shared import versions
 from sparkc_shared.patching import feature
 
-from sparkc.base import console
+from sparkc.base import console, launch, progress
 
 from .tools import decorate
 
 
-def install_progress_bar() -> None:
-    if not versions.IS_SPARK_3:  # which has none
-        with feature("the elapsed time in the shell"):
-            from pyspark.sql.connect.shell.progress import Progress
+def install_progress() -> None:
+    if versions.IS_SPARK_3:  # which has no reports
+        return
+    with feature("the share done and the time left"):
+        from pyspark.sql.connect.client import core
+        from pyspark.sql.connect.shell.progress import Progress
 
-            decorate(Progress, "output", console.with_elapsed_time)
+        decorate(core, "from_proto", progress.with_estimate)
+        decorate(Progress, "update_ticks", progress.with_latest_stages)
+        decorate(Progress, "output", progress.with_time_left)
+        decorate(Progress, "finish", progress.with_quiet_end)
+    ipython = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
+    if hasattr(ipython, "kernel"):  # a notebook
+        enable_progress_bar()
+
+
+def enable_progress_bar() -> None:
+    if launch.settings().get("spark.ui.showConsoleProgress", "").lower() != "false":
+        os.environ.setdefault("SPARK_CONNECT_PROGRESS_BAR_ENABLED", "1")
 
 
 def install_tracebacks() -> None:

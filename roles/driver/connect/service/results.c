@@ -50,11 +50,17 @@ void sc_results_progress(void *request, const struct sc_job_progress *progress) 
         list[i]->num_tasks = progress->stages[i].n_tasks;
         list[i]->num_completed_tasks = progress->stages[i].n_done;
         list[i]->done = progress->stages[i].done;
+        list[i]->has_input_bytes_read = true;
+        list[i]->input_bytes_read = (int64_t)progress->stages[i].input_bytes;
     }
     m.stages = list;
     m.n_stages = progress->n_stages;
     m.has_num_inflight_tasks = true;
     m.num_inflight_tasks = progress->n_running;
+    m.has_sparkc_share_done = true;
+    m.sparkc_share_done = progress->estimate.share;
+    m.has_sparkc_time_left_ms = progress->estimate.left_ms >= 0;
+    m.sparkc_time_left_ms = progress->estimate.left_ms;
     response.response_type_case = CONNECT__EXECUTE_PLAN_RESPONSE__RESPONSE_TYPE_EXECUTION_PROGRESS;
     response.execution_progress = &m;
     sc_error_free(sc_operation_send(request, &response, NULL, NULL));

@@ -7,6 +7,8 @@
 /* With thousands of partitions a block has a few rows. Such blocks are merged, since operators pay for each batch. */
 enum { SMALL_ROWS = 256, SMALL_BYTES = 32 << 10, MERGED_BYTES = 1 << 20 };
 
+#define TYPICAL_ROW_BYTES 16u /* as stored */
+
 struct read_state {
     struct sc_node *node;
     struct sc_block_source *blocks;
@@ -15,6 +17,7 @@ struct read_state {
     struct sc_batch batch;
     const void *block; /* fetched and not yet decoded; NULL: none */
     size_t block_bytes;
+    uint64_t bytes_read, morsel_bytes; /* of the current morsel: so far, and expected; the latter 0: unknown */
     bool merges;
     char where[80];
 };
@@ -24,6 +27,12 @@ static uint32_t run_end(const struct sc_task_spec *t, uint32_t from) {
     uint32_t to = from + 1;
     while (to < t->n_partitions && t->partitions[to] == t->partitions[to - 1] + 1) to++;
     return to;
+}
+
+static uint64_t expected_bytes(const struct sc_task_spec *t, const struct sc_plan *p) {
+    for (uint32_t i = 0; i < t->n_reads; i++)
+        if (t->reads[i].stage == p->read.stage) return t->reads[i].bytes;
+    return 0;
 }
 
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
@@ -62,6 +71,8 @@ static struct sc_error *morsel(void *state, uint64_t m) {
         first = t->partitions[at];
         count = run_end(t, at) - at;
     }
+    s->bytes_read = 0;
+    s->morsel_bytes = p->read.whole ? expected_bytes(t, p) : expected_bytes(t, p) / t->n_partitions * count;
     return s->blocks->open(s->blocks, p->read.stage, first, count, &s->node->exec->cancel, &s->reader);
 }
 
@@ -71,6 +82,7 @@ static struct sc_error *peek(struct read_state *s) {
     const void *block = NULL;
     SC_TRY(s->blocks->next(s->reader, &block, &s->block_bytes));
     s->block = s->block_bytes ? block : NULL;
+    s->bytes_read += s->block_bytes;
     return NULL;
 }
 
@@ -130,14 +142,19 @@ static void close(void *state) {
     free(s);
 }
 
-static const struct sc_source_fns source = {start, open, morsel, next, close};
+static double position(const void *state) {
+    const struct read_state *s = state;
+    return s->morsel_bytes ? (double)s->bytes_read / (double)s->morsel_bytes : 0;
+}
+
+static const struct sc_source_fns source = {start, open, morsel, next, close, position};
 
 struct sc_error *sc_read_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used,
                              struct sc_node **ret) {
-    (void)p;
     (void)used;
     (void)child_used;
     SC_TRY_ALLOC(*ret = SC_NEW(&x->arena, struct sc_node));
     (*ret)->source = &source;
+    (*ret)->input_rows = expected_bytes(x->spec, p) / TYPICAL_ROW_BYTES;
     return x->spec->blocks ? NULL : SC_ERR(INTERNAL_ERROR, {"message", "A stage reads another one, but its task has no blocks."});
 }

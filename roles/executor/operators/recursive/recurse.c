@@ -126,6 +126,7 @@ static struct sc_error *run(struct recurse_state *s, struct sc_plan *root) {
     spec.cancel = &x->cancel;
     spec.metrics = NULL;
     spec.n_metrics = 0;
+    spec.watch = NULL;
     SC_TRY(sc_task_run(&spec));
     if (s->next.n) qsort(s->next.v, s->next.n, sizeof *s->next.v, by_order);
     round_free(&s->last);

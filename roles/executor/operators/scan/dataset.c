@@ -25,6 +25,7 @@ struct scan_state {
     bool *decoded;
     const char *where;
     uint64_t bytes_read;
+    uint64_t split_rows, rows_read; /* of the current split */
     struct sc_task_counters *counters;
 };
 
@@ -73,6 +74,8 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
 static struct sc_error *morsel(void *state, uint64_t m) {
     struct scan_state *s = state;
     sc_stages_order(&s->stages);
+    s->split_rows = s->op->splits[m].rows;
+    s->rows_read = 0;
     return sc_chunk_reader_open(&s->reader, &s->op->splits[m]);
 }
 
@@ -126,6 +129,9 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
         if (!s->batch.rows)
             return NULL;
         SC_TRY(read_chunk(s));
+        s->rows_read += s->batch.rows;
+        sc_task_counters_add(s->counters, SC_TM_INPUT_BYTES, s->bytes_read);
+        s->bytes_read = 0;
     } while (!sc_batch_count(&s->batch));
     *ret = &s->batch;
     return NULL;
@@ -141,7 +147,12 @@ static void close(void *state) {
     free(s);
 }
 
-static const struct sc_source_fns source = {start, open, morsel, next, close};
+static double position(const void *state) {
+    const struct scan_state *s = state;
+    return s->split_rows ? (double)s->rows_read / (double)s->split_rows : 0;
+}
+
+static const struct sc_source_fns source = {start, open, morsel, next, close, position};
 
 static struct sc_error *number_partitions(struct sc_exec *x, struct dataset_scan *op) {
     uint32_t *numbers = SC_NEW_N(&x->arena, uint32_t, op->n_splits);
@@ -164,6 +175,8 @@ struct sc_error *sc_dataset_scan_new(struct sc_exec *x, const struct sc_plan *p,
     *ret = &op->node;
     op->node.source = &source;
     op->splits = sc_scan_splits(x, &p->scan, &op->n_splits);
+    for (uint32_t i = 0; i < op->n_splits; i++)
+        op->node.input_rows += op->splits[i].rows;
     op->n_stored = sc_dataset_scan_count(&p->scan, SC_DATASET_COLUMNS);
     SC_TRY_ALLOC(op->used = SC_NEW_N(&x->arena, bool, p->out.n));
     for (uint32_t c = 0; c < p->out.n; c++) {

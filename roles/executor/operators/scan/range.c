@@ -14,7 +14,7 @@ struct range_state {
     struct sc_arena mem;
     struct sc_frame out;
     uint32_t batch_rows;
-    uint64_t at, end;
+    uint64_t first, at, end;
 };
 
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
@@ -36,7 +36,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
 
 static struct sc_error *morsel(void *state, uint64_t m) {
     struct range_state *s = state;
-    s->at = sc_range_morsel_start(s->op->rows, s->op->partitions, m);
+    s->first = s->at = sc_range_morsel_start(s->op->rows, s->op->partitions, m);
     s->end = sc_range_morsel_start(s->op->rows, s->op->partitions, m + 1);
     return NULL;
 }
@@ -59,7 +59,12 @@ static void close(void *state) {
     free(s);
 }
 
-static const struct sc_source_fns source = {start, open, morsel, next, close};
+static double position(const void *state) {
+    const struct range_state *s = state;
+    return (double)(s->at - s->first) / (double)SC_MAX(s->end - s->first, (uint64_t)1);
+}
+
+static const struct sc_source_fns source = {start, open, morsel, next, close, position};
 
 struct sc_error *sc_range_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used,
                               struct sc_node **ret) {
@@ -73,6 +78,6 @@ struct sc_error *sc_range_new(struct sc_exec *x, const struct sc_plan *p, const 
     n->step = p->range.step;
     n->partitions = p->range.partitions;
     if (!n->step || p->out.n != 1) return SC_ERR(INVALID_ARGUMENT, {"what", "range"}, {"reason", "the step must not be 0"});
-    n->rows = sc_range_count(p->range.start, p->range.end, p->range.step);
+    n->node.input_rows = n->rows = sc_range_count(p->range.start, p->range.end, p->range.step);
     return NULL;
 }

@@ -13,6 +13,7 @@
 #define FILES_OPEN 64
 #define EARLY_FETCH_BYTES ((uint64_t)64 << 20) /* of files, with all their columns */
 #define EARLY_FETCH_FILES 16u
+#define TYPICAL_ROW_BYTES 64u
 
 struct scan {
     struct sc_node node;
@@ -37,6 +38,8 @@ struct scan_state {
     bool ended; /* the reader's split is read to its end */
     bool is_counted;
     uint32_t entered; /* the split that the lookahead was told of, from 1; 0: none */
+    _Atomic uint64_t new_bytes;       /* that the reader has read, and the task has not counted yet */
+    uint64_t split_bytes, split_rows; /* read of the current split */
 };
 
 static struct sc_error *join_lookahead(struct scan_state *s) {
@@ -113,7 +116,16 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
         if (f->bits) s->filters[s->env.n_row_filters++] = &f->base;
     if (node->bound) s->filters[s->env.n_row_filters++] = node->bound;
     s->env.row_filters = s->filters;
-    return join_lookahead(s);
+    SC_TRY(join_lookahead(s)); /* which copies the env, and may outlive this thread's counter */
+    s->env.bytes_read = &s->new_bytes;
+    return NULL;
+}
+
+static void count_bytes(struct scan_state *s) {
+    if (!atomic_load_explicit(&s->new_bytes, memory_order_relaxed)) return;
+    const uint64_t n = atomic_exchange_explicit(&s->new_bytes, 0, memory_order_relaxed);
+    s->split_bytes += n;
+    sc_task_counters_add(s->op->node.exec->spec->counters, SC_TM_INPUT_BYTES, n);
 }
 
 static void leave_split(struct scan_state *s) {
@@ -136,6 +148,7 @@ static struct sc_error *morsel(void *state, uint64_t m) {
     struct scan_state *s = state;
     bool again = s->ended;
     s->ended = false;
+    s->split_bytes = s->split_rows = 0;
     if (!m || !sc_str_eq(s->op->splits[m].path, s->op->splits[m - 1].path))
         sc_task_counters_add(s->op->counters, SC_TM_INPUT_FILES, 1);
     move_lookahead(s, (uint32_t)m + 1);
@@ -152,18 +165,28 @@ static struct sc_error *next(void *state, struct sc_batch **ret) {
     if (!s->reader) return NULL; /* its file was skipped */
     SC_TRY(unless_skipped(s, s->op->format->next(s->reader, ret)));
     s->ended = !*ret && s->reader;
+    s->split_rows += *ret ? (*ret)->rows : 0;
+    count_bytes(s);
     return NULL;
 }
 
 static void close(void *state) {
     struct scan_state *s = state;
     leave_split(s);
+    count_bytes(s);
     quit_lookahead(s);
     free(s->filters);
     free(s);
 }
 
-static const struct sc_source_fns source = {start, open, morsel, next, close};
+/* Rows that the reader skips are not seen here, so under a selective filter this lags until the split ends. */
+static double position(const void *state) {
+    const struct scan_state *s = state;
+    if (s->split.rows) return (double)s->split_rows / (double)s->split.rows;
+    return (double)s->split_bytes / (double)SC_MAX(s->split.len, (uint64_t)1);
+}
+
+static const struct sc_source_fns source = {start, open, morsel, next, close, position};
 
 const struct sc_split *sc_scan_splits(const struct sc_exec *x, const struct sc_scan *scan, uint32_t *ret_n) {
     *ret_n = x->spec->splits ? x->spec->n_splits : scan->n_splits;
@@ -205,6 +228,7 @@ struct sc_error *sc_scan_new(struct sc_exec *x, const struct sc_plan *p, const b
     n->skips_corrupt = sc_option_is_on(p->scan.options, p->scan.n_options, "ignoreCorruptFiles");
     n->skips_missing = sc_option_is_on(p->scan.options, p->scan.n_options, "ignoreMissingFiles");
     n->splits = sc_scan_splits(x, &p->scan, &n->n_splits);
+    for (uint32_t i = 0; i < n->n_splits; i++) n->node.input_rows += n->splits[i].rows ? n->splits[i].rows : n->splits[i].len / TYPICAL_ROW_BYTES;
     n->format = sc_format_of_scan(&p->scan);
     *ret = &n->node;
     return n->format ? fetch_if_small(n) : SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the format " SC_STR_FMT, SC_STR_ARG(p->scan.format))});

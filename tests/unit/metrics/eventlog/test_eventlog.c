@@ -56,9 +56,15 @@ static void describe_scheduling(struct sc_buf *b, const struct sc_event *e) {
         describe_stage(b, e->stage_info);
         sc_put_fmt(b, " slots=%u", e->stage_info->slots);
     }
+    if (e->progress)
+        sc_put_fmt(b, " progress(%g %" PRId64 " %" PRIu64 "/%" PRIu64 ")", e->progress->estimate.share,
+                   e->progress->estimate.left_ms, e->progress->splits_done, e->progress->splits);
+    for (uint32_t i = 0; e->progress && i < e->progress->n_stages; i++)
+        sc_put_fmt(b, " %u.%u:%g", e->progress->stages[i].stage, e->progress->stages[i].attempt,
+                   e->progress->stages[i].estimate.share);
     if (task)
         sc_put_fmt(b, " task(%" PRIu64 " %u %u %u %s %d %d)", task->id, task->stage_attempt, task->partition,
-                   task->slots, task->host, task->is_speculative, task->is_killed);
+                   task->slots, text(task->host), task->is_speculative, task->is_killed);
     for (size_t i = 0; task && task->metrics && i < SC_TM_COUNT; i++)
         sc_put_fmt(b, " %" PRIu64, task->metrics->v[i]);
 }
@@ -249,6 +255,25 @@ static void run_job(struct fixture *f, uint32_t job, uint32_t n_tasks, const str
     emit(f, (struct sc_event){SC_EV_JOB_END, 200, job, .ms = 110, .error = why, .execution = 1});
 }
 
+/* Only milestones are stored. */
+static void report_progress(struct fixture *f, const struct sc_plan_info *plan) {
+    const struct sc_task_metrics metrics = {.v = {[SC_TM_INPUT_ROWS] = 5, [SC_TM_PYTHON_WAIT_TIME] = 77}};
+    const struct sc_task_info task = {7, .metrics = &metrics};
+    const struct sc_progress_info of_task = {{0.25, -1}, 1, 4};
+    const struct sc_progress_info of_job = {
+        {0.125, 700}, .stages = &(struct sc_stage_estimate){2, 1, {0.5, 9}}, .n_stages = 1};
+    struct sc_event events[] = {
+        {SC_EV_TASK_PROGRESS, 250, 1, 2, 3, .ms = 20, .task_info = &task, .progress = &of_task},
+        {SC_EV_JOB_PROGRESS, 250, 1, .progress = &of_job},
+        {SC_EV_SQL_PROGRESS, 250, .execution = 1, .plan = plan},
+    };
+    for (size_t i = 0; i < SC_COUNTOF(events); i++) {
+        sc_log_writer_event(f->writer, &events[i]);
+        events[i].is_milestone = true;
+        emit(f, events[i]);
+    }
+}
+
 static void run_query(struct fixture *f, const struct sc_error *why) {
     struct sc_plan_node nodes[] = {{"Join", "a = b", 2, 1},
                                    {"ShuffleQueryStage", "", 1, 0},
@@ -260,6 +285,7 @@ static void run_query(struct fixture *f, const struct sc_error *why) {
     run_job(f, 1, 2, why);
     nodes[0] = (struct sc_plan_node){"Join", "b = a", 2, 1, true, 5, 123456789, 1 << 20, 99};
     nodes[2].has_metrics = true;
+    report_progress(f, &plan);
     emit(f, (struct sc_event){SC_EV_SQL_END, 300, .ms = 220, .error = why, .execution = 1, .plan = &plan});
 }
 

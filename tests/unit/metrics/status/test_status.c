@@ -57,6 +57,41 @@ static void events_without_details_are_counted(void **state) {
     sc_status_free(s);
 }
 
+static void report(struct sc_status *s, enum sc_event_type type, uint32_t attempt, uint64_t rows,
+                   const struct sc_error *why) {
+    const struct sc_task_metrics metrics = {.v = {[SC_TM_INPUT_ROWS] = rows}};
+    const struct sc_task_info task = {.id = attempt, .metrics = &metrics};
+    const struct sc_progress_info progress = {{0.5, 10}};
+    sc_status_event(s, &(struct sc_event){type, 1000, .attempt = attempt, .ms = (sc_ms)rows, .error = why,
+                                          .task_info = &task, .progress = &progress});
+}
+
+static void each_report_of_an_attempt_replaces_the_previous_one(void **state) {
+    (void)state;
+    struct sc_status *s = app_events_start(SC_STATUS_DEFAULT_LIMITS);
+    struct sc_error *why = SC_ERR(JOB_ABORTED, {"reason", "of reasons"});
+    const struct {
+        enum sc_event_type type;
+        uint32_t attempt;
+        uint64_t rows, total;
+    } steps[] = {
+        {SC_EV_TASK_START, 0, 0, 0},      {SC_EV_TASK_PROGRESS, 0, 10, 10}, {SC_EV_TASK_PROGRESS, 0, 30, 30},
+        {SC_EV_TASK_END, 0, 40, 40},      {SC_EV_TASK_PROGRESS, 0, 99, 40}, {SC_EV_TASK_START, 1, 0, 40},
+        {SC_EV_TASK_PROGRESS, 1, 50, 90}, {SC_EV_TASK_END, 1, 100, 140},
+    };
+    app_events_begin_job(s, 0, 1);
+    for (size_t i = 0; i < SC_COUNTOF(steps); i++) {
+        report(s, steps[i].type, steps[i].attempt, steps[i].rows, steps[i].attempt ? NULL : why);
+        const struct sc_task_totals *totals = &latest(s, 0)->totals;
+        assert_int_equal(totals->metrics.v[SC_TM_INPUT_ROWS], steps[i].total);
+        assert_int_equal(totals->time_ms, steps[i].total);
+        assert_memory_equal(&job(s, 0)->totals, totals, sizeof *totals);
+        assert_memory_equal(&s->totals, totals, sizeof *totals);
+    }
+    sc_error_free(why);
+    sc_status_free(s);
+}
+
 static void totals_survive_the_eviction_of_tasks(void **state) {
     (void)state;
     const uint64_t n = 100000;
@@ -262,6 +297,7 @@ static void rows_sort_stably(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(events_without_details_are_counted),
+        cmocka_unit_test(each_report_of_an_attempt_replaces_the_previous_one),
         cmocka_unit_test(totals_survive_the_eviction_of_tasks),
         cmocka_unit_test(the_oldest_finished_go_and_running_ones_stay),
         cmocka_unit_test(jobs_share_and_skip_stages),
