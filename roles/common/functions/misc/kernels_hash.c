@@ -34,7 +34,7 @@ static uint64_t of_real(hash_fn f, const struct sc_vec *v, uint32_t at, uint64_t
 }
 
 /* A null changes nothing. */
-static uint64_t hash_value(hash_fn f, const struct sc_vec *v, uint32_t row, uint64_t h) {
+__attribute__((noinline)) static uint64_t hash_value(hash_fn f, const struct sc_vec *v, uint32_t row, uint64_t h) {
     if (sc_vec_is_null(v, row)) return h;
     const void *p = sc_vec_values(v);
     uint32_t at = sc_vec_index(v, row);
@@ -83,6 +83,12 @@ static inline __attribute__((always_inline)) void hash_column(const struct sc_ca
         SC_EACH(c, i) MIX((const int32_t *)v->data + i, 4);
     } else if (plain && v->phys == SC_P_I64 && !(decimal && v->type->precision > 18)) {
         SC_EACH(c, i) MIX((const int64_t *)v->data + i, 8);
+    } else if (v->phys == SC_P_I32 && !decimal) {
+        const int32_t *values = sc_vec_values(v);
+        SC_EACH(c, i) if (!sc_vec_is_null(v, i)) MIX(values + sc_vec_index(v, i), 4);
+    } else if (v->phys == SC_P_I64 && !(decimal && v->type->precision > 18)) {
+        const int64_t *values = sc_vec_values(v);
+        SC_EACH(c, i) if (!sc_vec_is_null(v, i)) MIX(values + sc_vec_index(v, i), 8);
     } else if (v->phys == SC_P_STR && v->form != SC_CONST) {
         const struct sc_strv *strings = sc_vec_values(v);
         SC_EACH(c, i) {
@@ -96,7 +102,8 @@ static inline __attribute__((always_inline)) void hash_column(const struct sc_ca
 #undef MIX
 }
 
-static struct sc_error *k_hash(struct sc_call *c) {
+/* Flattened, or the compiler calls the general XXH64 for each integer. */
+__attribute__((flatten)) static struct sc_error *k_hash(struct sc_call *c) {
     bool wide = c->e->fn == SC_F_XXHASH64;
     uint64_t *h = wide ? c->out : sc_arena_alloc(c->heap, (size_t)c->total * sizeof *h);
     SC_TRY_ALLOC(h);
