@@ -157,6 +157,11 @@ bench-width: all $(BUILD)/connect-venv/ready $(WIDTH_TPCH)/ready $(BUILD)/bench-
 bench-large-sort: $(BIN) $(BENCH_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready ## sorts lineitem on four executors of 1 GB, and checks the result; SCALE=
 	$(BENCH_VENV)/bin/python tests/bench/bench_large_sort.py $(BIN) $(BUILD)/tpch-$(SCALE) $(BUILD)
 
+.PHONY: bench-diff
+bench-diff: $(BIN) $(BUILD)/venv/ready $(BUILD)/tpch-$(SCALE)/ready ## sparkc diff of lineitem against DuckDB's EXCEPT ALL; SCALE= RUNS= MEMORY=1g ENGINES=sparkc ONLY=equal|few|rounded
+	$(BUILD)/venv/bin/python tests/bench/bench_diff.py $(BIN) $(BUILD)/tpch-$(SCALE) $(BUILD) $(ONLY) --runs $(RUNS) \
+	    --memory $(or $(MEMORY),1g) --engines $(ENGINES)
+
 .PHONY: bench-shuffle
 bench-shuffle: $(BIN) ## the CPU time of one shuffle on 16 and 80 executors, and in 200 and 2,000 tasks; ONLY=numbers|strings MEGABYTES= RUNS=
 	python3 tests/bench/bench_shuffle.py $(BIN) $(ONLY) --megabytes $(or $(MEGABYTES),1000) --runs $(RUNS)

@@ -1,0 +1,117 @@
+/* What the steps of one comparison share.
+ *
+ * The functions that build SQL never fail: without memory they set `failed` and return an empty text, and no statement
+ * runs after that. User's names never become identifiers: column i is c<i>, and d<i> with its arrays sorted. */
+#ifndef SC_CMD_DIFF_PRIVATE_H
+#define SC_CMD_DIFF_PRIVATE_H
+
+#include "base/vec.h"
+#include "diff.h"
+
+/* The type in which a column is compared. Maps have become arrays of entries, and variants strings. */
+struct shape {
+    enum { SHAPE_EXACT, SHAPE_REAL, SHAPE_ARRAY, SHAPE_STRUCT } kind;
+    bool has_reals, has_arrays; /* itself or below; false for a key, which must match exactly */
+    struct sc_diff_tolerance tolerance;
+    const char *field; /* its name in a struct, as a literal */
+    struct shape *children;
+    uint32_t n_children;
+};
+
+struct column {
+    struct shape shape;
+    const char *of[2]; /* converts each side's column, x<position>, to that shape */
+};
+
+struct texts {
+    const char **v;
+    size_t n, cap;
+};
+
+struct diff {
+    struct sc_session *session;
+    const struct sc_cancel *cancel;
+    const struct sc_diff_options *options;
+    const struct sc_zone *zone;
+    struct sc_arena *result_arena, scratch;
+    struct sc_diff_result *result;
+    bool failed, has_escapes;
+    uint32_t n_views, n_variables;
+    const char *sources[2]; /* for FROM */
+    struct sc_schema schemas[2];
+    struct column *columns; /* parallel to the result's */
+    uint32_t n_columns;
+    /* The rows without a partner so far, for FROM: s (0 for A), h (the row's hash), id, and c<i> and d<i>. Their
+     * numbers are the result's `unpaired`. */
+    const char *rest;
+};
+
+static inline struct sc_error *diff_inputs_changed(void) {
+    return SC_ERR(INVALID_ARGUMENT, {"what", "A side has changed during the comparison"},
+                  {"reason", "compare fixed versions, and queries that return the same rows each time"});
+}
+
+/* ---- sql.c ---- */
+
+const char *diff_sql(struct diff *d, const char *format, ...) SC_PRINTF(2, 3);
+const char *diff_literal(struct diff *d, struct sc_str text);
+const char *diff_variable(struct diff *d); /* a new name for a lambda's parameter */
+void diff_add(struct diff *d, struct texts *list, const char *text);
+const char *diff_join(struct diff *d, const struct texts *list);
+/* Joins by an operator in a balanced tree, which stays shallow for thousands of terms. */
+const char *diff_fold(struct diff *d, const struct texts *list, const char *op, const char *if_empty);
+
+typedef struct sc_error *(*diff_row_fn)(struct diff *d, const struct sc_vec *columns, uint32_t row, void *context);
+struct sc_error *diff_query(struct diff *d, const char *sql, diff_row_fn each, void *context);
+const char *diff_new_view_name(struct diff *d);
+/* A temporary view of a query that is analyzed once, which fixes its files and versions. The schema lies in scratch. */
+struct sc_error *diff_define(struct diff *d, const char *query, const char **ret_name, struct sc_schema *ret_schema);
+/* Runs a query and keeps its rows on the executors, in memory or on disk, as a temporary view. */
+struct sc_error *diff_store(struct diff *d, const char *query, const char **ret_name);
+void diff_drop_views(struct diff *d, uint32_t n_kept);      /* the latest ones */
+sc_i128 diff_integer(const struct sc_vec *v, uint32_t row); /* 0 for null */
+struct sc_error *diff_value(struct diff *d, const struct sc_vec *v, uint32_t row, struct sc_str *ret);
+
+/* ---- side.c, columns.c ---- */
+
+struct sc_error *diff_open_side(struct diff *d, unsigned s, const struct sc_diff_side *side);
+struct sc_error *diff_match_columns(struct diff *d);
+
+/* ---- values.c: expressions over a value `x` of a shape ---- */
+
+enum hash_mode {
+    HASH_EXACT,
+    HASH_WITHOUT_REALS, /* equal for values within the tolerance */
+    HASH_COARSE,        /* nearly always so, and differs for distant numbers */
+};
+
+/* Arguments of xxhash64 that determine a value that is not null. */
+const char *diff_hash_arguments(struct diff *d, const struct shape *t, const char *x, enum hash_mode mode, int seed);
+const char *diff_sorted(struct diff *d, const struct shape *t, const char *x);
+/* A weighted mean of the numbers in x, on a scale whose unit is the tolerance. `variant` selects the weights. */
+const char *diff_projection(struct diff *d, const struct shape *t, const char *x, uint32_t variant);
+const char *diff_weighted_mean(struct diff *d, const struct texts *terms, uint32_t variant);
+const char *diff_is_close(struct diff *d, const struct shape *t, const char *x, const char *y);
+const char *diff_deviation(struct diff *d, const struct shape *t, const char *x, const char *y, bool is_relative);
+/* The name of column i with sorted arrays. */
+const char *diff_sorted_name(struct diff *d, uint32_t i);
+
+/* ---- round.c ---- */
+
+/* One attempt to pair the remaining rows: those that agree in all columns that are not free to change. */
+struct round {
+    const bool *is_free;  /* by column; NULL: none */
+    bool needs_unique;    /* no other row may compete for the partner */
+    bool allows_one;      /* pairs rows whose numbers are roughly equal, if only one column has changed */
+    uint32_t variant;     /* of the projection */
+    uint64_t paired;      /* out */
+    bool may_have_missed; /* out: another variant, or a less strict round, may pair more */
+};
+
+struct sc_error *diff_run_round(struct diff *d, struct round *r);
+
+/* ---- pairing.c ---- */
+
+struct sc_error *diff_pair_rows(struct diff *d);
+
+#endif
