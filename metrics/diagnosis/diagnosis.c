@@ -126,6 +126,10 @@ void sc_diagnosis_add(struct sc_diagnosis *d, const struct sc_task_info *task, s
     h->wait_ns[FOR_NETWORK] += v[SC_TM_NETWORK_WAIT_TIME];
 }
 
+const struct sc_task_metrics *sc_diagnosis_total(const struct sc_diagnosis *d) {
+    return &d->total;
+}
+
 /* ---- the rules ---- */
 
 #define NS_TEXT(ns) SC_TIME_TEXT((sc_ms)((ns) / 1000000))

@@ -36,6 +36,7 @@ struct sc_diagnosis *sc_diagnosis_copy(const struct sc_diagnosis *d); /* of NULL
 
 /* A task attempt that has succeeded, or what is known of an unfinished one. One without metrics is left out. */
 void sc_diagnosis_add(struct sc_diagnosis *d, const struct sc_task_info *task, sc_ms duration_ms);
+const struct sc_task_metrics *sc_diagnosis_total(const struct sc_diagnosis *d); /* of those tasks */
 
 /* The first cause that applies, in the order of docs/troubleshooting.md. `slots`: of the application; 0: unknown.
  * `operators`: their names in the stage's events, one on a line; may be NULL. */

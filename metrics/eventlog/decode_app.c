@@ -240,6 +240,7 @@ static const struct kind {
     {"sparkc.TaskProgress", sc_log_decode_task_progress},
     {"sparkc.JobProgress", sc_log_decode_job_progress},
     {"sparkc.QueryProgress", sc_log_decode_sql_progress},
+    {"sparkc.Statement", sc_log_decode_statement},
     {SC_LOG_DATASET_EVENT, decode_dataset},
     {SC_LOG_BLOCKS_LOST_EVENT, decode_blocks_lost},
     {SC_LOG_DROPPED_EVENT, decode_dropped},

@@ -81,6 +81,10 @@ static bool classify(json_t *json, struct metric *ret) {
         ret->kind = SC_LOG_PEAK_MEMORY;
     else if (sc_str_eqc(name, SC_LOG_SPILL_NAME))
         ret->kind = SC_LOG_SPILL;
+    else if (sc_str_eqc(name, SC_LOG_WRITTEN_FILES_NAME))
+        ret->kind = SC_LOG_WRITTEN_FILES;
+    else if (sc_str_eqc(name, SC_LOG_WRITTEN_BYTES_NAME))
+        ret->kind = SC_LOG_WRITTEN_BYTES;
     else
         return false;
     return true;
@@ -157,10 +161,11 @@ static void apply_totals(struct sc_logged_execution *x) {
     for (size_t i = 0; i < x->metrics.n; i++) {
         const struct metric *metric = &x->metrics.v[i];
         struct sc_plan_node *node = &x->nodes.v[metric->node];
-        uint64_t *fields[SC_LOG_NODE_METRIC_COUNT] = {&node->rows, &node->time_ns, &node->peak_bytes,
-                                                      &node->spill_bytes};
+        uint64_t *fields[SC_LOG_NODE_METRIC_COUNT] = {&node->rows,        &node->time_ns,       &node->peak_bytes,
+                                                      &node->spill_bytes, &node->written_files, &node->written_bytes};
         *fields[metric->kind] = SC_MAX(*fields[metric->kind], *metric->total * metric->unit);
         node->has_metrics = true;
+        node->has_files |= metric->kind == SC_LOG_WRITTEN_FILES;
     }
 }
 

@@ -231,6 +231,10 @@ struct sc_error *sc_log_encode(struct sc_log_encoder *encoder, const struct sc_e
     case SC_EV_SQL_END:
         sc_log_encode_sql(encoder, event);
         break;
+    case SC_EV_STATEMENT:
+        if (event->statement)
+            sc_log_encode_sql(encoder, event);
+        break;
     case SC_EV_DATASET_UPDATED:
         if (event->dataset)
             encode_dataset(out, event->dataset, unix_ms);

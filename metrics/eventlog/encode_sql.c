@@ -1,6 +1,7 @@
 /* SQL executions. An operator's metrics are summed by the driver, so they are logged as its accumulators, which
  * belong to a final plan. The progress of a running execution has both in one event, which Spark skips. */
 #include "encoder.h"
+#include "metrics/events/statement.h"
 
 enum {
     DEPTH_MAX = 300, /* Spark's parser accepts 1,000 levels of JSON, and a node takes two; deeper nodes move up */
@@ -19,8 +20,11 @@ static uint64_t accumulator(const struct sc_log_encoder *encoder, uint32_t node,
 
 /* False: it is left out, so that the graph does not show a zero size in every box. */
 static bool get_metric(const struct sc_plan_node *node, enum sc_log_node_metric metric, uint64_t *ret) {
-    const uint64_t values[SC_LOG_NODE_METRIC_COUNT] = {node->rows, node->time_ns, node->peak_bytes, node->spill_bytes};
+    const uint64_t values[SC_LOG_NODE_METRIC_COUNT] = {node->rows,        node->time_ns,       node->peak_bytes,
+                                                       node->spill_bytes, node->written_files, node->written_bytes};
     *ret = SC_MIN(values[metric], (uint64_t)INT64_MAX);
+    if (metric == SC_LOG_WRITTEN_FILES || metric == SC_LOG_WRITTEN_BYTES)
+        return node->has_files;
     return node->has_metrics && (*ret || metric == SC_LOG_ROWS || metric == SC_LOG_TIME);
 }
 
@@ -32,10 +36,10 @@ static bool requires_child(struct sc_str name) {
 
 /* Leaves the array of its children open. */
 static void put_node(struct sc_log_encoder *encoder, const struct sc_plan_node *node, uint32_t index) {
-    static const char *const metrics[SC_LOG_NODE_METRIC_COUNT][2] = {{SC_LOG_ROWS_NAME, "sum"},
-                                                                     {"time", "nsTiming"},
-                                                                     {SC_LOG_PEAK_MEMORY_NAME, "size"},
-                                                                     {SC_LOG_SPILL_NAME, "size"}};
+    static const char *const metrics[SC_LOG_NODE_METRIC_COUNT][2] = {
+        {SC_LOG_ROWS_NAME, "sum"},          {"time", "nsTiming"},
+        {SC_LOG_PEAK_MEMORY_NAME, "size"},  {SC_LOG_SPILL_NAME, "size"},
+        {SC_LOG_WRITTEN_FILES_NAME, "sum"}, {SC_LOG_WRITTEN_BYTES_NAME, "size"}};
     struct sc_buf *out = &encoder->lines;
     char description[DETAIL_BYTES_MAX];
     const char *name = node->name ? node->name : "", *detail = node->detail ? node->detail : "";
@@ -171,6 +175,20 @@ static void encode_end(struct sc_log_encoder *encoder, const struct sc_event *ev
     sc_log_end(out);
 }
 
+/* It repeats what other events have, so that a search for one line tells who changed a table. */
+static void encode_statement(struct sc_log_encoder *encoder, const struct sc_event *event) {
+    struct sc_buf *out = &encoder->lines;
+    const struct sc_error *error = event->error;
+    sc_log_begin(out, sc_event_name(event->type));
+    sc_json_uint(out, "executionId", event->execution - SC_LOG_FIRST_EXECUTION);
+    sc_json_uint(out, "time", (uint64_t)(encoder->epoch_ms + event->at));
+    sc_log_put_optional(out, "session", event->session);
+    sc_json_string(out, "outcome", !error ? "succeeded" : error->cls == SC_E_CANCELLED ? "cancelled" : "failed");
+    sc_json_optional(out, "errorClass", error ? sc_error_name(error) : NULL);
+    sc_statement_put_json(out, event->statement);
+    sc_log_end(out);
+}
+
 void sc_log_encode_sql(struct sc_log_encoder *encoder, const struct sc_event *event) {
     if (!event->execution)
         return;
@@ -178,6 +196,8 @@ void sc_log_encode_sql(struct sc_log_encoder *encoder, const struct sc_event *ev
         encode_start(encoder, event);
     else if (event->type == SC_EV_SQL_PROGRESS)
         encode_progress(encoder, event);
+    else if (event->type == SC_EV_STATEMENT)
+        encode_statement(encoder, event);
     else
         encode_end(encoder, event);
     encoder->n_accumulators += (uint64_t)count_nodes(event->plan) * SC_LOG_NODE_METRIC_COUNT;

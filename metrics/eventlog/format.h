@@ -53,10 +53,20 @@ static inline const struct sc_log_metric_field *sc_log_metric_field(size_t i) {
 }
 
 /* The metrics of an operator, as struct sc_plan_node has them. */
-enum sc_log_node_metric { SC_LOG_ROWS, SC_LOG_TIME, SC_LOG_PEAK_MEMORY, SC_LOG_SPILL, SC_LOG_NODE_METRIC_COUNT };
+enum sc_log_node_metric {
+    SC_LOG_ROWS,
+    SC_LOG_TIME,
+    SC_LOG_PEAK_MEMORY,
+    SC_LOG_SPILL,
+    SC_LOG_WRITTEN_FILES,
+    SC_LOG_WRITTEN_BYTES,
+    SC_LOG_NODE_METRIC_COUNT
+};
 #define SC_LOG_ROWS_NAME "number of output rows"
 #define SC_LOG_PEAK_MEMORY_NAME "peak memory"
 #define SC_LOG_SPILL_NAME "spill size"
+#define SC_LOG_WRITTEN_FILES_NAME "number of written files"
+#define SC_LOG_WRITTEN_BYTES_NAME "written output"
 
 /* The members of a streaming source's progress that are JSON inside a string in the log, and plain JSON elsewhere. */
 #define SC_LOG_OFFSET_KEYS \

@@ -101,6 +101,8 @@ struct sc_plan_node {
     uint32_t stage; /* UINT32_MAX: unknown */
     bool has_metrics;
     uint64_t rows, time_ns, peak_bytes, spill_bytes;
+    bool has_files; /* a write of files that has ended */
+    uint64_t written_files, written_bytes;
 };
 
 struct sc_plan_info {

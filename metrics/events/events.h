@@ -22,6 +22,8 @@ static inline const char *sc_locality_name(enum sc_locality level) {
     return level == SC_PROCESS_LOCAL ? "PROCESS_LOCAL" : level == SC_NODE_LOCAL ? "NODE_LOCAL" : "ANY";
 }
 
+struct sc_statement_info; /* statement.h */
+
 struct sc_event {
     enum sc_event_type type;
     sc_ms at; /* monotonic */
@@ -46,6 +48,7 @@ struct sc_event {
     const struct sc_session_info *session_info;
     const struct sc_progress_info *progress;
     bool is_milestone; /* of progress: one of a few, ever rarer, that are worth storing */
+    const struct sc_statement_info *statement;
 };
 
 #define SC_BUS_MAX 16u

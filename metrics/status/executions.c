@@ -67,8 +67,25 @@ void sc_status_sql_start(struct sc_status *s, const struct sc_event *e) {
         set_plan(s, execution, e->plan);
     struct sc_status_session *session =
         e->session ? sc_collection_find(&s->sessions, sc_status_text_key(e->session)) : NULL;
-    if (session)
-        session->n_executions++;
+    if (!session)
+        return;
+    session->n_executions++;
+    if (!execution->user)
+        sc_status_set_text(&s->executions, &execution->entry, &execution->user, session->user, MAX_NAME_BYTES);
+}
+
+/* It replaces an earlier one, so that no log can make a record grow without end. */
+void sc_status_statement(struct sc_status *s, const struct sc_event *e) {
+    struct sc_status_execution *execution = e->execution ? sc_collection_find(&s->executions, e->execution - 1) : NULL;
+    if (!execution || !e->statement)
+        return;
+    struct sc_arena *mem = &execution->statement_mem;
+    const size_t before = mem->total;
+    sc_arena_free(mem);
+    execution->statement = (struct sc_statement_copy){0};
+    sc_statement_add(mem, &execution->statement, e->statement);
+    sc_collection_charge(&s->executions, &execution->entry, (ptrdiff_t)mem->total - (ptrdiff_t)before);
+    sc_status_set_text(&s->executions, &execution->entry, &execution->user, e->statement->user, MAX_NAME_BYTES);
 }
 
 void sc_status_sql_progress(struct sc_status *s, const struct sc_event *e) {
@@ -116,6 +133,8 @@ void sc_status_delete_execution(struct sc_status *s, void *record) {
     free(execution->run.error);
     free(execution->description);
     free(execution->session);
+    free(execution->user);
+    sc_arena_free(&execution->statement_mem);
     free(execution->plan);
     free(execution->jobs);
     sc_collection_delete(&s->executions, &execution->entry);

@@ -5,6 +5,7 @@
 
 #include "collection.h"
 #include "metrics/diagnosis/diagnosis.h"
+#include "metrics/events/statement.h"
 #include "status.h"
 
 #define SC_TIME_UNKNOWN ((sc_ms)-1)
@@ -134,6 +135,9 @@ struct sc_status_execution {
     struct sc_status_plan *plan; /* NULL: none */
     uint32_t *jobs, n_jobs, jobs_capacity;
     uint64_t n_omitted_jobs;
+    char *user;                         /* its session's, until the statement tells */
+    struct sc_statement_copy statement; /* its kind is NULL while it runs, and in logs without such events */
+    struct sc_arena statement_mem;
 };
 
 struct sc_status_executor {

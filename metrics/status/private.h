@@ -77,6 +77,7 @@ void sc_status_job_progress(struct sc_status *s, const struct sc_event *e);
 void sc_status_sql_start(struct sc_status *s, const struct sc_event *e);
 void sc_status_sql_end(struct sc_status *s, const struct sc_event *e);
 void sc_status_sql_progress(struct sc_status *s, const struct sc_event *e);
+void sc_status_statement(struct sc_status *s, const struct sc_event *e);
 void sc_status_add_execution_job(struct sc_status *s, uint64_t id, uint32_t job);
 void sc_status_delete_execution(struct sc_status *s, void *record);
 

@@ -131,6 +131,7 @@ static void (*const handlers[SC_EV_COUNT])(struct sc_status *s, const struct sc_
     [SC_EV_TASK_PROGRESS] = sc_status_task_progress,
     [SC_EV_JOB_PROGRESS] = sc_status_job_progress,
     [SC_EV_SQL_PROGRESS] = sc_status_sql_progress,
+    [SC_EV_STATEMENT] = sc_status_statement,
 };
 
 void sc_status_event(void *status, const struct sc_event *event) {

@@ -56,6 +56,8 @@ void event_check(void *check, const struct sc_event *e) {
     c->counts[e->type]++;
     if (e->type == SC_EV_SQL_START || e->type == SC_EV_SQL_END)
         (e->type == SC_EV_SQL_START ? begin : end)(c, e, execution, NULL);
+    if (e->type == SC_EV_STATEMENT)
+        require(e->statement && find_open(c, e, execution), e, "it is outside its execution");
     if (e->type == SC_EV_JOB_START || e->type == SC_EV_JOB_END)
         (e->type == SC_EV_JOB_START ? begin : end)(c, e, job, e->execution ? execution : NULL);
     if (e->type == SC_EV_STAGE_SUBMITTED || e->type == SC_EV_STAGE_COMPLETED)

@@ -33,6 +33,10 @@ static void put_node(struct sc_buf *out, const struct sc_plan_node *node, uint32
         put_metric(out, "peak memory", SC_UNIT_BYTES, node->peak_bytes);
         put_metric(out, "spill size", SC_UNIT_BYTES, node->spill_bytes);
     }
+    if (node->has_files) {
+        put_metric(out, "number of written files", SC_UNIT_COUNT, node->written_files);
+        put_metric(out, "written output", SC_UNIT_BYTES, node->written_bytes);
+    }
     sc_json_close(out, ']');
     sc_json_close(out, '}');
 }
@@ -57,6 +61,15 @@ static void put_graph(struct sc_buf *out, const struct sc_status_plan *plan) {
     sc_json_close(out, ']');
 }
 
+static void put_statement(struct sc_buf *out, const struct sc_status_execution *execution) {
+    if (!execution->statement.info.kind)
+        return;
+    sc_json_open(out, "sparkcStatement", '{');
+    sc_json_optional(out, "session", execution->session);
+    sc_statement_put_json(out, &execution->statement.info);
+    sc_json_close(out, '}');
+}
+
 static void put_execution(struct sc_rest_call *call, const struct sc_status_execution *execution) {
     struct sc_buf *out = call->out;
     enum sc_run_state state = execution->run.state;
@@ -78,6 +91,7 @@ static void put_execution(struct sc_rest_call *call, const struct sc_status_exec
     sc_json_string(out, "errorMessage", execution->run.error);
     sc_json_uint(out, "rootExecutionId", execution->entry.key);
     sc_json_literal(out, "modifiedConfigs", "{}");
+    put_statement(out, execution);
     sc_rest_open_progress(out, sc_status_execution_estimate(call->status, execution));
     sc_json_close(out, '}');
     sc_json_close(out, '}');

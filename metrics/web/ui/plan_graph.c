@@ -45,7 +45,8 @@ static double height_of(const struct sc_plan_node *op) {
     char detail[DETAIL_BYTES];
     bool has_detail = *shorten(detail, op->detail);
     bool has_memory = op->has_metrics && (op->peak_bytes || op->spill_bytes);
-    return 16 + LINE_HEIGHT * (1 + has_detail + op->has_metrics + has_memory) + (op->has_metrics ? 10 : 1);
+    return 16 + LINE_HEIGHT * (1 + has_detail + op->has_metrics + op->has_files + has_memory) +
+           (op->has_metrics ? 10 : 1);
 }
 
 /* Leaves take the next free column; a parent is centred, or else pushed to the right with its subtree. */
@@ -106,6 +107,9 @@ static void put_edge(struct sc_ui_view *v, const struct graph *g, uint32_t i) {
 static void put_metrics(struct sc_ui_view *v, const struct sc_plan_node *op, double share) {
     sc_html(v->out, "<div class=\"row\"><span>%s row%s</span><span>%s</span></div>", SC_COUNT_TEXT(op->rows),
             op->rows == 1 ? "" : "s", op->time_ns ? SC_AMOUNT_TEXT(SC_UNIT_NS, op->time_ns) : "");
+    if (op->has_files)
+        sc_html(v->out, "<div class=\"row\"><span>%s file%s</span><span>%s</span></div>",
+                SC_COUNT_TEXT(op->written_files), op->written_files == 1 ? "" : "s", SC_BYTES_TEXT(op->written_bytes));
     if (op->peak_bytes || op->spill_bytes)
         sc_html(v->out, "<div class=\"row\"><span>%s</span><span class=\"t2\">%s</span></div>",
                 op->peak_bytes ? SC_F("memory %s", SC_BYTES_TEXT(op->peak_bytes)) : "",

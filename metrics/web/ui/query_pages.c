@@ -60,11 +60,22 @@ static void put_jobs(struct sc_ui_view *v, const void *record) {
     sc_html(v->out, "</td>");
 }
 
+static void put_changes(struct sc_ui_view *v, const void *record) {
+    sc_ui_changes_cell(v, &((const struct sc_status_execution *)record)->statement.info);
+}
+
+static uint64_t count_changes(const struct sc_ui_view *v, const void *record) {
+    (void)v;
+    return ((const struct sc_status_execution *)record)->statement.info.n_changes;
+}
+
 void sc_ui_execution_table(struct sc_ui_view *v, const char *name, const char *title,
                            struct sc_status_rows *executions) {
     static const struct sc_ui_column columns[] = {
         {"Query", SC_COLUMN_COUNT, EXECUTION(entry.key), .cell = put_id},
         {"Description", SC_COLUMN_CUSTOM, .cell = put_description},
+        {"User", SC_COLUMN_TEXT, EXECUTION(user), .is_optional = true},
+        {"Changes", SC_COLUMN_CUSTOM, .is_optional = true, .cell = put_changes, .key = count_changes},
         {"State", SC_COLUMN_STATE, EXECUTION(run), .cell = put_state},
         {"Submitted", SC_COLUMN_START, EXECUTION(run)},
         {"Duration", SC_COLUMN_DURATION, EXECUTION(run)},
@@ -99,6 +110,8 @@ static void put_operators(struct sc_ui_view *v, const struct sc_status_plan *pla
         {"Time", SC_COLUMN_COUNT, OPERATOR(time_ns), .cell = put_operator_time},
         {"Peak memory", SC_COLUMN_BYTES, OPERATOR(peak_bytes), .is_optional = true},
         {"Spill", SC_COLUMN_BYTES, OPERATOR(spill_bytes), .is_optional = true},
+        {"Written files", SC_COLUMN_COUNT, OPERATOR(written_files), .is_optional = true},
+        {"Written output", SC_COLUMN_BYTES, OPERATOR(written_bytes), .is_optional = true},
     };
     struct sc_status_rows operators = {0};
     for (uint32_t i = 0; plan && i < plan->n_nodes; i++)
@@ -111,6 +124,8 @@ static void put_operators(struct sc_ui_view *v, const struct sc_status_plan *pla
 
 static void put_execution_title(struct sc_ui_view *v, const struct sc_status_execution *execution, const char *title) {
     sc_ui_title(v, title, &execution->run, execution->description);
+    sc_ui_fact(v, "User", execution->user);
+    sc_ui_fact(v, "Kind", execution->statement.info.kind);
     if (execution->n_jobs) {
         sc_html(v->out, "<span><b>Jobs</b>");
         put_job_links(v, execution);
@@ -165,12 +180,14 @@ void sc_ui_execution_page(struct sc_ui_view *v) {
                         sc_status_execution_estimate(v->status, execution));
     sc_ui_data_tiles(v, &work.totals);
     sc_page_tiles_end(v->out);
+    sc_ui_statement_tables(v, &execution->statement.info);
     sc_ui_time_split(v, &work.totals);
     sc_ui_plan_graph(v, execution->plan);
     v->span = &execution->run;
     sc_ui_job_table(v, "jobs", "Jobs", &work.jobs);
     sc_ui_stage_table(v, "stages", "Stages", &work.attempts);
     put_operators(v, execution->plan);
-    sc_ui_text_block(v, "Statement", execution->description, true);
+    const char *text = execution->statement.info.text; /* a job description takes its place in the title */
+    sc_ui_text_block(v, "Statement", text ? text : execution->description, true);
     sc_ui_text_block(v, "Plan as text", execution->plan ? execution->plan->text : NULL, false);
 }

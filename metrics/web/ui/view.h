@@ -60,6 +60,10 @@ void sc_ui_job_link(struct sc_ui_view *v, uint32_t id);
 void sc_ui_execution_link(struct sc_ui_view *v, uint64_t id);
 void sc_ui_stage_href(struct sc_ui_view *v, const struct sc_status_attempt *attempt); /* writes `<a href="…"` */
 
+/* statement_tables.c */
+void sc_ui_changes_cell(struct sc_ui_view *v, const struct sc_statement_info *statement); /* the whole <td> */
+void sc_ui_statement_tables(struct sc_ui_view *v, const struct sc_statement_info *statement);
+
 /* time_split.c: where the tasks' time went. */
 enum { SC_TIME_PARTS = 5 };
 extern const enum sc_task_metric sc_ui_time_parts[SC_TIME_PARTS]; /* the CSS class of part i is "pi" */

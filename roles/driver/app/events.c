@@ -2,6 +2,7 @@
 #include "events.h"
 
 #include "private.h"
+#include "roles/common/conf/security/redact.h"
 #include "roles/common/proto/messages.h"
 
 #define HELD_MAX 4096u
@@ -10,6 +11,12 @@ void sc_app_event_free(struct sc_posted_event *e) {
     sc_error_free(e->error);
     sc_arena_free(&e->mem);
     free(e);
+}
+
+static void emit(struct sc_posted_event *e) {
+    if (e->ends)
+        sc_app_emit_statement(e->app, e->ends);
+    sc_bus_emit(&e->app->bus, &e->event);
 }
 
 /* Connect sessions may open while the application waits for the master to name it. */
@@ -23,7 +30,7 @@ static void emit_on_loop(void *arg) {
         return;
     }
     if (events->has_started)
-        sc_bus_emit(&e->app->bus, &e->event);
+        emit(e);
     sc_app_event_free(e);
 }
 
@@ -38,9 +45,17 @@ const char *sc_app_event_copy(struct sc_posted_event *e, const char *text) {
     return text ? sc_arena_strdup(&e->mem, text) : NULL;
 }
 
+/* An error may quote the statement, or a URL. The values of a copy lie in its own arena. */
+static void redact_error(struct sc_error *copy) {
+    for (; copy && !copy->fixed; copy = copy->cause)
+        for (uint32_t i = 0; i < copy->n_params; i++)
+            sc_redact_text((char *)(uintptr_t)copy->params[i].value);
+}
+
 void sc_app_event_post(struct sc_posted_event *e, const struct sc_error *why) {
     e->event.at = sc_now(sc_loop_clock(e->app->loop));
     e->event.error = e->error = why ? sc_error_copy(why) : NULL;
+    redact_error(e->error);
     if (!sc_loop_post(e->app->loop, emit_on_loop, e))
         sc_app_event_free(e);
 }
@@ -58,7 +73,7 @@ static void flush_held(struct sc_app *a) {
     for (struct sc_posted_event *e; (e = events->held); sc_app_event_free(e)) {
         events->held = e->next;
         if (events->has_started)
-            sc_bus_emit(&a->bus, &e->event);
+            emit(e);
     }
     events->n_held = 0;
 }

@@ -1,10 +1,13 @@
-/* SQL executions: the jobs of one statement or action, and their plans. An execution belongs to its owner's thread; the
- * loop's thread uses it only while that one waits for a job. */
+/* SQL executions: one statement or action, its jobs and their plans. An execution belongs to its owner's thread; the
+ * loop's thread uses it only while that one waits for a job, and after its end. Its start is emitted with its first
+ * job, or else with its end, so a statement without a job costs a single message to the loop. */
 #include "events.h"
+#include "metrics/events/statement.h"
 #include "plan_graph.h"
 #include "private.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/plan/adaptive.h"
+#include "side_data.h"
 
 #define DESCRIPTION_BYTES_MAX ((size_t)16 << 10)
 /* Of a loop with thousands of jobs only the first plans are drawn. Half of the room is kept for jobs that return rows,
@@ -16,6 +19,7 @@ struct sc_execution {
     struct sc_posted_event *end; /* its arena has everything, also this structure */
     const char *description;
     sc_ms started;
+    struct sc_statement_copy statement;
     uint64_t n_jobs;
     uint32_t n_plans;
     struct job_plan {
@@ -34,6 +38,7 @@ static struct sc_execution *execution_new(struct sc_app *a, const struct sc_job_
     const struct sc_job_properties *properties = &owner->properties;
     const struct sc_str text = properties->description ? sc_str_c(properties->description) : owner->text;
     x->end = end;
+    end->ends = x;
     x->started = owner->started;
     x->description = sc_redact_copy(&end->mem, sc_str_trim(text), DESCRIPTION_BYTES_MAX);
     end->event.session = sc_app_event_copy(end, properties->session);
@@ -89,6 +94,41 @@ uint64_t sc_app_start_execution(struct sc_app *a, struct sc_execution *x) {
                                             .session = end->session,
                                             .plan = x->n_plans ? &plan : NULL});
     return end->execution;
+}
+
+/* ---- its statement ---- */
+
+static struct sc_app *app_behind(struct sc_runner *runner) {
+    return sc_app_of_runner(runner->engine ? runner->engine : runner);
+}
+
+bool sc_runner_is_observed(struct sc_runner *runner) {
+    const struct sc_app *a = runner ? app_behind(runner) : NULL;
+    return a && a->announcements.is_observed;
+}
+
+void sc_execution_add_statement(struct sc_runner *runner, struct sc_job_owner *owner,
+                                const struct sc_statement_info *statement) {
+    if (!owner->execution)
+        owner->execution = execution_new(app_behind(runner), owner);
+    struct sc_execution *x = owner->execution;
+    if (!x)
+        return;
+    sc_statement_add(&x->end->mem, &x->statement, statement);
+    if (!x->n_jobs && !sc_str_c(x->description).n)
+        x->description = x->statement.info.kind;
+}
+
+void sc_app_emit_statement(struct sc_app *a, struct sc_execution *x) {
+    const struct sc_event *end = &x->end->event;
+    const uint64_t id = sc_app_start_execution(a, x);
+    if (x->statement.info.kind)
+        sc_bus_emit(&a->bus, &(struct sc_event){.type = SC_EV_STATEMENT,
+                                                .at = end->at,
+                                                .error = end->error,
+                                                .execution = id,
+                                                .session = end->session,
+                                                .statement = &x->statement.info});
 }
 
 /* ---- The plan of a running job. Under adaptive execution that is the stages that are planned by now, which form
@@ -241,7 +281,7 @@ void sc_execution_end(struct sc_execution *x, const struct sc_error *why) {
     if (!x)
         return;
     struct sc_posted_event *end = x->end;
-    if (!end->event.execution) { /* no job has reached the loop */
+    if (!end->event.execution && !x->statement.info.kind) { /* no job has reached the loop */
         sc_app_event_free(end);
         return;
     }

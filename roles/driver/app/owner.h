@@ -24,7 +24,7 @@ struct sc_job_owner {
     struct sc_job_properties properties;
     struct sc_str text; /* describes it, unless the properties do */
     sc_ms started;
-    struct sc_execution *execution; /* set by the runner with the first job; end it with sc_execution_end */
+    struct sc_execution *execution; /* set with the first job or statement; end it with sc_execution_end */
 };
 
 /* Takes the first rows of a result while its job still runs, on the thread that waits for the job. The job's cursor

@@ -2,7 +2,9 @@
 
 #include "base/vec.h"
 #include "roles/common/conf/security/redact.h"
+#include "roles/common/formats/format.h"
 #include "roles/common/plan/outline.h"
+#include "roles/driver/scheduler/profile.h"
 
 struct drawing {
     struct sc_arena *a;
@@ -65,7 +67,9 @@ static bool draw(struct drawing *d, const struct sc_plan *p, uint32_t stage, con
     const bool reused = is_reused(d, p, input);
     const bool is_broadcast = input && input->output == SC_OUT_BROADCAST;
     const uint32_t op = is_broadcast ? input->root->id : reused && !input ? UINT32_MAX : p->id;
-    const struct sc_graph_source source = {stage, op, is_broadcast, p->op == SC_OP_WRITE ? p->children[0]->id : op};
+    const bool writes_files = p->op == SC_OP_WRITE && sc_format_find(p->write.format);
+    const struct sc_graph_source source = {stage, op, is_broadcast, p->op == SC_OP_WRITE ? p->children[0]->id : op,
+                                           writes_files ? d->query->stages[stage].root->id : UINT32_MAX};
     const size_t index = d->nodes.n;
     struct sc_plan_node node = {.stage = UINT32_MAX};
     sc_branch_put(&d->text, at);
@@ -97,6 +101,21 @@ bool sc_plan_graph_make(struct sc_arena *a, const struct sc_query *q, struct sc_
     return ret->text != NULL;
 }
 
+/* Tasks count the bytes of all their writes together, so a stage with several shows the files of none. */
+static void measure_files(struct sc_plan_graph *g, uint32_t i, const struct sc_op_figures *figures,
+                          uint32_t n_figures) {
+    const struct sc_graph_source *source = &g->sources[i];
+    const struct sc_stage_profile *stage = source->files_op < n_figures ? figures[source->files_op].profile : NULL;
+    if (!stage || !stage->tasks)
+        return;
+    for (uint32_t k = 0; k < g->n_nodes; k++)
+        if (k != i && g->sources[k].files_op == source->files_op)
+            return;
+    g->nodes[i].has_files = true;
+    g->nodes[i].written_files = figures[source->op].rows;
+    g->nodes[i].written_bytes = sc_diagnosis_total(stage->tasks)->v[SC_TM_OUTPUT_BYTES];
+}
+
 void sc_plan_graph_measure(struct sc_plan_graph *g, uint32_t first_stage, const struct sc_op_figures *figures,
                            uint32_t n_figures) {
     for (uint32_t i = 0; i < g->n_nodes; i++) {
@@ -112,5 +131,6 @@ void sc_plan_graph_measure(struct sc_plan_graph *g, uint32_t first_stage, const 
         node->time_ns = f->cpu_ns;
         node->peak_bytes = f->peak;
         node->spill_bytes = f->spilled;
+        measure_files(g, i, figures, n_figures);
     }
 }

@@ -154,6 +154,7 @@ void sc_app_check_pool(struct sc_app *a, const char *name); /* warns once of one
 /* execution.c */
 void sc_app_label_job(struct sc_app *a, struct wait *w);                   /* before it is submitted */
 uint64_t sc_app_start_execution(struct sc_app *a, struct sc_execution *x); /* on the loop's thread; its id, 0 for NULL */
+void sc_app_emit_statement(struct sc_app *a, struct sc_execution *x);      /* there too, right before its end */
 void sc_app_measure_job(struct wait *w);                                   /* after it has ended */
 void sc_app_emit_live_plan(struct sc_app *a, struct wait *w, bool is_milestone); /* of a running job, on the loop's thread */
 

@@ -1,7 +1,11 @@
 #include "base/buf_arena.h"
 #include "base/map.h"
+#include "metrics/events/statement.h"
 #include "recording.h"
 #include "roles/common/conf/security/redact.h"
+#include "roles/common/value/string/regex.h"
+#include "roles/driver/app/events.h"
+#include "roles/driver/app/redaction.h"
 
 #define INTERNAL_OPTIONS "fs.sparkc."
 
@@ -46,7 +50,7 @@ const char *sc_change_operation_name(enum sc_change_operation operation) {
 }
 
 bool sc_run_is_recorded(const struct sc_run *x) {
-    return x->s->env.on_effects != NULL;
+    return x->s->env.on_effects != NULL || sc_runner_is_observed(x->s->env.runner);
 }
 
 void sc_run_note_incomplete(struct sc_run *x) {
@@ -96,6 +100,18 @@ static struct sc_data_object copy_object(struct sc_run *x, const struct sc_data_
     copy.external_name = shown(x, sc_str_c(from->external_name));
     copy_options(x, from, &copy);
     return copy;
+}
+
+void sc_run_redact_setting(struct sc_run *x, struct sc_str key, struct sc_str value) {
+    struct sc_regex *pattern = NULL;
+    if (!sc_run_is_recorded(x))
+        return;
+    struct sc_error *e = sc_redaction_pattern(&x->s->conf, &pattern);
+    if (e || sc_is_secret_setting(x->a, pattern, key, value))
+        x->own.text = sc_str_c(sc_arena_printf(x->a, "SET " SC_STR_FMT " = " SC_REDACTED, SC_STR_ARG(key)));
+    if (pattern)
+        sc_regex_close(pattern);
+    sc_error_free(e);
 }
 
 /* ---- changes ---- */
@@ -224,6 +240,43 @@ void sc_run_note_read(struct sc_run *x, const struct sc_data_object *object) {
 
 /* ---- the end ---- */
 
+static struct sc_statement_object event_object(const struct sc_data_object *o) {
+    return (struct sc_statement_object){
+        {sc_object_kind_name(o->kind), o->name, o->format, o->location, o->external_name},
+        .is_temporary = o->is_temporary};
+}
+
+static struct sc_statement_object event_change(const struct sc_object_change *c, bool has_failed) {
+    struct sc_statement_object to = event_object(&c->object);
+    const int64_t figures[SC_FIGURE_COUNT] = {c->rows,          c->files,        c->bytes,
+                                              c->inserted_rows, c->updated_rows, c->deleted_rows};
+    memcpy(to.figures, figures, sizeof figures);
+    to.fields[SC_FIELD_OPERATION] = sc_change_operation_name(c->operation);
+    to.fields[SC_FIELD_DETAIL] = c->detail;
+    to.fields[SC_FIELD_OUTCOME] = c->outcome == SC_COMMITTED        ? SC_STATEMENT_COMMITTED
+                                  : c->outcome == SC_COMMIT_UNKNOWN ? "unknown"
+                                  : has_failed                      ? "not committed"
+                                                                    : "unchanged";
+    return to;
+}
+
+/* For the listener bus, which gets it when the owner's execution ends. */
+static void add_to_execution(struct sc_run *x, const struct sc_effects *effects) {
+    const uint32_t n = effects->n_reads + effects->n_changes;
+    struct sc_statement_object *objects = n ? SC_NEW_N(x->a, struct sc_statement_object, n) : NULL;
+    struct sc_statement_info to = {effects->kind,
+                                   effects->user,
+                                   effects->text,
+                                   objects,
+                                   objects ? objects + effects->n_reads : NULL,
+                                   .is_incomplete = effects->is_incomplete || (n && !objects)};
+    for (; objects && to.n_reads < effects->n_reads; to.n_reads++)
+        *objects++ = event_object(&effects->reads[to.n_reads]);
+    for (; objects && to.n_changes < effects->n_changes; to.n_changes++)
+        *objects++ = event_change(&effects->changes[to.n_changes], effects->error != NULL);
+    sc_execution_add_statement(x->s->env.runner, x->owner, &to);
+}
+
 void sc_run_report_effects(struct sc_run *x, const struct sc_error *why) {
     static const struct sc_recording nothing;
     const struct sc_recording *r = x->effects.recording ? x->effects.recording : &nothing;
@@ -247,5 +300,8 @@ void sc_run_report_effects(struct sc_run *x, const struct sc_error *why) {
         .n_changes = (uint32_t)r->changes.n,
     };
     effects.is_incomplete = x->effects.is_incomplete;
-    env->on_effects(env->effects_arg, &effects);
+    if (sc_runner_is_observed(env->runner))
+        add_to_execution(x, &effects);
+    if (env->on_effects)
+        env->on_effects(env->effects_arg, &effects);
 }

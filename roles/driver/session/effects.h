@@ -1,9 +1,10 @@
 /* What a statement has read and changed, as sc_session_env.on_effects gets it when the statement ends. Everything is
- * borrowed for that call. Texts end in NUL, have no credentials, and are NULL where there is none.
+ * borrowed for that call. Texts end in NUL, have no credentials, and are NULL where there is none. The listener bus
+ * gets the same as metrics/events/statement.h has it, once for each SQL execution.
  *
  * A record is of one SQL statement, DataFrame job or write, call of the catalog API, or micro-batch. The statements of
  * a script and of EXECUTE IMMEDIATE have their own records, which precede that of the outer statement; it does not
- * repeat their objects. A nested query that reads nothing has no record, and neither has a text that does not parse. */
+ * repeat their objects. A nested query that reads nothing has no record. */
 #ifndef SC_SESSION_EFFECTS_H
 #define SC_SESSION_EFFECTS_H
 

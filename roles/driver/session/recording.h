@@ -33,6 +33,14 @@ void sc_run_note_read(struct sc_run *x, const struct sc_data_object *object);
 void sc_run_close_reads(struct sc_run *x); /* what follows reads the same objects in another form */
 void sc_run_note_incomplete(struct sc_run *x);
 
+/* For SET key = value: takes a secret value out of the statement's text, also by spark.redaction.regex. */
+void sc_run_redact_setting(struct sc_run *x, struct sc_str key, struct sc_str value);
+
+#define SC_KIND_UNPARSED "INVALID"
+/* The record of a statement that has failed before it could begin (session.c). Without a text it is part of the
+ * action that owns the session's jobs. `why` stays the caller's. */
+void sc_session_report_failure(struct sc_session *s, const char *kind, struct sc_str text, const struct sc_error *why);
+
 /* For sc_run_end: the one place where a record leaves its statement. Lookups and analysis have none. */
 void sc_run_report_effects(struct sc_run *x, const struct sc_error *why);
 

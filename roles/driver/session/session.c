@@ -97,6 +97,17 @@ void sc_run_end(struct sc_run *x, const struct sc_error *why) {
     sc_execution_end(x->own.execution, why);
 }
 
+void sc_session_report_failure(struct sc_session *s, const char *kind, struct sc_str text, const struct sc_error *why) {
+    struct sc_result r = {0};
+    struct sc_run x = {.s = s, .r = &r, .a = &r.mem, .text = text, .own = {.text = text, .started = sc_now(s->env.clock)},
+                       .effects = {kind, .started_us = s->env.clock->time_of_day(s->env.clock->self), .is_nested = s->exclusive > 0}};
+    if (s->owner) x.own.properties = s->owner->properties;
+    x.owner = s->owner && !text.n ? s->owner : &x.own;
+    sc_run_report_effects(&x, why);
+    sc_execution_end(x.own.execution, why);
+    sc_arena_free(&r.mem);
+}
+
 struct sc_error *sc_run_committing(struct sc_run *x, const struct sc_ast_statement *s,
                                    struct sc_error *(*part)(struct sc_run *x, const struct sc_ast_statement *s)) {
     x->txn.outcome = SC_NOT_COMMITTED;
@@ -112,6 +123,7 @@ static struct sc_error *run(struct sc_session *s, const struct sc_ast_statement 
     if (tree->text.n) x.owner = &x.own;
     if (tree->kind != SC_S_QUERY || !x.effects.is_nested) /* commands and scripts evaluate expressions as queries */
         x.effects.kind = sc_statement_kind(tree);
+    if (tree->kind == SC_S_SET && tree->set.mode == SC_SET_PUT) sc_run_redact_setting(&x, tree->set.key, tree->set.value);
     bool yields = tree->kind == SC_S_QUERY || tree->kind == SC_S_INSERT || tree->kind == SC_S_CREATE_TABLE || tree->kind == SC_S_MODIFY || tree->kind == SC_S_MAINTAIN;
     yields &= !x.env.vars; /* it borrows their values */
     s->exclusive += !yields;
@@ -167,5 +179,6 @@ struct sc_error *sc_session_run(struct sc_session *s, struct sc_str text, size_t
     *ret_end = text.n;
     SC_TRY_ALLOC(r);
     struct sc_error *e = sc_session_parse(s, &r->mem, text, from, &tree, ret_end);
+    if (e && e->cls != SC_E_PARSE_EMPTY) sc_session_report_failure(s, SC_KIND_UNPARSED, sc_str_sub(text, from, *ret_end), e);
     return finish(r, e ? e : run(s, tree, r), ret);
 }

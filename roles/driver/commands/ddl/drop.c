@@ -3,6 +3,21 @@
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/objects.h"
 
+/* What CASCADE is about to remove, for the statement's record. Catalogs do not tell. */
+static uint32_t list_contents(struct sc_run *x, const struct sc_namespace *ns, struct sc_data_object **ret) {
+    const struct sc_table **tables;
+    uint32_t n = 0;
+    struct sc_error *e = ns->catalog->ops->list_tables(x, ns, &tables, &n);
+    n = e ? 0 : SC_MIN(n, SC_EFFECTS_CHANGES_MAX); /* with the schema, that many make the record incomplete */
+    *ret = n ? SC_NEW_N(x->a, struct sc_data_object, n) : NULL;
+    if ((e && e->cls != SC_E_SCHEMA_NOT_FOUND) || (n && !*ret))
+        sc_run_note_incomplete(x);
+    sc_error_free(e);
+    for (uint32_t i = 0; *ret && i < n; i++)
+        (*ret)[i] = sc_object_in(x, tables[i]->is_view ? SC_OBJECT_VIEW : SC_OBJECT_TABLE, ns, tables[i]->name);
+    return *ret ? n : 0;
+}
+
 static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_name *n = &s->drop.name;
     struct sc_namespace ns;
@@ -11,8 +26,14 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_ast_sta
     if (sc_namespace_has(&ns, SC_CATALOG_FLAT))
         SC_TRY(sc_run_schema_name(x, n, SC_E_DATABASE_NAME, &name));
     const struct sc_data_object object = sc_object_in(x, SC_OBJECT_SCHEMA, &ns, SC_STR(""));
+    struct sc_data_object *contents = NULL;
+    const uint32_t n_contents = s->drop.cascade && sc_run_is_recorded(x) ? list_contents(x, &ns, &contents) : 0;
     sc_change_begin(x, SC_OPERATION_DROP, &object);
     struct sc_error *e = sc_change_end(x, ns.catalog->ops->drop_namespace(x, &ns, s->drop.cascade));
+    for (uint32_t i = 0; !e && i < n_contents; i++) {
+        sc_change_begin(x, SC_OPERATION_DROP, &contents[i]);
+        sc_error_free(sc_change_end(x, NULL));
+    }
     if (!e || e->cls != SC_E_SCHEMA_NOT_FOUND || !s->drop.if_exists)
         return e;
     sc_error_free(e);

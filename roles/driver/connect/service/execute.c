@@ -7,6 +7,7 @@
 #include "roles/driver/connect/commands/commands.h"
 #include "roles/driver/tables/python/registry.h"
 #include "roles/driver/planner/profile.h"
+#include "roles/driver/session/recording.h"
 #include "service.h"
 
 #define COMMAND(name) CONNECT__COMMAND__COMMAND_TYPE_##name
@@ -51,19 +52,33 @@ static struct sc_error *sql_input(struct sc_arena *a, const Connect__SqlCommand 
     return copy_arguments(a, m, sql);
 }
 
+/* .p NULL: it is no SQL. */
+static struct sc_str sql_text(const Connect__Relation *input) {
+    if (input->rel_type_case == CONNECT__RELATION__REL_TYPE_WITH_RELATIONS)
+        input = input->with_relations->root;
+    if (!input || input->rel_type_case != CONNECT__RELATION__REL_TYPE_SQL)
+        return (struct sc_str){0};
+    const ProtobufCBinaryData *query = &input->sql->query;
+    return (struct sc_str){query->data ? (const char *)query->data : "", query->len};
+}
+
+static void report_sql_failure(struct sc_request *r, const char *kind, struct sc_str text, const struct sc_error *e) {
+    if (e && text.n && r->locked)
+        sc_session_report_failure(r->session->sql, kind, text, e);
+}
+
 /* Many conditions are raised by the parser as well as later, so only parsing again tells where this one came from. */
 static void note_if_parse_error(struct sc_request *r, const Connect__Relation *input, const struct sc_error *e) {
     struct sc_ast_statement *tree;
     size_t end;
-    if (input->rel_type_case == CONNECT__RELATION__REL_TYPE_WITH_RELATIONS)
-        input = input->with_relations->root;
-    if (r->phase != SC_PHASE_ANALYSIS || !input || input->rel_type_case != CONNECT__RELATION__REL_TYPE_SQL)
+    const struct sc_str text = sql_text(input);
+    if (r->phase != SC_PHASE_ANALYSIS || !text.p)
         return;
-    const ProtobufCBinaryData *query = &input->sql->query;
-    struct sc_str text = {query->data ? (const char *)query->data : "", query->len};
     struct sc_error *again = sc_session_parse(r->session->sql, &r->mem, text, 0, &tree, &end);
-    if (again && again->cls == e->cls)
+    if (again && again->cls == e->cls) {
         r->phase = SC_PHASE_PARSING;
+        report_sql_failure(r, SC_KIND_UNPARSED, text, e);
+    }
     sc_error_free(again);
 }
 
@@ -74,7 +89,9 @@ static struct sc_error *run_sql(struct sc_request *r, Connect__Relation *input, 
     struct sc_error *e = sc_plan_run_command(&r->planner, input, &rows);
     if (!e && !rows) {
         *ret = input;
-        return sc_plan_relation(&r->planner, input, &df);
+        e = sc_plan_relation(&r->planner, input, &df);
+        report_sql_failure(r, "SELECT", sql_text(input), e);
+        return e;
     }
     sc_request_changed_session(r);
     if (e) {
@@ -276,6 +293,16 @@ static struct sc_error *relation(struct sc_request *r, const Connect__ExecutePla
     return e;
 }
 
+/* An action or a write whose plan is not valid ends before any statement has begun. */
+static void report_failed_action(struct sc_request *r, const Connect__Plan *plan, const struct sc_error *e) {
+    const bool is_command = plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND;
+    const bool is_write = is_command && (plan->command->command_type_case == COMMAND(WRITE_OPERATION) ||
+                                         plan->command->command_type_case == COMMAND(WRITE_OPERATION_V2) ||
+                                         plan->command->command_type_case == COMMAND(MERGE_INTO_TABLE_COMMAND));
+    if (r->locked && !r->owner.execution && (is_write || !is_command))
+        sc_session_report_failure(r->session->sql, is_write ? "WRITE" : "SELECT", SC_STR(""), e);
+}
+
 static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlanRequest *m, struct sc_action *action,
                                 Connect__ExecutePlanResponse *last) {
     const Connect__Plan *plan;
@@ -288,8 +315,12 @@ static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlan
     sc_request_begin_execution(r, plan);
     SC_TRY(sc_request_plan(r));
     sc_action_begin(action, r->session->sql, r->cancel);
-    SC_TRY(plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND ? command(r, plan->command, &df)
-                                                                : relation(r, m, plan->root, &df));
+    e = plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND ? command(r, plan->command, &df)
+                                                             : relation(r, m, plan->root, &df);
+    if (e) {
+        report_failed_action(r, plan, e);
+        return e;
+    }
     sc_action_seal(action);
     return df ? sc_observations_add(r, df, last) : NULL;
 }

@@ -167,7 +167,6 @@ static bool copy_texts(struct sc_arena *a, struct done *d) {
 }
 
 static struct sc_error *add_done(struct write *op, struct done d) {
-    sc_task_counters_add(op->node.exec->spec->counters, SC_TM_OUTPUT_ROWS, d.rows);
     sc_task_counters_add(op->node.exec->spec->counters, SC_TM_OUTPUT_BYTES, d.bytes);
     pthread_mutex_lock(&op->lock);
     bool ok = copy_texts(&op->mem, &d) && sc_vec_push(&op->mem, &op->done, d);
@@ -275,6 +274,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
         n = run_of(s->op, in, sel, most ? (uint32_t)SC_MIN((uint64_t)left, most - s->rows) : left);
         SC_TRY(s->op->format->put(s->writer, &(struct sc_batch){in->rows, s->op->schema.n, in->cols, n < in->rows ? sel : NULL, n}));
         s->rows += n;
+        sc_task_counters_add(s->op->node.exec->spec->counters, SC_TM_OUTPUT_ROWS, n); /* now, for the progress of a large file */
         if (s->rows == most) SC_TRY(file_finish(s));
     }
     return NULL;
