@@ -10,6 +10,7 @@
 #include "run.h"
 
 #define ADAPT_EVERY 16u /* batches; one of them is measured */
+#define CLEARED_ROWS 64u /* at a time */
 
 /* ---- calls ---- */
 
@@ -71,10 +72,31 @@ static struct sc_error *explain(struct sc_run *r, const struct step *s, struct s
 
 /* ---- memory of registers ---- */
 
+/* Buffers have room for the largest batch, but are only touched as far as batches reach: a wide table has thousands of
+ * them, and few rows in a batch. */
+static void clear_slot(struct sc_run *r, uint32_t slot, uint32_t from, uint32_t to) {
+    const size_t size = SC_MAX(r->p->slot_sizes[slot], 1);
+    memset((char *)r->slots[slot] + from * size, 0, (to - from) * size);
+}
+
+static void extend_slots(struct sc_run *r, uint32_t rows) {
+    const uint32_t to = SC_MIN((rows / CLEARED_ROWS + 1) * CLEARED_ROWS, r->p->batch_rows);
+    for (uint32_t slot = 0; slot < r->p->n_slots; slot++)
+        if (r->slots[slot]) clear_slot(r, slot, r->cleared, to);
+    r->cleared = to;
+}
+
+/* For a selection, which is written before it is read. */
+static uint32_t *new_rows(struct sc_run *r, uint32_t slack) {
+    return sc_arena_alloc(&r->mem, ((size_t)r->p->batch_rows + slack) * sizeof(uint32_t));
+}
+
 static struct sc_error *buffer_of(struct sc_run *r, uint32_t reg, void **ret) {
     uint32_t slot = r->p->regs[reg].slot;
-    if (!r->slots[slot]) r->slots[slot] = sc_arena_zalloc(&r->mem, r->p->batch_rows, SC_MAX(r->p->slot_sizes[slot], 1));
-    SC_TRY_ALLOC(r->slots[slot]);
+    if (!r->slots[slot]) {
+        SC_TRY_ALLOC(r->slots[slot] = sc_arena_alloc(&r->mem, (size_t)r->p->batch_rows * SC_MAX(r->p->slot_sizes[slot], 1)));
+        clear_slot(r, slot, 0, r->cleared);
+    }
     *ret = r->slots[slot];
     return NULL;
 }
@@ -516,7 +538,7 @@ static struct sc_error *run_split(struct sc_run *r, const struct step *s) {
             t->n = from->n;
             continue;
         }
-        if (!t->buf) t->buf = SC_NEW_N(&r->mem, uint32_t, r->p->batch_rows + SC_PICK_SLACK);
+        if (!t->buf) t->buf = new_rows(r, SC_PICK_SLACK);
         SC_TRY_ALLOC(t->buf);
         t->rows = t->buf;
         t->n = pick(r, &flat, from->rows, from->n, (enum split_test)s->test, want, t->buf);
@@ -530,7 +552,7 @@ static struct sc_error *run_dispatch(struct sc_run *r, const struct step *s) {
     const struct sc_vec *v = &r->regs[s->args[0]];
     const uint32_t *numbers = v->data, mask = v->form == SC_CONST ? 0 : UINT32_MAX, n = s->no - s->yes + 1;
     struct selection *to = &r->sels[s->yes];
-    if (!to->buf) SC_TRY_ALLOC(to->buf = SC_NEW_N(&r->mem, uint32_t, r->p->batch_rows));
+    if (!to->buf) SC_TRY_ALLOC(to->buf = new_rows(r, 0));
     for (uint32_t i = 0; i < n; i++) to[i].n = 0;
     for (uint32_t k = 0; k < from->n; k++) to[numbers[(from->rows ? from->rows[k] : k) & mask]].n++;
     for (uint32_t i = 0, at = 0; i < n; i++) {
@@ -666,6 +688,7 @@ static struct sc_error *run_step(struct sc_run *r, const struct step *s) {
 static struct sc_error *begin(struct sc_run *r, const struct sc_batch *in) {
     if (in->rows > r->p->batch_rows)
         return SC_ERR(INTERNAL_ERROR, {"message", SC_F("A batch has %" PRIu32 " rows where %" PRIu32 " were expected.", in->rows, r->p->batch_rows)});
+    if (in->rows > r->cleared || !r->cleared) extend_slots(r, in->rows);
     if (!r->keeps) sc_arena_reset(&r->heap);
     if (r->bank.base.take) bank_open(r, sc_batch_count(in));
     r->turn++;
@@ -850,8 +873,8 @@ static bool allocate_selections(struct sc_run *r, const struct sc_program *p) {
     r->order = SC_NEW_N(a, uint32_t, p->n_conjuncts);
     r->costs = SC_NEW_N(a, struct cost, p->n_conjuncts);
     for (int i = 0; i < 2; i++) {
-        r->pass[i] = SC_NEW_N(a, uint32_t, p->batch_rows + SC_PICK_SLACK);
-        r->truth[i] = SC_NEW_N(a, uint8_t, p->batch_rows);
+        r->pass[i] = new_rows(r, SC_PICK_SLACK);
+        r->truth[i] = sc_arena_alloc(a, p->batch_rows);
         if (!r->pass[i] || !r->truth[i]) return false;
     }
     return r->order && r->costs;
@@ -867,7 +890,7 @@ static bool allocate(struct sc_run *r, const struct sc_program *p) {
     r->entries = SC_NEW_N(a, struct step_entries *, p->n_steps);
     r->views = SC_NEW_N(a, struct entries, p->n_regs);
     r->args = SC_NEW_N(a, struct sc_vec, p->max_args);
-    r->not_null = SC_NEW_N(a, uint32_t, p->batch_rows + 1); /* one more is written than counts */
+    r->not_null = new_rows(r, 1); /* one more is written than counts */
     return r->regs && r->slots && r->valid && r->sels && r->locals && r->entries && r->views && r->args && r->not_null && allocate_selections(r, p);
 }
 

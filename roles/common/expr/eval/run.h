@@ -63,6 +63,7 @@ struct sc_run {
     const struct sc_batch *in;
     struct sc_vec *regs;
     void **slots;
+    uint32_t cleared;         /* rows of each slot that have been initialized */
     uint64_t **valid;         /* a register's own bits */
     struct selection *sels;
     struct sc_local **locals; /* a step's */
