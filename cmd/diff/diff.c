@@ -4,7 +4,8 @@
 #include "roles/common/value/datetime/zone.h"
 
 #define BUCKETS 4096u
-#define MASK_BITS 31u
+/* From one differing bucket in so many, reading the sides once more costs less than moving all their columns. */
+#define BULK_SHARE 4u
 #define COPIES_PER_ARRAY 4096u
 
 /* Sums over A minus those over B. They wrap around. */
@@ -28,19 +29,8 @@ static const char *both_sides(struct diff *d) {
     return diff_sql(d, "(%s UNION ALL %s)", selects[0], selects[1]);
 }
 
-/* Two seeds give the two halves of a row's hash. Masks of the nulls are cheaper to hash than a flag for each column. */
 static const char *row_hash(struct diff *d, int seed) {
-    struct texts arguments = {0};
-    diff_add(d, &arguments, diff_sql(d, "%d", seed));
-    for (uint32_t first = 0; first < d->n_columns; first += MASK_BITS) {
-        struct texts bits = {0};
-        for (uint32_t i = first; i < SC_MIN(first + MASK_BITS, d->n_columns); i++)
-            diff_add(d, &bits, diff_sql(d, "shiftleft(int(c%u IS NULL), %u)", i, i - first));
-        diff_add(d, &arguments, diff_fold(d, &bits, "|", "0"));
-    }
-    for (uint32_t i = 0; i < d->n_columns; i++)
-        diff_add(d, &arguments, diff_hash_arguments(d, &d->columns[i].shape, diff_sql(d, "c%u", i), HASH_EXACT, seed));
-    return diff_sql(d, "xxhash64(%s)", diff_join(d, &arguments));
+    return diff_row_hash(d, HASH_EXACT, seed);
 }
 
 static struct sc_error *add_bucket(struct diff *d, const struct sc_vec *columns, uint32_t row, void *context) {
@@ -139,8 +129,13 @@ static struct sc_error *compare_rows(struct diff *d) {
     d->result->pairs[SC_DIFF_EQUAL] = a->rows;
     if (!buckets.n)
         return NULL;
+    if (a->rows && b->rows && buckets.n * BULK_SHARE >= SC_MIN(a->rows, BUCKETS))
+        SC_TRY(diff_pair_in_bulk(d, rows, &rows));
+    if (!rows)
+        return NULL;
     SC_TRY(cancel_equal_rows(d, rows, &buckets));
-    if ((!a->unpaired && !b->unpaired) || a->unpaired > a->rows || a->rows - a->unpaired != b->rows - b->unpaired)
+    if ((!a->unpaired && !b->unpaired) || a->unpaired > d->result->pairs[SC_DIFF_EQUAL] ||
+        a->rows - a->unpaired != b->rows - b->unpaired)
         return diff_inputs_changed();
     d->result->pairs[SC_DIFF_EQUAL] -= a->unpaired;
     SC_TRY(diff_pair_rows(d));

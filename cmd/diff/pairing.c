@@ -2,7 +2,7 @@
  * in arrays, then those with the same key or, without one, those in which few columns have changed. */
 #include "private.h"
 
-#define TOLERANT_ROUNDS_MAX 6u
+#define TOLERANT_ROUNDS_MAX 16u
 #define INFERRED_COLUMNS_MAX 8u
 #define SAMPLED_CELLS (UINT64_C(1) << 21)
 
@@ -14,11 +14,14 @@ static bool can_pair(const struct diff *d) {
     return d->result->sides[0].unpaired && d->result->sides[1].unpaired;
 }
 
+/* Many rows with several numbers crowd the line of a projection, and rounding scrambles their order on it. A grid keeps
+ * them apart, but also separates some partners, so the two kinds of rounds alternate. */
 static struct sc_error *pair_within_tolerance(struct diff *d) {
-    for (uint32_t i = 0; i < TOLERANT_ROUNDS_MAX && can_pair(d); i++) {
-        struct round r = {.variant = i};
+    for (uint32_t i = 0, in_vain = 0; i < TOLERANT_ROUNDS_MAX && in_vain < 2 && can_pair(d); i++) {
+        struct round r = {.variant = i, .has_grid = i % 2};
         SC_TRY(diff_run_round(d, &r));
-        if (!r.may_have_missed || (i && !r.paired))
+        in_vain = r.paired ? 0 : in_vain + 1;
+        if (!r.may_have_missed)
             break;
     }
     return NULL;

@@ -83,10 +83,13 @@ enum hash_mode {
     HASH_EXACT,
     HASH_WITHOUT_REALS, /* equal for values within the tolerance */
     HASH_COARSE,        /* nearly always so, and differs for distant numbers */
+    HASH_FINE,          /* on a finer grid, which each further seed shifts and halves */
 };
 
 /* Arguments of xxhash64 that determine a value that is not null. */
 const char *diff_hash_arguments(struct diff *d, const struct shape *t, const char *x, enum hash_mode mode, int seed);
+/* Of all c<i>. Two seeds give the two halves of a 128-bit hash. Only HASH_EXACT depends on the order in arrays. */
+const char *diff_row_hash(struct diff *d, enum hash_mode mode, int seed);
 const char *diff_sorted(struct diff *d, const struct shape *t, const char *x);
 /* A weighted mean of the numbers in x, on a scale whose unit is the tolerance. `variant` selects the weights. */
 const char *diff_projection(struct diff *d, const struct shape *t, const char *x, uint32_t variant);
@@ -103,12 +106,24 @@ struct round {
     const bool *is_free;  /* by column; NULL: none */
     bool needs_unique;    /* no other row may compete for the partner */
     bool allows_one;      /* pairs rows whose numbers are roughly equal, if only one column has changed */
-    uint32_t variant;     /* of the projection */
+    bool has_grid;        /* pairs only rows whose numbers each lie in the same cell of a grid */
+    uint32_t variant;     /* of the projection and the grid */
     uint64_t paired;      /* out */
     bool may_have_missed; /* out: another variant, or a less strict round, may pair more */
 };
 
 struct sc_error *diff_run_round(struct diff *d, struct round *r);
+/* The enum sc_diff_class of a_c<i> and b_c<i>, which with arrays also takes a_d<i> and b_d<i>. */
+const char *diff_class_of(struct diff *d, uint32_t i);
+/* Adds the counts and examples of the pairs that are `ok` to the result's columns. Each has those values, their class
+ * k<i>, an a_id and its number of copies, n. */
+struct sc_error *diff_collect_cells(struct diff *d, const char *view);
+
+/* ---- bulk.c ---- */
+
+/* `rows` has s and c<i> of both sides. Moves pairs from the result's equal ones to their class. *ret_rows: the rows
+ * that are still to be compared, or NULL. */
+struct sc_error *diff_pair_in_bulk(struct diff *d, const char *rows, const char **ret_rows);
 
 /* ---- pairing.c ---- */
 

@@ -12,6 +12,7 @@
  * cuts move from round to round. */
 #define ROWS_IN_ONE_TASK 65536u
 #define SEGMENT 65536.0
+#define SAMPLE_SURPLUS 128u
 
 static bool is_free(const struct round *r, uint32_t i) {
     return r->is_free && r->is_free[i];
@@ -30,13 +31,14 @@ static const char *clustered(struct diff *d, struct round *r) {
         const char *x = diff_sorted_name(d, i);
         if (is_free(r, i))
             continue;
-        const enum hash_mode mode = r->allows_one ? HASH_COARSE : HASH_WITHOUT_REALS;
-        diff_add(d, &hashed, diff_sql(d, "%s IS NULL, %s", x, diff_hash_arguments(d, t, x, mode, 0)));
+        const enum hash_mode mode = r->allows_one ? HASH_COARSE : r->has_grid ? HASH_FINE : HASH_WITHOUT_REALS;
+        diff_add(d, &hashed, diff_sql(d, "%s IS NULL, %s", x, diff_hash_arguments(d, t, x, mode, (int)r->variant)));
         if (t->has_reals && !r->allows_one)
             diff_add(d, &projected, diff_projection(d, t, x, r->variant));
     }
     if (!projected.n)
         return diff_sql(d, "(SELECT *, xxhash64(%s) AS e, h AS p, 0 AS g FROM %s)", diff_join(d, &hashed), d->rest);
+    r->may_have_missed = r->has_grid;
     if (d->result->sides[0].unpaired + d->result->sides[1].unpaired > ROWS_IN_ONE_TASK) {
         diff_add(d, &hashed, diff_sql(d, "rint(p / %.1fD + %uD / 7)", SEGMENT, r->variant));
         r->may_have_missed = true;
@@ -62,24 +64,30 @@ static struct texts carried(struct diff *d) {
     return names;
 }
 
-/* A row for each pair or single row, with a_ and b_ before the names. An aggregation does this instead of a join,
- * which would compute the windows twice. */
+/* The rest with each row's place in its cluster and side. With the same order, the windows share one sort. */
+static const char *ranked(struct diff *d, struct round *r) {
+    const char *side = diff_sql(d, "PARTITION BY e, g, s ORDER BY p %s, id", r->variant / 2 % 2 ? "DESC" : "ASC");
+    const char *all = diff_sql(d, "%s ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING", side);
+    const char *is_unique = r->needs_unique ? diff_sql(d, "min(h) OVER (%s) = max(h) OVER (%s)", all, all) : "true";
+    return diff_sql(d, "SELECT *, row_number() OVER (%s) AS place, %s AS is_unique FROM %s", side, is_unique,
+                    clustered(d, r));
+}
+
+/* A row for each pair or single row, with a_ and b_ before the names. */
 static const char *candidates(struct diff *d, struct round *r) {
     const struct texts names = carried(d);
     struct texts values = {0};
     for (size_t i = 0; i < names.n; i++)
-        for (unsigned s = 0; s < 2; s++)
-            diff_add(d, &values,
-                     diff_sql(d, "first(%s) FILTER (WHERE s = %u) AS %c_%s", names.v[i], s, "ab"[s], names.v[i]));
+        diff_add(d, &values, diff_sql(d, "a.%s AS a_%s, b.%s AS b_%s", names.v[i], names.v[i], names.v[i], names.v[i]));
     return diff_sql(d,
-                    "(SELECT count(*) = 2 AS is_pair, bool_and(is_unique) AS is_unique, %s FROM (SELECT *, "
-                    "row_number() OVER (PARTITION BY e, g, s ORDER BY p %s, id) AS place, "
-                    "min(h) OVER (PARTITION BY e, g, s) = max(h) OVER (PARTITION BY e, g, s) AS is_unique "
-                    "FROM %s) GROUP BY e, g, place)",
-                    diff_join(d, &values), r->variant % 2 ? "DESC" : "ASC", clustered(d, r));
+                    "(WITH ranked AS (%s) SELECT 1 AS n, a.id IS NOT NULL AND b.id IS NOT NULL AS is_pair, "
+                    "a.is_unique AND b.is_unique AS is_unique, %s FROM (SELECT * FROM ranked WHERE s = 0) AS a "
+                    "FULL JOIN (SELECT * FROM ranked WHERE s = 1) AS b "
+                    "ON a.e = b.e AND a.g = b.g AND a.place = b.place)",
+                    ranked(d, r), diff_join(d, &values));
 }
 
-static const char *class_of(struct diff *d, uint32_t i) {
+const char *diff_class_of(struct diff *d, uint32_t i) {
     const struct shape *t = &d->columns[i].shape;
     const char *a = diff_sql(d, "a_c%u", i), *b = diff_sql(d, "b_c%u", i), *cases = "";
     if (t->has_reals)
@@ -94,14 +102,15 @@ static const char *class_of(struct diff *d, uint32_t i) {
 static const char *judged(struct diff *d, struct round *r) {
     struct texts classes = {0}, names = {0}, changes = {0};
     for (uint32_t i = 0; i < d->n_columns; i++) {
-        diff_add(d, &classes, diff_sql(d, "%s AS k%u", class_of(d, i), i));
+        diff_add(d, &classes, diff_sql(d, "%s AS k%u", diff_class_of(d, i), i));
         diff_add(d, &names, diff_sql(d, "k%u", i));
         if (!is_free(r, i))
             diff_add(d, &changes, diff_sql(d, "int(k%u = %d)", i, SC_DIFF_CHANGED));
     }
-    return diff_sql(d, "SELECT *, greatest(0, %s) AS k, is_pair AND %s AND %s <= %d AS ok FROM (SELECT *, %s FROM %s)",
-                    diff_join(d, &names), r->needs_unique ? "is_unique" : "true", diff_fold(d, &changes, "+", "0"),
-                    r->allows_one, diff_join(d, &classes), candidates(d, r));
+    return diff_sql(
+        d, "SELECT *, greatest(0, %s) AS k, is_pair AND is_unique AND %s <= %d AS ok FROM (SELECT *, %s FROM %s)",
+        diff_join(d, &names), diff_fold(d, &changes, "+", "0"), r->allows_one, diff_join(d, &classes),
+        candidates(d, r));
 }
 
 static const char *rejected_rows(struct diff *d, const char *view) {
@@ -140,6 +149,7 @@ static const char *largest_deviation(struct diff *d, uint32_t i, bool is_relativ
 
 struct findings {
     SC_VEC(uint32_t) columns; /* those with a difference */
+    struct texts samples;     /* aggregates that choose examples */
     struct texts example_ids;
 };
 
@@ -159,9 +169,7 @@ static const char *cell_aggregates(struct diff *d, const struct findings *f) {
         const struct shape *t = &d->columns[i].shape;
         for (unsigned k = SC_DIFF_ROUNDING; k < SC_DIFF_CLASSES; k++)
             if (is_possible(t, k))
-                diff_add(d, &list,
-                         diff_sql(d, "count_if(k%u = %u), min_by(a_id, a_id, %u) FILTER (WHERE k%u = %u)", i, k,
-                                  SC_MAX(d->options->examples, 1u), i, k));
+                diff_add(d, &list, diff_sql(d, "sum(n * int(k%u = %u)), count_if(k%u = %u)", i, k, i, k));
         if (t->has_reals)
             diff_add(d, &list, diff_sql(d, "%s, %s", largest_deviation(d, i, false), largest_deviation(d, i, true)));
     }
@@ -173,12 +181,23 @@ static void raise_to(double *largest, const struct sc_vec *v, uint32_t row) {
         *largest = SC_MAX(*largest, ((const double *)sc_vec_values(v))[sc_vec_index(v, row)]);
 }
 
-static void add_ids(struct diff *d, struct texts *ids, const struct sc_vec *v, uint32_t row) {
-    if (sc_vec_is_null(v, row))
-        return;
-    const struct sc_listv list = ((const struct sc_listv *)sc_vec_values(v))[sc_vec_index(v, row)];
-    for (uint32_t i = 0; i < list.n; i++)
-        diff_add(d, ids, diff_sql(d, "%" PRId64 "L", (int64_t)diff_integer(v->child, list.off + i)));
+/* min_by holds all its input, so it gets a sample, which is practically never too small. */
+static const char *sample(struct diff *d, uint32_t i, unsigned k, uint64_t pairs) {
+    const uint32_t n = d->options->examples;
+    return diff_sql(d, "min_by(a_id, a_id, %u) FILTER (WHERE k%u = %u AND a_id %% %" PRIu64 " = 0)", n, i, k,
+                    pairs / (2 * n + SAMPLE_SURPLUS) + 1);
+}
+
+static struct sc_error *add_ids(struct diff *d, const struct sc_vec *columns, uint32_t row, void *context) {
+    struct findings *f = context;
+    for (const struct sc_vec *v = columns; v < columns + f->samples.n; v++) {
+        if (sc_vec_is_null(v, row))
+            continue;
+        const struct sc_listv list = ((const struct sc_listv *)sc_vec_values(v))[sc_vec_index(v, row)];
+        for (uint32_t i = 0; i < list.n; i++)
+            diff_add(d, &f->example_ids, diff_sql(d, "%" PRId64 "L", (int64_t)diff_integer(v->child, list.off + i)));
+    }
+    return NULL;
 }
 
 static struct sc_error *add_cells(struct diff *d, const struct sc_vec *v, uint32_t row, void *context) {
@@ -190,8 +209,9 @@ static struct sc_error *add_cells(struct diff *d, const struct sc_vec *v, uint32
             if (!is_possible(&d->columns[i].shape, k))
                 continue;
             c->cells[k].count += (uint64_t)diff_integer(v, row);
-            if (c->cells[k].n_examples < d->options->examples)
-                add_ids(d, &f->example_ids, v + 1, row);
+            const uint64_t pairs = (uint64_t)diff_integer(v + 1, row);
+            if (pairs && c->cells[k].n_examples < d->options->examples)
+                diff_add(d, &f->samples, sample(d, i, k, pairs));
             v += 2;
         }
         if (d->columns[i].shape.has_reals) {
@@ -223,7 +243,7 @@ static struct sc_error *add_examples(struct diff *d, const struct sc_vec *v, uin
     return NULL;
 }
 
-static struct sc_error *collect_cells(struct diff *d, const char *view) {
+struct sc_error *diff_collect_cells(struct diff *d, const char *view) {
     struct findings f = {0};
     struct texts classes = {0}, values = {0};
     for (uint32_t i = 0; i < d->n_columns; i++)
@@ -231,6 +251,8 @@ static struct sc_error *collect_cells(struct diff *d, const char *view) {
     SC_TRY(diff_query(d, diff_sql(d, "SELECT %s FROM %s WHERE ok", diff_join(d, &classes), view), add_columns, &f));
     if (f.columns.n)
         SC_TRY(diff_query(d, diff_sql(d, "SELECT %s FROM %s WHERE ok", cell_aggregates(d, &f), view), add_cells, &f));
+    if (f.samples.n)
+        SC_TRY(diff_query(d, diff_sql(d, "SELECT %s FROM %s WHERE ok", diff_join(d, &f.samples), view), add_ids, &f));
     if (!f.example_ids.n)
         return NULL;
     for (uint32_t i = 0; i < d->n_columns; i++)
@@ -258,5 +280,5 @@ struct sc_error *diff_run_round(struct diff *d, struct round *r) {
         d->result->sides[s].unpaired -= r->paired;
     }
     d->rest = rejected_rows(d, view);
-    return collect_cells(d, view);
+    return diff_collect_cells(d, view);
 }

@@ -9,6 +9,9 @@
 #define RELATIVE_MIN 1e-12
 #define ABSOLUTE_MIN 1e-300
 #define COARSE_STEP 4096.0 /* tolerances */
+#define FINE_STEP 256.0
+#define FINEST_STEP 4.0
+#define MASK_BITS 31u
 
 static const char *field(struct diff *d, const char *x, const struct shape *child) {
     return diff_sql(d, "%s[%s]", x, child->field);
@@ -41,7 +44,12 @@ const char *diff_hash_arguments(struct diff *d, const struct shape *t, const cha
     }
     if (mode == HASH_EXACT)
         return x;
-    const char *finite = mode == HASH_COARSE ? diff_sql(d, "rint(%s / %.1fD)", scaled(d, t, x), COARSE_STEP) : "0D";
+    const char *finite = "0D";
+    if (mode == HASH_COARSE)
+        finite = diff_sql(d, "rint(%s / %.1fD)", scaled(d, t, x), COARSE_STEP);
+    else if (mode == HASH_FINE)
+        finite = diff_sql(d, "rint(%s / %.1fD + %.3fD)", scaled(d, t, x), fmax(ldexp(FINE_STEP, -seed), FINEST_STEP),
+                          fmod(seed * GOLDEN_RATIO, 1));
     return diff_sql(d, "if(abs(%s) < " INFINITE ", %s, %s)", x, finite, x);
 }
 
@@ -67,6 +75,24 @@ const char *diff_sorted(struct diff *d, const struct shape *t, const char *x) {
     for (const struct shape *c = t->children; c < t->children + t->n_children; c++)
         diff_add(d, &members, diff_sql(d, "%s, %s", c->field, diff_sorted(d, c, field(d, x, c))));
     return diff_sql(d, "if(%s IS NULL, NULL, named_struct(%s))", x, diff_join(d, &members));
+}
+
+/* Masks of the nulls are cheaper to hash than a flag for each column. */
+const char *diff_row_hash(struct diff *d, enum hash_mode mode, int seed) {
+    struct texts arguments = {0};
+    diff_add(d, &arguments, diff_sql(d, "%d", seed));
+    for (uint32_t first = 0; first < d->n_columns; first += MASK_BITS) {
+        struct texts bits = {0};
+        for (uint32_t i = first; i < SC_MIN(first + MASK_BITS, d->n_columns); i++)
+            diff_add(d, &bits, diff_sql(d, "shiftleft(int(c%u IS NULL), %u)", i, i - first));
+        diff_add(d, &arguments, diff_fold(d, &bits, "|", "0"));
+    }
+    for (uint32_t i = 0; i < d->n_columns; i++) {
+        const struct shape *t = &d->columns[i].shape;
+        const char *x = diff_sql(d, "c%u", i);
+        diff_add(d, &arguments, diff_hash_arguments(d, t, mode == HASH_EXACT ? x : diff_sorted(d, t, x), mode, seed));
+    }
+    return diff_sql(d, "xxhash64(%s)", diff_join(d, &arguments));
 }
 
 const char *diff_sorted_name(struct diff *d, uint32_t i) {
