@@ -25,7 +25,7 @@ PROGRAM = """
         "SET my.password = hunter2",
         "SET my.pin = hunter2",
         "SELEC 1",
-        "SELECT * FROM missing",
+        "INSERT INTO missing VALUES (1)",
     ):
         with contextlib.suppress(Exception):
             spark.sql(statement)
@@ -62,7 +62,7 @@ def check_queries(client: Client, app: str, pages: str) -> list[Any]:
         ("SET", "COMPLETED", []),
         ("SET", "COMPLETED", []),
         ("INVALID", "FAILED", []),
-        ("SELECT", "FAILED", []),
+        ("INSERT", "FAILED", []),
         ("WRITE", "COMPLETED", [("create", None, "committed", 5)]),
         (
             "DROP SCHEMA",
@@ -83,7 +83,7 @@ def check_queries(client: Client, app: str, pages: str) -> list[Any]:
 
     listing, page = client.page(f"{pages}/SQL/"), client.page(f"{pages}/SQL/execution/?id={write['id']}")
     assert "<td>ada</td>" in listing and "append, 700 rows" in listing and STOCK in page
-    assert all("&lt;evil&gt;" in text and "<evil>" not in text for text in (listing, page))
+    assert all("&#60;evil&#62;" in text and "<evil>" not in text for text in (listing, page))
     return queries
 
 
