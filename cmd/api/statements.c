@@ -83,6 +83,8 @@ struct sc_error *sc_client_start(struct sc_client *c, const char *default_name) 
 
 void sc_client_stop(struct sc_client *c, bool failed) {
     sc_session_free(c->session);
+    if (c->engine)
+        sc_trial_print_targets(sc_engine_storage(c->engine));
     sc_file_cache_free(c->files);
     sc_catalog_free(c->catalog);
     sc_engine_stop(c->engine, failed);

@@ -4,10 +4,13 @@
 #include <limits.h>
 #include <unistd.h>
 
+#include "cmd/cmd.h"
 #include "net/store/trial/trial.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/trial/targets.h"
 
+#define LABEL_WIDTH_MAX 70
 #define ANNOUNCED_VARIABLE "SPARKC_TRIAL_ANNOUNCED"
 
 static struct sc_error *invalid(const char *reason) {
@@ -81,4 +84,32 @@ struct sc_error *sc_trial_storage(struct sc_arena *a, const struct sc_storage *r
     if (sc_trial_directory(root) && !sc_str_eqc(trial.value, sc_trial_directory(root)))
         return invalid("the setting " SC_TRIAL_SETTING " names another directory; remove it");
     return root->remote->bind(root->self, a, &trial, 1, NULL, ret);
+}
+
+static void print_targets(const char *directory, const struct sc_trial_target *targets, size_t n) {
+    int width = (int)strlen("Target");
+    for (size_t i = 0; i < n; i++)
+        width = SC_MAX(width, (int)SC_MIN(strlen(targets[i].label), (size_t)LABEL_WIDTH_MAX));
+    (void)fprintf(stderr, "The trial in %s has %zu target%s.\n", directory, n, n == 1 ? "" : "s");
+    if (!n)
+        return;
+    (void)fprintf(stderr, "  %-11s  %-*s  %12s  %s\n", "Kind", width, "Target", "Rows", "Changes");
+    for (const struct sc_trial_target *t = targets; t < targets + n; t++)
+        (void)fprintf(stderr, "  %-11s  %-*s  %12s  %s\n", sc_object_kind_name(t->object.kind), width, t->label,
+                      t->rows < 0 ? "-" : SC_F("%" PRId64, t->rows), t->operations);
+    (void)fprintf(stderr, "After the real job has run, compare them with: sparkc diff --trial %s\n", directory);
+}
+
+void sc_trial_print_targets(const struct sc_storage *storage) {
+    struct sc_trial_target *targets;
+    struct sc_arena a = {0};
+    size_t n;
+    if (!sc_trial_directory(storage))
+        return;
+    struct sc_error *e = sc_trial_targets(&a, storage, &targets, &n);
+    if (e)
+        sc_cmd_fail(e);
+    else
+        print_targets(sc_trial_directory(storage), targets, n);
+    sc_arena_free(&a);
 }

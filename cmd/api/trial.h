@@ -16,6 +16,8 @@ struct sc_error *sc_trial_configure(struct sc_conf *conf);
 /* The view of `root` for the trial of `conf`, in `a`; `root` itself without one. */
 struct sc_error *sc_trial_storage(struct sc_arena *a, const struct sc_storage *root, const struct sc_conf *conf,
                                   const struct sc_storage **ret);
+/* Lists the targets on standard error, if `storage` is a trial's. */
+void sc_trial_print_targets(const struct sc_storage *storage);
 /* A directory as the user wrote it, in its one spelling; in `a`. */
 struct sc_error *sc_trial_qualify(struct sc_arena *a, struct sc_str *directory);
 

@@ -8,9 +8,13 @@
 #include "base/vec.h"
 #include "cmd/api/application.h"
 #include "cmd/api/statements.h"
+#include "cmd/api/trial.h"
 #include "cmd/cmd.h"
+#include "cmd/diff/trial.h"
 #include "cmd/interrupt.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/conf/packages.h"
+#include "roles/common/conf/storage.h"
 
 enum { SAME, DIFFERENT, TROUBLE }; /* the exit statuses of diff(1) */
 
@@ -19,7 +23,7 @@ enum { SAME, DIFFERENT, TROUBLE }; /* the exit statuses of diff(1) */
 
 struct flags {
     struct sc_app_flags app;
-    const char *formats[3], *where, *relative, *absolute, *examples, *ignore_types, *array_order, *exact, *json;
+    const char *formats[3], *where, *relative, *absolute, *examples, *ignore_types, *array_order, *exact, *json, *trial;
     struct sc_opt_list keys, ignored, reader_options[3];
 };
 
@@ -94,12 +98,11 @@ static struct sc_error *read_options(struct sc_arena *a, const struct flags *f, 
     return read_names(a, "--ignore", &f->ignored, &o->ignored, &o->n_ignored);
 }
 
-static struct sc_error *read_side(struct sc_arena *a, const struct flags *f, unsigned s, const char *text,
-                                  struct sc_diff_side *ret) {
+static struct sc_error *read_reader_options(struct sc_arena *a, const struct flags *f, unsigned s,
+                                            struct sc_diff_side *ret) {
     const struct sc_opt_list *lists[] = {&f->reader_options[BOTH], &f->reader_options[s]};
     struct sc_diff_reader_option *options = SC_NEW_N(a, struct sc_diff_reader_option, lists[0]->n + lists[1]->n);
     SC_TRY_ALLOC(options);
-    SC_TRY(sc_diff_side_parse(a, text, f->formats[s] ? f->formats[s] : f->formats[BOTH], ret));
     ret->options = options;
     for (size_t k = 0; k < SC_COUNTOF(lists); k++) {
         for (uint32_t i = 0; i < lists[k]->n; i++) {
@@ -163,8 +166,10 @@ static struct sc_error *run(struct sc_client *c, struct sc_arena *a, const struc
     struct sc_diff_side sides[2];
     struct sc_diff_result result;
     SC_TRY(read_options(a, f, &options));
-    for (unsigned s = 0; s < 2; s++)
-        SC_TRY(read_side(a, f, s, arguments[s], &sides[s]));
+    for (unsigned s = 0; s < 2; s++) {
+        SC_TRY(sc_diff_side_parse(a, arguments[s], f->formats[s] ? f->formats[s] : f->formats[BOTH], &sides[s]));
+        SC_TRY(read_reader_options(a, f, s, &sides[s]));
+    }
     SC_TRY(start(c, f));
     sc_progress_begin(c->progress);
     struct sc_error *e = sc_diff_run(c->session, a, sides, &options, sc_interrupt_token(), &result);
@@ -174,9 +179,42 @@ static struct sc_error *run(struct sc_client *c, struct sc_arena *a, const struc
     return print(&result, f->json != NULL);
 }
 
+static struct sc_error *open_trial(struct sc_client *c, struct sc_arena *a, const char *directory,
+                                   const struct sc_storage **ret) {
+    struct sc_setting trial = {SC_STR(SC_TRIAL_SETTING), sc_str_c(directory)};
+    if (sc_trial_directory(sc_engine_storage(c->engine)))
+        return invalid("--trial", "the command is in a trial itself; unset " SC_TRIAL_VARIABLE " or its setting");
+    SC_TRY(sc_trial_qualify(a, &trial.value));
+    SC_TRY(sc_storage_with_conf(a, sc_engine_storage(c->engine), &c->conf, sc_interrupt_token(), ret));
+    SC_TRY((*ret)->remote->bind((*ret)->self, a, &trial, 1, sc_interrupt_token(), ret));
+    return sc_trial_open(*ret, true);
+}
+
+static struct sc_error *run_trial(struct sc_client *c, struct sc_arena *a, const struct flags *f, char **names, int n,
+                                  bool *ret_differs, bool *ret_has_failed) {
+    struct sc_diff_options options;
+    struct sc_diff_side given = {0};
+    struct sc_diff_trial how = {.names = names, (uint32_t)n, &options, .as_json = f->json != NULL, write_out};
+    if (f->formats[0] || f->formats[1] || f->formats[BOTH] || f->reader_options[0].n || f->reader_options[1].n)
+        return invalid("--trial", "it knows the formats, and takes only --option for both sides");
+    SC_TRY(read_options(a, f, &options));
+    SC_TRY(read_reader_options(a, f, 0, &given));
+    struct sc_option *reader_options = SC_NEW_N(a, struct sc_option, given.n_options);
+    SC_TRY_ALLOC(how.reader_options = reader_options);
+    for (const struct sc_diff_reader_option *o = given.options; how.n_reader_options < given.n_options; o++)
+        reader_options[how.n_reader_options++] = (struct sc_option){sc_str_c(o->key), sc_str_c(o->value)};
+    SC_TRY(start(c, f));
+    SC_TRY(open_trial(c, a, f->trial, &how.trial));
+    how.session = c->session;
+    how.progress = c->progress;
+    how.cancel = sc_interrupt_token();
+    return sc_diff_trial(&how, ret_differs, ret_has_failed);
+}
+
 int sc_cmd_diff(int argc, char **argv) {
     struct flags f = {0};
     const struct sc_opt own[] = {
+        {"--trial", NULL, "DIR", NULL, "compare the targets of this trial with the real ones", &f.trial},
         {"--key", "-k", "COLUMNS", NULL, "pair rows by these columns, separated by commas", NULL, &f.keys},
         {"--ignore", NULL, "COLUMNS", NULL, "do not compare these columns or struct fields", NULL, &f.ignored},
         {"--ignore-types", NULL, NULL, NULL, "accept different types if the values are equal", &f.ignore_types},
@@ -201,17 +239,19 @@ int sc_cmd_diff(int argc, char **argv) {
     struct sc_opt opts[SC_COUNTOF(own) + SC_IGNORED_ROWS];
     sc_app_all_options(&f.app, own, SC_COUNTOF(own), opts);
     int n = 0;
-    const int status = sc_cmd_options(argc, argv, "[OPTIONS] A B", opts, SC_COUNTOF(opts), &n);
+    const int status =
+        sc_cmd_options(argc, argv, "[OPTIONS] A B | [OPTIONS] --trial DIR [TARGET...]", opts, SC_COUNTOF(opts), &n);
     if (status >= 0)
         return status;
-    if (n != 2)
+    if (n != 2 && !f.trial)
         return sc_cmd_usage(argv[0], "requires two arguments, each a table, a path or a query in parentheses");
     struct sc_client c = {0};
     struct sc_arena memory = {0};
-    bool differs = false;
-    struct sc_error *e = run(&c, &memory, &f, argv + 1, &differs);
-    const bool has_failed = e != NULL;
-    if (has_failed)
+    bool differs = false, has_failed = false;
+    struct sc_error *e = f.trial ? run_trial(&c, &memory, &f, argv + 1, n, &differs, &has_failed)
+                                 : run(&c, &memory, &f, argv + 1, &differs);
+    has_failed |= e != NULL;
+    if (e)
         sc_client_fail(&c, e);
     sc_client_stop(&c, has_failed);
     sc_arena_free(&memory);

@@ -18,6 +18,7 @@
 #include "roles/common/storage/storage.h"
 #include "roles/common/storage/table_formats.h"
 #include "roles/driver/commit/parts.h"
+#include "roles/driver/trial/targets.h"
 
 #define WORDS_MAX 65536u
 #define WORD_BYTES_MAX ((uint32_t)64 << 20)
@@ -30,6 +31,7 @@ struct server {
     struct sc_sink *sink;
     bool is_upload;
     struct sc_part_files *parts;
+    struct sc_str output; /* their directory */
     struct sc_warnings *warnings;
     struct sc_str *words;
     uint32_t n_words;
@@ -50,6 +52,18 @@ static uint64_t number(const struct server *x, uint32_t i) {
 static void give_file(struct server *x, const struct sc_file_info *f) {
     give(x, f->path);
     give(x, sc_str_c(SC_F("%" PRIu64 " %" PRId64 " %" PRIu64, f->size, f->mtime_us, f->version)));
+}
+
+/* Under a trial, adds a change that has succeeded to its targets. `format` may be NULL. Returns e otherwise. */
+static struct sc_error *note(const struct server *x, struct sc_error *e, enum sc_change_operation operation,
+                             struct sc_str path, const char *format) {
+    if (e || !sc_trial_directory(x->storage))
+        return e;
+    const char *location = sc_str_starts(path, SC_STR("file:")) ? strchr(path.p, '/') : path.p;
+    const struct sc_object_change change = {
+        {SC_OBJECT_PATH, NULL, format, location}, operation, .rows = -1, .inserted_rows = -1};
+    SC_TRY(format ? sc_trial_freeze(x->storage, path) : NULL);
+    return sc_trial_note_change(x->storage, &change, NULL, NULL);
 }
 
 /* ---- operations ---- */
@@ -171,6 +185,7 @@ static struct sc_error *begin(struct server *x) {
     const struct sc_locker locker = {x->storage ? x->storage : sc_storage_local(), NULL, sc_warnings_sink(x->warnings),
                                      sc_conf_int(&x->conf, SC_K_LOCK_TIMEOUT)};
     SC_TRY(sc_part_files_begin(&x->mem, &locker, x->words[0], &x->parts, &staging));
+    SC_TRY_ALLOC((x->output = sc_arena_str(&x->mem, x->words[0])).p);
     give(x, staging);
     return NULL;
 }
@@ -189,13 +204,13 @@ static struct sc_error *add(struct server *x) {
     return NULL;
 }
 
-/* The value of SC_MARK_SUCCESS_KEY. */
+/* The value of SC_MARK_SUCCESS_KEY and, unless it is a checkpoint, the format that reads the files, or "". */
 static struct sc_error *commit(struct server *x) {
     SC_TRY(require_parts(x));
     struct sc_error *e = sc_part_files_commit(x->parts, sc_str_ieqc(sc_str_trim(x->words[0]), "false"));
     sc_part_files_end(x->parts);
     x->parts = NULL;
-    return e;
+    return x->n_words < 2 ? e : note(x, e, SC_OPERATION_CREATE, x->output, x->words[1].n ? x->words[1].p : NULL);
 }
 
 /* ---- Hadoop's FileSystem: paths are remote, and never patterns ---- */
@@ -228,11 +243,12 @@ static struct sc_error *make_directory(struct server *x) {
 }
 
 static struct sc_error *move(struct server *x) {
-    return x->storage->remote->move_new(x->storage->self, x->words[0], x->words[1]);
+    struct sc_error *e = x->storage->remote->move_new(x->storage->self, x->words[0], x->words[1]);
+    return note(x, note(x, e, SC_OPERATION_RENAME, x->words[0], NULL), SC_OPERATION_CREATE, x->words[1], NULL);
 }
 
 static struct sc_error *remove_tree(struct server *x) {
-    return x->storage->remove(x->storage->self, x->words[0]);
+    return note(x, x->storage->remove(x->storage->self, x->words[0]), SC_OPERATION_DROP, x->words[0], NULL);
 }
 
 static struct sc_error *remove_empty(struct server *x) {

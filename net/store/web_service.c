@@ -316,7 +316,7 @@ struct sc_error *sc_web_service_send(struct sc_arena *a, const struct sc_web_ser
     *ret = (struct sc_web_service_response){0};
     if (!view)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "web services in a session without remote storage"});
-    if (r->is_change)
+    if (!r->only_reads && strcmp(r->method, "GET") != 0 && strcmp(r->method, "HEAD") != 0)
         SC_TRY(sc_trial_refuse(s->storage, SC_F("%s %s", r->action, s->name)));
     struct exchange x = {.service = s, .request = r, .view = *view};
     struct sc_error *e = begin(&scratch, &x);

@@ -43,6 +43,7 @@ struct sc_web_service_request {
     struct sc_setting extra;  /* one more header, unless its name is empty */
     bool is_change;           /* it is never sent again once the service may have acted on it */
     bool is_brief;            /* it is retried for seconds at most */
+    bool only_reads;          /* although it is not a GET or HEAD; a trial refuses all others */
     const char *content_type; /* of the body; NULL: application/json */
 };
 

@@ -9,6 +9,7 @@ A fenced block is treated by its language, and by a comment on the line before i
     <!-- test: file NAME -->     The block is saved as NAME for later commands.
     <!-- not run: REASON -->     The block is an example that cannot run here.
     <!-- test: on HOST… -->      The block belongs to a recipe for several machines, which test_hosts.py runs.
+    <!-- test: with Spark -->    The block needs Spark itself, so tests/external/check_migration.py runs it.
     ```text                      Not an example.
 
 Any other block fails. The blocks of a page share one shell and one scratch directory with its own cluster key. Default
@@ -38,6 +39,7 @@ GENERATED_EXAMPLES = ROOT / "docs/functions.md"  # its examples are run with the
 SOURCE_DIRECTORIES = ("cmd", "contrib", "docs", "include", "metrics", "net", "packaging", "roles", "tests")
 FENCE = re.compile(r"^(?:<!-- ([^\n]*) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
 SOURCE_FILE = re.compile(r"[a-z][\w/]*\.(c|h|def|inc|mk|proto)")
+WITH_SPARK = "test: with Spark"
 GIVE_UP_S = 120  # only ends a hang
 
 
@@ -186,9 +188,8 @@ def run_block(shell, block):
 
 def run_examples(text):
     """Yields (line, failure or None) for each example. Later ones depend on earlier ones, so a failure is the last."""
-    blocks = [
-        b for b in blocks_of(text) if b.language != "text" and not b.marker.startswith(("not run: ", "test: on "))
-    ]
+    elsewhere = ("not run: ", "test: on ", WITH_SPARK)
+    blocks = [b for b in blocks_of(text) if b.language != "text" and not b.marker.startswith(elsewhere)]
     with (
         tempfile.TemporaryDirectory(prefix="sparkc-manual-") as directory,
         contextlib.closing(Shell(Path(directory), "".join(b.text for b in blocks))) as shell,

@@ -63,6 +63,7 @@ INSTALLERS = {
     "s3": [servers.minio_program],
     "standalone": [released_binary],
     "streaming_examples": [kafka_broker.broker_jars],
+    "migration": [servers.delta_class_path, servers.delta_pyspark],
     "unity": [unity_server.jars, servers.delta_class_path, servers.delta_pyspark],
     "upgrade": [released_binary, lambda: released_binary("0.3.0")],
     "versions": [check_versions.install],

@@ -146,15 +146,18 @@ class Output(WritingStorage):
         [staging] = self.ask("begin", path, *([] if lock_timeout is None else [str(lock_timeout)]))
         return f"{directory}/{os.path.basename(staging).decode()}"
 
-    def commit(self, results: Sequence[bytes], marks_success: str) -> None:
-        """A task's result is its file's staged name and, after a space, the token of an upload in hexadecimal."""
+    def commit(self, results: Sequence[bytes], marks_success: str, reader: str | None = None) -> None:
+        """A task's result is its file's staged name and, after a space, the token of an upload in hexadecimal.
+
+        With `reader`, a format or "", the files are a target of a trial.
+        """
         for at in range(0, len(results), FILES_PER_REQUEST):
             words: list[str | bytes] = []
             for result in results[at : at + FILES_PER_REQUEST]:
                 name, _, token = result.decode().partition(" ")
                 words += name, bytes.fromhex(token)
             self.ask("add", *words)
-        self.ask("commit", marks_success)
+        self.ask("commit", marks_success, *([] if reader is None else [reader]))
 
 
 class Reader(io.RawIOBase):

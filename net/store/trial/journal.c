@@ -1,6 +1,6 @@
 /* The journal is a sequence of frames, each of which counts whole or not at all:
  *
- *   "SCT1" | u32 length of the rest after the checksum | u64 XXH3 of that | u64 random | records (tree.c)
+ *   "SCJ1" | u32 length of the rest after the checksum | u64 XXH3 of that | u64 random | records (tree.c)
  *
  * In a local directory they are appended to the file `journal` under its lock; an incomplete last one is that of a
  * writer at work, or of a dead one. In a remote directory each is a file, `journal/N`, created by put-if-absent. */
@@ -15,7 +15,7 @@
 
 #include "private.h"
 
-#define MARK "SCT1"
+#define MARK "SCJ1"
 #define HEAD_BYTES 16u
 #define FRAME_BYTES_MAX ((size_t)1 << 30)
 #define LOCK_PAUSE_US 1000

@@ -27,6 +27,7 @@ struct sc_trial {
     struct sc_arena mem;    /* nothing in it is freed before the trial */
     struct sc_trial_node root;
     SC_VEC(struct sc_str) notes;
+    struct sc_map values;  /* to struct sc_str */
     uint64_t position;     /* of the journal's first frame that is not applied */
     struct sc_buf pending; /* records that threads wait to see written */
     uint64_t n_queued, n_written;
@@ -68,6 +69,7 @@ enum sc_trial_record {
     SC_TRIAL_KEEP, /* a link, unless that original is hidden */
     SC_TRIAL_SEAL, /* hides the originals, and keeps the links */
     SC_TRIAL_NOTE,
+    SC_TRIAL_VALUE,
 };
 
 void sc_trial_put_record(struct sc_buf *to, enum sc_trial_record kind, struct sc_str key_or_note);

@@ -1,4 +1,5 @@
-/* A record is a byte of enum sc_trial_record and a string, which is a key or a note. A link has besides:
+/* A record is a byte of enum sc_trial_record and a string, which is a key or a note. A value is a second string.
+ * A link has besides:
  *
  *   string real path | varint size | svarint time in microseconds | varint version | byte: is a directory */
 #include "private.h"
@@ -78,6 +79,13 @@ static struct sc_error *apply_note(struct sc_trial *t, struct sc_str note) {
     return NULL;
 }
 
+static struct sc_error *apply_value(struct sc_trial *t, struct sc_str key, struct sc_str value) {
+    struct sc_str *kept = SC_NEW(&t->mem, struct sc_str);
+    SC_TRY_ALLOC(kept);
+    SC_TRY_ALLOC((*kept = sc_arena_str(&t->mem, value)).p);
+    return sc_map_put(&t->mem, &t->values, key, kept) ? NULL : sc_error_no_memory();
+}
+
 static struct sc_error *apply_mark(struct sc_trial *t, enum sc_trial_record kind, struct sc_str key) {
     struct sc_trial_node *node = make_node(t, key, false);
     SC_TRY_ALLOC(node);
@@ -93,10 +101,12 @@ struct sc_error *sc_trial_apply(struct sc_trial *t, struct sc_str records) {
     while (sc_get_left(&r) && !r.failed) {
         const uint8_t kind = sc_get_u8(&r);
         const struct sc_str key = sc_get_str(&r);
-        if (r.failed || kind < SC_TRIAL_REMOVE || kind > SC_TRIAL_NOTE)
+        if (r.failed || kind < SC_TRIAL_REMOVE || kind > SC_TRIAL_VALUE)
             r.failed = true;
         else if (kind == SC_TRIAL_LINK || kind == SC_TRIAL_KEEP)
             SC_TRY(apply_link(t, key, &r, kind == SC_TRIAL_KEEP));
+        else if (kind == SC_TRIAL_VALUE)
+            SC_TRY(apply_value(t, key, sc_get_str(&r)));
         else
             SC_TRY(kind == SC_TRIAL_NOTE ? apply_note(t, key) : apply_mark(t, kind, key));
     }

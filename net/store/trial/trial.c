@@ -1,5 +1,9 @@
+#include <unistd.h>
+
 #include "private.h"
 
+#define LOCK_PAUSE_US 5000
+#define LOCK_ATTEMPTS 60000
 #define IDENTITY_FILE "TRIAL"
 #define IDENTITY "This directory holds a trial of sparkc. Deleting it discards the trial.\n"
 
@@ -160,4 +164,58 @@ struct sc_error *sc_trial_notes(struct sc_arena *a, const struct sc_storage *s, 
         (*ret)[i] = t->notes.v[i];
     pthread_mutex_unlock(&t->lock);
     return *ret ? NULL : sc_error_no_memory();
+}
+
+/* ---- values ---- */
+
+struct sc_error *sc_trial_get(const struct sc_storage *s, struct sc_str key, struct sc_str *ret) {
+    struct sc_trial *t = view_of(s)->trial;
+    *ret = (struct sc_str){0};
+    SC_TRY_ALLOC(key.p);
+    SC_TRY(sc_trial_refresh(view_of(s)));
+    pthread_mutex_lock(&t->lock);
+    const struct sc_str *value = sc_map_get(&t->values, key);
+    pthread_mutex_unlock(&t->lock);
+    if (value)
+        *ret = *value;
+    return NULL;
+}
+
+struct sc_error *sc_trial_put(const struct sc_storage *s, const struct sc_setting *values, size_t n) {
+    struct sc_buf records = {0};
+    for (size_t i = 0; i < n; i++) {
+        records.failed |= !values[i].key.p;
+        sc_trial_put_record(&records, SC_TRIAL_VALUE, values[i].key);
+        sc_put_str(&records, values[i].value);
+    }
+    return sc_trial_append(view_of(s), &records);
+}
+
+struct sc_error *sc_trial_scan(struct sc_arena *a, const struct sc_storage *s, struct sc_str prefix,
+                               struct sc_map *ret) {
+    struct sc_trial *t = view_of(s)->trial;
+    bool has_memory = true;
+    *ret = (struct sc_map){0};
+    SC_TRY_ALLOC(prefix.p);
+    SC_TRY(sc_trial_refresh(view_of(s)));
+    pthread_mutex_lock(&t->lock);
+    for (uint32_t i = 0; i < t->values.n && has_memory; i++) {
+        const struct sc_map_entry *e = &t->values.entries[i];
+        if (sc_str_starts(e->key, prefix))
+            has_memory = sc_map_put(a, ret, sc_str_sub(e->key, prefix.n, e->key.n), e->value);
+    }
+    pthread_mutex_unlock(&t->lock);
+    return has_memory ? NULL : sc_error_no_memory();
+}
+
+struct sc_error *sc_trial_lock_values(const struct sc_storage *s, struct sc_lock **ret) {
+    for (int attempt = 0; attempt < LOCK_ATTEMPTS; attempt++) {
+        SC_TRY(sc_cancel_check(view_of(s)->cancel));
+        SC_TRY(SC_CALL(s, try_lock, sc_str_c(sc_trial_directory(s)), SC_LOCK_EXCLUSIVE, ret));
+        if (*ret)
+            return NULL;
+        usleep(LOCK_PAUSE_US);
+    }
+    return SC_ERR(STORAGE_FAILED, {"action", "change a catalog in the trial"}, {"path", sc_trial_directory(s)},
+                  {"reason", "another process keeps it locked"});
 }

@@ -8,6 +8,7 @@
 
 #include <pthread.h>
 
+#include "base/map.h"
 #include "base/remote.h"
 
 #define SC_TRIAL_SETTING "fs.sparkc.trial" /* an absolute path, or a URI */
@@ -32,6 +33,20 @@ struct sc_error *sc_trial_redirect(struct sc_arena *a, const struct sc_storage *
  * stores. */
 struct sc_error *sc_trial_add_note(const struct sc_storage *s, struct sc_str note);
 struct sc_error *sc_trial_notes(struct sc_arena *a, const struct sc_storage *s, struct sc_str **ret, size_t *ret_n);
+
+/* Values by key, in which catalogs keep their changes. They last as long as the stores. A key whose .p is NULL stands
+ * for lack of memory. ret->p is NULL if the key has never had a value. */
+struct sc_error *sc_trial_get(const struct sc_storage *s, struct sc_str key, struct sc_str *ret);
+struct sc_error *sc_trial_put(const struct sc_storage *s, const struct sc_setting *values, size_t n); /* all or none */
+/* Those whose keys begin with `prefix`, by the rest of their keys; in `a`. */
+struct sc_error *sc_trial_scan(struct sc_arena *a, const struct sc_storage *s, struct sc_str prefix,
+                               struct sc_map *ret);
+/* Excludes all who also take it, for a change that depends on what was read. The storage's `unlock` releases it. */
+struct sc_error *sc_trial_lock_values(const struct sc_storage *s, struct sc_lock **ret);
+
+static inline struct sc_str sc_trial_value_at(const struct sc_map *scanned, uint32_t i) {
+    return *(const struct sc_str *)scanned->entries[i].value;
+}
 
 /* ---- for the router ---- */
 

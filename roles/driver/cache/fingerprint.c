@@ -5,6 +5,7 @@
 #include <xxhash.h>
 
 #include "net/store/vended.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/conf/storage.h"
 #include "roles/driver/session/vended.h"
 #include "roles/common/plan/dataset.h"
@@ -189,7 +190,8 @@ static void put_relation(struct scope *s) {
     sc_put_varint(&s->bytes, r->n_options);
     const bool is_vended = has_vended_credentials(r);
     for (uint32_t i = 0; i < r->n_options; i++) {
-        if (is_vended && sc_is_file_system_key(r->options[i].key)) /* each statement has other credentials */
+        /* Each statement has other credentials, but a trial has other files. */
+        if (is_vended && sc_is_file_system_key(r->options[i].key) && !sc_str_eqc(r->options[i].key, SC_TRIAL_SETTING))
             continue;
         sc_put_str(&s->bytes, r->options[i].key);
         sc_put_str(&s->bytes, r->options[i].value);

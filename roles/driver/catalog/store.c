@@ -375,21 +375,26 @@ struct sc_str sc_entry_secret(const struct sc_entry *e) {
     return found;
 }
 
+struct sc_error *sc_store_write_file(const struct sc_storage *s, struct sc_str path, const struct sc_entry *e, struct sc_str home) {
+    struct sc_buf body = {0};
+    sc_store_encode(e, home, &body);
+    const char *mark = e->kind != SC_ENTRY_TABLE ? MARK : is_annotated(e->value) ? ANNOTATED_TABLE_MARK : TABLE_MARK;
+    struct sc_error *err = (sc_entry_secret(e).n ? sc_record_write_secret : sc_record_write)(s, path, mark, &body, SC_DURABLE);
+    sc_buf_free(&body);
+    return err;
+}
+
 struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry *e, struct sc_str home) {
     struct sc_arena a = {0};
-    struct sc_buf body = {0};
     struct sc_str path = sc_store_path(&a, s, e);
     struct sc_error *err = path.p ? NULL : sc_error_no_memory();
     if (!err && e->value) {
-        sc_store_encode(e, home, &body);
-        const char *mark = e->kind != SC_ENTRY_TABLE ? MARK : is_annotated(e->value) ? ANNOTATED_TABLE_MARK : TABLE_MARK;
-        err = (sc_entry_secret(e).n ? sc_record_write_secret : sc_record_write)(s->storage, path, mark, &body, SC_DURABLE);
+        err = sc_store_write_file(s->storage, path, e, home);
     } else if (!err) {
         err = s->storage->remove(s->storage->self, path);
         if (!err)
             err = s->storage->sync(s->storage->self, sc_str_c(s->folder));
     }
-    sc_buf_free(&body);
     sc_arena_free(&a);
     return err;
 }

@@ -32,6 +32,8 @@ struct sc_error *sc_store_decode(struct sc_arena *a, struct sc_reader body, stru
 
 /* Durably; an entry without a value removes its file. */
 struct sc_error *sc_store_write(const struct sc_store *s, const struct sc_entry *e, struct sc_str home);
+/* One with a value, to any path. */
+struct sc_error *sc_store_write_file(const struct sc_storage *s, struct sc_str path, const struct sc_entry *e, struct sc_str home);
 /* As sc_store_decode. PATH_NOT_FOUND. */
 struct sc_error *sc_store_read(struct sc_arena *a, const struct sc_store *s, struct sc_str path, struct sc_entry *e, struct sc_str *ret_home);
 

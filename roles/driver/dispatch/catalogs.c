@@ -1,10 +1,11 @@
 /* Which implementation each class of catalogs has. */
 #include "catalogs.h"
 
+#include "net/store/trial/trial.h"
 #include "roles/common/conf/catalogs.h"
 #include "roles/common/plan/jdbc.h"
 #include "roles/common/serde/forms.h"
-#include "roles/driver/tables/iceberg/catalog/kinds.h"
+#include "roles/driver/tables/iceberg/catalog/trial.h"
 #include "roles/driver/tables/iceberg/procedures/procedures.h"
 #include "roles/driver/tables/jdbc/catalog/catalog.h"
 #include "roles/driver/tables/unity/unity.h"
@@ -35,8 +36,12 @@ struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name,
     }
     if (is_iceberg || sc_str_eqc(class_name, SC_ICEBERG_SESSION_CATALOG_CLASS))
         catalog->call = sc_iceberg_call;
-    if (catalog->name.n && is_iceberg)
-        return sc_iceberg_catalog_open(catalog);
+    if (catalog->name.n && is_iceberg) {
+        SC_TRY(sc_iceberg_catalog_open(catalog));
+        if (sc_trial_directory(x->reader.storage))
+            sc_iceberg_wrap_in_trial(catalog);
+        return NULL;
+    }
     if (catalog->name.n || is_iceberg)
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("the class " SC_STR_FMT " for the catalog " SC_STR_FMT "; it can be %s",

@@ -11,6 +11,7 @@
 #include "roles/driver/session/catalogs.h"
 #include "roles/driver/session/dispatcher.h"
 #include "roles/driver/tables/warehouse/warehouse.h"
+#include "roles/driver/trial/targets.h"
 
 static void begin(struct sc_run *x) {
     x->cache_clock = sc_cache_clock(x->s->env.runner->cache);
@@ -117,6 +118,7 @@ static struct sc_error *run(struct sc_run *x, const struct sc_ast_statement *s) 
 }
 
 struct sc_error *sc_session_new(const struct sc_session_env *env, struct sc_session **ret) {
-    static const struct sc_dispatcher dispatcher = {begin, run, sc_run_find_facts, sc_run_open_catalog};
+    static const struct sc_dispatcher dispatcher = {begin, run, sc_run_find_facts, sc_run_open_catalog,
+                                                    sc_trial_record};
     return sc_session_create(env, &dispatcher, ret);
 }

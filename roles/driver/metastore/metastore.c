@@ -2,9 +2,11 @@
 
 #include "glue/glue.h"
 #include "hive/hive.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/plan/table_names.h"
+#include "trial.h"
 
 #define GLUE_FACTORY "com.amazonaws.glue.catalog.metastore.AWSGlueDataCatalogHiveClientFactory"
 #define DATABASE_URL "javax.jdo.option.ConnectionURL"
@@ -57,7 +59,8 @@ struct sc_error *sc_metastore_kind_of(const struct sc_conf *conf, enum sc_metast
 struct sc_error *sc_metastore_open(enum sc_metastore_kind kind, const struct sc_metastore_env *env,
                                    struct sc_metastore *ret) {
     *ret = (struct sc_metastore){.kind = kind, .env = *env};
-    return kind == SC_METASTORE_GLUE ? sc_glue_open(ret) : sc_hive_open(ret);
+    SC_TRY(kind == SC_METASTORE_GLUE ? sc_glue_open(ret) : sc_hive_open(ret));
+    return sc_trial_directory(env->storage) ? sc_metastore_wrap_in_trial(ret) : NULL;
 }
 
 /* ---- errors ---- */

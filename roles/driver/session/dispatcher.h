@@ -16,6 +16,8 @@ struct sc_dispatcher {
     struct sc_error *(*find_facts)(struct sc_run *x, const struct sc_analysis *an);
     /* Completes a catalog that has its name and options. The class may be empty for spark_catalog. */
     struct sc_error *(*open_catalog)(struct sc_run *x, struct sc_str class_name, struct sc_open_catalog *catalog);
+    /* Adds the changes of a statement that has ended to the targets of its trial. */
+    void (*record_trial)(struct sc_run *x, const struct sc_effects *effects);
 };
 
 /* `dispatcher` is static. Free the session with sc_session_free. */

@@ -1,6 +1,8 @@
 #include "base/buf_arena.h"
 #include "base/map.h"
+#include "dispatcher.h"
 #include "metrics/events/statement.h"
+#include "net/store/trial/trial.h"
 #include "recording.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/value/string/regex.h"
@@ -50,7 +52,8 @@ const char *sc_change_operation_name(enum sc_change_operation operation) {
 }
 
 bool sc_run_is_recorded(const struct sc_run *x) {
-    return x->s->env.on_effects != NULL || sc_runner_is_observed(x->s->env.runner);
+    const struct sc_session_env *env = &x->s->env;
+    return env->on_effects || sc_runner_is_observed(env->runner) || sc_trial_directory(env->storage);
 }
 
 void sc_run_note_incomplete(struct sc_run *x) {
@@ -302,6 +305,8 @@ void sc_run_report_effects(struct sc_run *x, const struct sc_error *why) {
     effects.is_incomplete = x->effects.is_incomplete;
     if (sc_runner_is_observed(env->runner))
         add_to_execution(x, &effects);
+    if (sc_trial_directory(env->storage))
+        x->s->dispatcher->record_trial(x, &effects);
     if (env->on_effects)
         env->on_effects(env->effects_arg, &effects);
 }

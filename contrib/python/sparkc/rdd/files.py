@@ -191,7 +191,7 @@ def _claim(storage: Storage, directory: str) -> bool:
     return True
 
 
-def save(path: str, write: Callable[[str], list[bytes]]) -> None:
+def save(path: str, write: Callable[[str], list[bytes]], reader: str | None = None) -> None:
     """`write` runs a job that writes to a directory, and returns the name of each partition's file."""
     directory = output_directory(os.fspath(path))
     exists = StorageError("PATH_ALREADY_EXISTS", f"Output directory {name_of(directory)} already exists")
@@ -204,6 +204,7 @@ def save(path: str, write: Callable[[str], list[bytes]]) -> None:
             raise exists
         results = write(output.begin(directory, settings.get(LOCK_TIMEOUT)))
         try:
-            output.commit(results, str(settings.get(f"spark.hadoop.{MARK_SUCCESS}", settings.get(MARK_SUCCESS, True))))
+            marks_success = settings.get(f"spark.hadoop.{MARK_SUCCESS}", settings.get(MARK_SUCCESS, True))
+            output.commit(results, str(marks_success), reader)
         except StorageError as error:
             raise (exists if error.condition == exists.condition else error) from None

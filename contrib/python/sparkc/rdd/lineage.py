@@ -157,7 +157,7 @@ class Node:
         def write(directory: str) -> list[bytes]:
             return self.scheduler.run(Transform(self, ("save", directory, file_format, extension)), range(self.count))
 
-        files.save(path, write)
+        files.save(path, write, "text" if file_format == "text" else "")
 
     def persist(self, level: Any) -> None:
         if self.level and repr(self.level) != repr(level) and not self.is_local_checkpoint:

@@ -35,8 +35,12 @@ struct sc_error *sc_glue_open(struct sc_metastore *m) {
 static struct sc_error *request(const struct sc_metastore *m, struct sc_glue_call *call, struct sc_str page) {
     const struct sc_glue_client *c = m->client;
     struct sc_web_service service = c->service;
-    struct sc_web_service_request r = {"use", "POST", "/", .content_type = "application/x-amz-json-1.1",
-                                       .is_change = call->is_change};
+    struct sc_web_service_request r = {"use",
+                                       "POST",
+                                       "/",
+                                       .content_type = "application/x-amz-json-1.1",
+                                       .is_change = call->is_change,
+                                       .only_reads = !call->is_change};
     struct sc_web_service_response response;
     struct sc_buf b = {0};
     SC_TRY_ALLOC(call->action);

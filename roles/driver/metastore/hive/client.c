@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "net/store/trial/trial.h"
 #include "net/loop/loop.h"
 #include "net/loop/blocking.h"
 
@@ -120,6 +121,10 @@ struct sc_error *sc_hive_send(const struct sc_metastore *m, struct sc_hive_call 
     call->thrown = 0;
     struct sc_error *e =
         call->arguments.failed || !call->action ? sc_error_no_memory() : sc_cancel_check(m->env.cancel);
+    if (!e && call->is_change && (e = sc_trial_refuse(m->env.storage, SC_F("%s in %s", call->action, m->name)))) {
+        sc_buf_free(&call->arguments);
+        return e;
+    }
     if (!e)
         e = send_with_retries(m, call, &is_sent);
     sc_buf_free(&call->arguments);

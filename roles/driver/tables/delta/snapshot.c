@@ -5,6 +5,7 @@
 
 #include "base/remote.h"
 #include "roles/common/storage/path.h"
+#include "net/store/trial/trial.h"
 #include "roles/driver/catalog/caches.h"
 #include "roles/driver/session/vended.h"
 
@@ -123,8 +124,10 @@ uint64_t sc_delta_stamp(const struct sc_delta_log *log, int64_t version) {
     if (!commit && !(n && log->checkpoints.v[n - 1].version == version))
         return 0;
     /* Publishing gives a version another file. And a read by path, whose stamps differ, gets no cached snapshot. */
-    if (log->committer)
-        return sc_mix64(sc_hash_bytes(log->committer->id.p, log->committer->id.n) + (uint64_t)version) | 1;
+    if (log->committer) /* `sparkc diff` reads a trial's version beside the real one of that number */
+        return sc_mix64(sc_hash_bytes(log->committer->id.p, log->committer->id.n) + 2 * (uint64_t)version +
+                        (sc_trial_directory(log->env.storage) != NULL)) |
+               1;
     const struct sc_file_info *f = commit ? &commit->file : log->checkpoints.v[n - 1].parts;
     const uint64_t facts[] = {sc_hash_bytes(f->path.p, f->path.n), f->size, (uint64_t)f->mtime_us, f->version};
     return sc_hash_bytes(facts, sizeof facts) | 1;

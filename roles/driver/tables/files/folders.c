@@ -280,6 +280,9 @@ struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, c
     struct sc_table listed = sc_table_borrow(t);
     if (is_tracked) SC_TRY(sc_external_list_partitions(s->external, NULL, &listed));
     t = &listed;
+    struct sc_locker own = locker ? *locker : (struct sc_locker){0};
+    own.storage = s->env->storage; /* it has the table's options */
+    locker = locker ? &own : NULL;
     for (size_t i = 0; i <= t->n_more_paths; i++) {
         struct sc_str path = i ? t->more_paths[i - 1] : t->path;
         struct sc_lock *lock = NULL;

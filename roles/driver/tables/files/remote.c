@@ -5,7 +5,9 @@
 #include "base/uri.h"
 #include "base/vec.h"
 #include "partitions.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/serde/forms.h"
 #include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
@@ -89,7 +91,7 @@ struct sc_error *sc_scope_for_table(struct sc_arena *a, const struct sc_scope *s
     for (uint32_t i = 0; i < t->n_more_paths && !is_remote; i++)
         is_remote = sc_storage_is_remote(s->env->storage, t->more_paths[i]);
     *ret = s;
-    if (!is_remote)
+    if (!is_remote && !sc_option_find(t->options, t->n_options, SC_TRIAL_SETTING)) /* the one option for local files */
         return NULL;
     struct sc_scope *scope = SC_NEW(a, struct sc_scope);
     struct sc_reader_env *env = SC_NEW(a, struct sc_reader_env);

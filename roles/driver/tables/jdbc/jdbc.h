@@ -81,6 +81,14 @@ struct sc_jdbc_where {
 /* Appends `prefix` and the filter, or nothing and returns false if it is not pushed down. */
 bool sc_jdbc_put_filter(struct sc_jdbc_where *w, const char *prefix, const struct sc_expr *filter);
 
+/* ---- trial.c ---- */
+
+struct sc_diverted; /* ../diverted/diverted.h */
+struct sc_error *sc_jdbc_find_diverted(struct sc_run *x, const struct sc_jdbc_options *o, struct sc_diverted *ret);
+/* *ret is NULL unless a trial has all of the table's rows. TRIAL_REFUSED if the database's answer would lack some. */
+struct sc_error *sc_jdbc_open_diverted(struct sc_run *x, const struct sc_jdbc_options *o,
+                                       const struct sc_relation **ret);
+
 /* ---- read.c, scan.c, write.c: methods of the provider ---- */
 
 /* What a relation keeps, so that planning a scan usually needs no connection. */

@@ -76,6 +76,7 @@ static enum sc_jdbc_comparison comparison_of(const struct sc_jdbc_options *o, co
 
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
     struct sc_relation *r = SC_NEW(x->a, struct sc_relation);
+    const struct sc_relation *diverted;
     struct sc_jdbc_options o;
     struct sc_db_column *columns = NULL;
     struct sc_schema found;
@@ -86,6 +87,11 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     *r = (struct sc_relation){
         .format = SC_STR(SC_JDBC_FORMAT), .analyzed_rows = ASSUMED_ROWS, .provider = &sc_provider_jdbc};
     SC_TRY(sc_jdbc_parse_options(x, t->options, t->n_options, &o));
+    SC_TRY(sc_jdbc_open_diverted(x, &o, &diverted));
+    if (diverted) {
+        *ret = diverted;
+        return NULL;
+    }
     SC_TRY(describe(x, &o, &product, &columns, &n));
     SC_TRY(default_schema(x, &o, columns, n, &found));
     SC_TRY(choose_schema(x, &o, t, &found, &r->schema));

@@ -3,7 +3,9 @@
 #include "base/uuid.h"
 #include "jdbc.h"
 #include "net/database/encoding.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/driver/tables/diverted/diverted.h"
 
 struct jdbc_write {
     struct sc_table_write job; /* first */
@@ -16,6 +18,8 @@ struct jdbc_write {
     const struct sc_type **declared; /* of its columns, with the lengths of CHAR and VARCHAR */
     const struct sc_db_type *types;
     struct sc_db *db;
+    struct sc_diverted diverted;
+    bool replaces; /* all rows, under a trial */
 };
 
 static struct sc_error *execute(struct jdbc_write *w, struct sc_buf *sql) {
@@ -81,6 +85,7 @@ struct sc_error *sc_jdbc_put_comment(struct sc_run *x, const struct sc_jdbc_opti
     const struct sc_jdbc_dialect standard = {.quote = '\''};
     struct sc_buf sql = {0};
     struct sc_str text;
+    SC_TRY(sc_trial_refuse(x->reader.storage, SC_F("change the comment of %s in %s", o->table, o->address.shown)));
     if (!d->comment_table) {
         sc_warn(x->s->env.warner, "The option tableComment is ignored for %s.", o->address.shown);
         return NULL;
@@ -196,12 +201,16 @@ static struct sc_error *prepare_table(struct jdbc_write *w, const struct sc_outp
     bool exists;
     SC_TRY_ALLOC(probe);
     SC_TRY(w->db->backend->probe(w->db, probe, &exists));
+    exists |= w->diverted.state != SC_DIVERTED_NOTHING;
     if (exists && to->if_not_exists) {
         w->job.plan = NULL;
         return NULL;
     }
     if (exists && to->fails_if_replacing)
         return SC_ERR(JDBC_TABLE_EXISTS, {"name", w->o.table});
+    w->replaces = !exists || to->replace == SC_REPLACE_ALL;
+    if (w->diverted.directory.n)
+        return w->replaces || w->diverted.state == SC_DIVERTED_ALL ? NULL : match_columns(w);
     if (!exists || (to->replace == SC_REPLACE_ALL && !(w->o.truncates && d->truncate)))
         return create_table(w, exists);
     SC_TRY(match_columns(w));
@@ -250,6 +259,7 @@ static struct sc_error *list_columns(struct jdbc_write *w, struct sc_schema give
 struct sc_error *sc_jdbc_create_table(struct sc_run *x, const struct sc_jdbc_options *o, struct sc_schema columns,
                                       bool replaces) {
     struct jdbc_write w = {.x = x, .o = *o};
+    SC_TRY(sc_trial_refuse(x->reader.storage, SC_F("create the table %s in %s", o->table, o->address.shown)));
     SC_TRY(list_columns(&w, columns));
     SC_TRY(sc_db_connect(&w.o.address, &w.o.db, &w.db));
     struct sc_error *e = create_table(&w, replaces);
@@ -286,12 +296,17 @@ struct sc_error *sc_jdbc_begin_write(struct sc_run *x, const struct sc_logical *
         w->coalesce.repartition.is_implicit = w->o.partitions > 1; /* one partition is also one transaction */
         w->job.plan = &w->coalesce;
     }
+    SC_TRY(sc_jdbc_find_diverted(x, &w->o, &w->diverted));
     SC_TRY(sc_db_connect(&w->o.address, &w->o.db, &w->db));
     struct sc_error *e = sc_jdbc_adapt_dialect(x->a, &w->o, w->db->product, w->db->quote);
     if (!e)
         e = prepare_table(w, to);
     sc_db_close(w->db);
     SC_TRY(e);
+    if (w->diverted.directory.n && w->job.plan) {
+        w->job.plan = NULL;
+        return sc_diverted_write(x, &w->diverted, rows, w->replaces, NULL);
+    }
     SC_TRY(sc_jdbc_add_connection(x->a, &w->o, &w->rows.options, &w->rows.n_options));
     return add_insert(w);
 }

@@ -95,6 +95,10 @@ struct sc_error *sc_kafka_relation(struct sc_run *x, const struct sc_kafka_optio
 /* ---- write.c ---- */
 
 /* Checks the options and the columns, and prepares the job, which needs neither a commit nor an abort. */
+/* The two steps of the next. Under a trial the second runs the whole write, and leaves w without a plan. */
+struct sc_error *sc_kafka_plan_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
+                                     struct sc_table_write **ret);
+struct sc_error *sc_kafka_divert(struct sc_run *x, struct sc_table_write *w, int64_t *ret_rows);
 struct sc_error *sc_kafka_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
                                       struct sc_table_write **ret);
 

@@ -26,7 +26,10 @@ static struct sc_error *add_batch(struct sc_stream_sink *sink, struct sc_run *x,
     struct sc_table_write *w;
     struct sc_cursor *cursor;
     (void)batch_id;
-    SC_TRY(sc_kafka_begin_write(x, plan, &((struct kafka_sink *)sink)->output, &w));
+    SC_TRY(sc_kafka_plan_write(x, plan, &((struct kafka_sink *)sink)->output, &w));
+    SC_TRY(sc_kafka_divert(x, w, ret_rows));
+    if (!w->plan)
+        return NULL;
     SC_TRY(sc_run_job(x, w->plan, w->files, NULL, &cursor));
     struct sc_error *e = count_rows(cursor, ret_rows);
     cursor->close(cursor);
@@ -45,7 +48,7 @@ struct sc_error *sc_kafka_sink_open(struct sc_run *x, const struct sc_stream_spe
         return SC_ERR(
             INVALID_ARGUMENT, {"what", "Cannot write to Kafka"},
             {"reason", "it takes neither a path nor partitionBy; use the option topic and the column partition"});
-    SC_TRY(sc_kafka_begin_write(x, spec->df->plan, &output, &checked));
+    SC_TRY(sc_kafka_plan_write(x, spec->df->plan, &output, &checked));
     struct kafka_sink *s = malloc(sizeof *s);
     SC_TRY_ALLOC(s);
     *s = (struct kafka_sink){{.description = "KafkaTable", .add_batch = add_batch, .close = close_sink}, output};

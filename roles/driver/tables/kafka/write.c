@@ -2,6 +2,7 @@
 #include "kafka.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/tables/diverted/diverted.h"
 
 static const struct input {
     const char *name, *types;
@@ -76,8 +77,8 @@ static struct sc_error *project(struct sc_run *x, const struct sc_logical *rows,
     return NULL;
 }
 
-struct sc_error *sc_kafka_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
-                                      struct sc_table_write **ret) {
+struct sc_error *sc_kafka_plan_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
+                                     struct sc_table_write **ret) {
     static const char *const known[] = {"topic", NULL};
     const struct sc_stream_options o = {"Kafka", to->options, to->n_options};
     struct sc_str settings, topic = sc_stream_option(&o, "topic");
@@ -97,4 +98,25 @@ struct sc_error *sc_kafka_begin_write(struct sc_run *x, const struct sc_logical 
     w->job.files = &w->records;
     SC_TRY(sc_options_append(x->a, &w->records.options, &w->records.n_options, SC_STR(SC_KAFKA_SETTINGS), settings));
     return project(x, rows, topic, &w->job.plan);
+}
+
+struct sc_error *sc_kafka_divert(struct sc_run *x, struct sc_table_write *w, int64_t *ret_rows) {
+    const struct sc_stream_options o = {"Kafka", w->files->options, w->files->n_options};
+    const struct sc_logical *records = w->plan;
+    struct sc_diverted to;
+    SC_TRY(sc_diverted_find(x, SC_STR(SC_KAFKA_FORMAT), sc_stream_option(&o, "kafka.bootstrap.servers"),
+                            sc_stream_option(&o, "topic"), &to));
+    if (!to.directory.n)
+        return NULL;
+    if (to.state == SC_DIVERTED_NOTHING)
+        sc_warn(x->s->env.warner, "The records for Kafka go to %s. Reading their topic does not show them.",
+                to.directory.p);
+    w->plan = NULL;
+    return sc_diverted_write(x, &to, records, false, ret_rows);
+}
+
+struct sc_error *sc_kafka_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
+                                      struct sc_table_write **ret) {
+    SC_TRY(sc_kafka_plan_write(x, rows, to, ret));
+    return sc_kafka_divert(x, *ret, NULL);
 }

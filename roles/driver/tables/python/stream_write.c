@@ -17,7 +17,7 @@ static struct sc_error *add_batch(struct sc_stream_sink *s, struct sc_run *x, in
         to.replace = SC_REPLACE_ALL;
     SC_TRY(sc_source_options(x->a, spec->options, spec->n_options, spec->path, &to.options, &to.n_options));
     SC_TRY(sc_source_begin_batch(x, plan, &to, batch_id, &write));
-    struct sc_error *e = sc_provider_run_tasks(x, &sc_provider_python, write);
+    struct sc_error *e = write->plan ? sc_provider_run_tasks(x, &sc_provider_python, write) : NULL;
     *ret_rows = -1;
     return e ? sc_source_abort(x, write, e) : sc_source_commit(x, write);
 }

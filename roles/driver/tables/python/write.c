@@ -5,7 +5,10 @@
 
 #include "python.h"
 #include "roles/common/column/json.h"
+#include "roles/common/serde/forms.h"
+#include "roles/common/storage/path.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/tables/diverted/diverted.h"
 
 #define ABORT_TIMEOUT_S 30 /* of a cancelled statement, which cannot be cancelled again */
 
@@ -67,6 +70,25 @@ static struct sc_error *plan_job(struct sc_run *x, const struct sc_logical *rows
     return NULL;
 }
 
+/* Under a trial no code of the writer runs. Only the options tell its targets apart. */
+static struct sc_error *divert(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to, bool *ret) {
+    const struct sc_option *path = sc_option_find(to->options, to->n_options, "path");
+    struct sc_diverted files;
+    uint64_t hash = 0;
+    for (uint32_t i = 0; i < to->n_options; i++)
+        hash += sc_mix64(sc_hash_bytes(to->options[i].key.p, to->options[i].key.n)) ^
+                sc_hash_bytes(to->options[i].value.p, to->options[i].value.n);
+    SC_TRY(sc_diverted_find(x, to->format, sc_str_c(SC_F("%" PRIx64, hash)),
+                            path ? sc_path_base(sc_uri_without_query(path->value)) : SC_STR(""), &files));
+    if (!(*ret = files.directory.n > 0))
+        return NULL;
+    if (files.state == SC_DIVERTED_NOTHING)
+        sc_warn(x->s->env.warner,
+                "The rows for the data source " SC_STR_FMT " go to %s. Reading it does not show them.",
+                SC_STR_ARG(to->format), files.directory.p);
+    return sc_diverted_write(x, &files, rows, to->replace == SC_REPLACE_ALL, NULL);
+}
+
 struct sc_error *sc_source_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
                                        struct sc_table_write **ret) {
     return sc_source_begin_batch(x, rows, to, -1, ret);
@@ -75,9 +97,13 @@ struct sc_error *sc_source_begin_write(struct sc_run *x, const struct sc_logical
 struct sc_error *sc_source_begin_batch(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
                                        int64_t batch_id, struct sc_table_write **ret) {
     struct source_write *w = SC_NEW(x->a, struct source_write);
+    bool is_diverted = false;
     SC_TRY_ALLOC(w);
     *ret = &w->job;
     SC_TRY_ALLOC((w->name = sc_arena_str(x->a, to->format)).p);
+    SC_TRY(divert(x, rows, to, &is_diverted));
+    if (is_diverted)
+        return NULL;
     SC_TRY(create_writer(x, rows, to, batch_id, w));
     return plan_job(x, rows, w);
 }
@@ -119,6 +145,8 @@ static struct sc_error *write_failure(struct sc_arena *a, const struct source_wr
 
 struct sc_error *sc_source_commit(struct sc_run *x, struct sc_table_write *write) {
     const struct source_write *w = (struct source_write *)write;
+    if (!write->plan) /* it was diverted */
+        return NULL;
     struct sc_error *e = w->failure.p ? write_failure(x->a, w) : end_write(x, w, SC_SOURCE_COMMIT, 0);
     return e ? sc_source_abort(x, write, e) : NULL;
 }

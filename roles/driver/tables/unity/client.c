@@ -195,6 +195,11 @@ struct sc_error *sc_unity_send(const struct sc_unity *u, struct sc_web_service_r
     *ret = (struct sc_unity_reply){0};
     if (body)
         SC_TRY(sc_buf_finish(body, u->x->a, &request.json));
+    bool is_answered = false;
+    if (sc_trial_directory(u->x->reader.storage))
+        SC_TRY(sc_unity_trial_answer(u, &request, ret, &is_answered));
+    if (is_answered)
+        return NULL;
     SC_TRY(exchange(u, &request, ret));
     const struct sc_web_service_response *r = &ret->response;
     if (r->status < 300)
@@ -247,8 +252,8 @@ static struct sc_error *fetch_page(const struct sc_unity *u, const char *collect
     return NULL;
 }
 
-struct sc_error *sc_unity_list(const struct sc_unity *u, const char *collection, const struct sc_namespace *ns,
-                               struct sc_unity_items *ret) {
+static struct sc_error *fetch_pages(const struct sc_unity *u, const char *collection, const struct sc_namespace *ns,
+                                    struct sc_unity_items *ret) {
     struct sc_map seen = {0};
     struct sc_str token = {0};
     *ret = (struct sc_unity_items){0};
@@ -259,6 +264,13 @@ struct sc_error *sc_unity_list(const struct sc_unity *u, const char *collection,
         if (token.n && !sc_map_put(u->x->a, &seen, token, ret))
             return sc_error_no_memory();
     } while (token.n);
+    return NULL;
+}
+
+struct sc_error *sc_unity_list(const struct sc_unity *u, const char *collection, const struct sc_namespace *ns,
+                               struct sc_unity_items *ret) {
+    struct sc_error *e = fetch_pages(u, collection, ns, ret);
+    SC_TRY(sc_trial_directory(u->x->reader.storage) ? sc_unity_trial_merge(u, ns, e, ret) : e);
     if (ret->all.n)
         qsort((void *)ret->all.v, ret->all.n, sizeof(const struct sc_json_tree *), by_name);
     return NULL;

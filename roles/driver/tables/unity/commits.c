@@ -58,6 +58,10 @@ struct sc_error *sc_unity_list_commits(const struct sc_committer *c, struct sc_r
     struct sc_web_service_request request = {NULL, "GET"};
     struct sc_unity_reply reply;
     struct sc_unity u;
+    bool is_own;
+    SC_TRY(sc_unity_trial_commits(c, ret, &is_own));
+    if (is_own)
+        return NULL;
     SC_TRY(open_catalog(c, &u));
     SC_TRY_ALLOC(request.action = action_on(c, "list the commits of"));
     SC_TRY(sc_unity_delta_resource(&u, &c->ns, "tables", &c->name, &request.resource));
@@ -178,9 +182,10 @@ struct sc_error *sc_unity_ratify(const struct sc_committer *c, const struct sc_p
     SC_TRY_ALLOC(request.action = action_on(c, creates ? "create" : "commit to"));
     SC_TRY(sc_unity_delta_resource(&u, &c->ns, "tables", creates ? NULL : &c->name, &request.resource));
     struct sc_error *e = write_proposal(&u, c, p, &b);
-    if (e) {
+    if (e || sc_trial_directory(c->x->reader.storage)) {
         sc_buf_free(&b);
-        return e;
+        *ret = e ? SC_UNDELIVERED : SC_ANSWERED;
+        return e ? e : sc_unity_trial_commit(c, &p->commit, -1);
     }
     e = sc_unity_send(&u, request, &b, &reply);
     if (reply.response.is_uncertain || (e && sc_commit_may_be_sent(e)))
@@ -198,6 +203,8 @@ struct sc_error *sc_unity_note_published(const struct sc_committer *c, int64_t v
     struct sc_unity_reply reply;
     struct sc_buf b = {0};
     struct sc_unity u;
+    if (sc_trial_directory(c->x->reader.storage))
+        return sc_unity_trial_commit(c, NULL, version);
     SC_TRY(open_catalog(c, &u));
     SC_TRY_ALLOC(request.action = action_on(c, "record the published commits of"));
     SC_TRY(sc_unity_delta_resource(&u, &c->ns, "tables", &c->name, &request.resource));

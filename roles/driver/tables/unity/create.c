@@ -1,5 +1,6 @@
 /* CREATE and ALTER. The catalog cannot commit together with the files of an external table, so that is registered after
  * its files are complete. */
+#include "base/uuid.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
@@ -106,6 +107,15 @@ static struct sc_error *create_managed(struct sc_run *x, const struct sc_ast_cre
     return sc_run_define(x, &completed, &staged, false);
 }
 
+/* The server would allot a managed table its directory, so a trial makes it an external one. */
+static struct sc_error *locate_in_trial(struct sc_run *x, struct sc_table *t) {
+    char id[SC_UUID_CHARS];
+    SC_TRY(sc_uuid_new(id));
+    t->path = sc_str_c(sc_arena_printf(x->a, "%s/tables/%s", sc_trial_directory(x->reader.storage), id));
+    t->external = true;
+    return t->path.p ? NULL : sc_error_no_memory();
+}
+
 static struct sc_error *create_external(struct sc_run *x, const struct sc_ast_create *c, const struct sc_namespace *ns,
                                         struct sc_table *t) {
     const bool has_log = sc_table_format_of(x->s, t->format) != NULL;
@@ -192,6 +202,8 @@ struct sc_error *sc_unity_create_table(struct sc_run *x, const struct sc_namespa
     }
     if (old)
         return overwrite(x, c, old, &t);
+    if (!t.path.n && !c->external && sc_table_format_of(x->s, t.format) && sc_trial_directory(x->reader.storage))
+        SC_TRY(locate_in_trial(x, &t));
     return tolerate_existing(c, t.path.n ? create_external(x, c, ns, &t) : create_managed(x, c, ns, &t));
 }
 

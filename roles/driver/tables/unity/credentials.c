@@ -3,6 +3,7 @@
 #include "net/store/store.h"
 #include "private.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/common/storage/path.h"
 
 #define AUTHORITY_BYTES_MAX 160u /* so that its keys fit SC_F */
 #define SETTINGS_PROVIDER "org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider"
@@ -71,7 +72,8 @@ static struct sc_error *request(const struct sc_unity *u, const char *purpose, c
         sc_arena_printf(u->x->a, "get credentials to %s " SC_STR_FMT " from", purpose, SC_STR_ARG(location));
     struct sc_unity_reply reply;
     body->failed |= !action;
-    SC_TRY(sc_unity_send(u, (struct sc_web_service_request){action, "POST", resource}, body, &reply));
+    SC_TRY(
+        sc_unity_send(u, (struct sc_web_service_request){action, "POST", resource, .only_reads = true}, body, &reply));
     SC_TRY(sc_unity_require_done(u, action, &reply));
     *ret = (struct sc_vended){.expiry_ms = sc_json_get_integer(reply.json, "expiration_time", 0)};
     return use(&(struct grant){u, action, reply.json, ret}, sc_arena_str(u->x->a, location).p);
@@ -79,8 +81,10 @@ static struct sc_error *request(const struct sc_unity *u, const char *purpose, c
 
 struct sc_error *sc_unity_table_credentials(const struct sc_unity *u, struct sc_str id, struct sc_str location,
                                             enum sc_access access, struct sc_vended *ret) {
-    const bool writes = access == SC_ACCESS_WRITE;
+    const bool writes = access == SC_ACCESS_WRITE && !sc_trial_directory(u->x->reader.storage);
     struct sc_buf b = {0};
+    if (sc_unity_is_of_trial(id))
+        return sc_unity_path_credentials(u, location, ret);
     sc_json_open(&b, NULL, '{');
     sc_json_str(&b, "table_id", id);
     sc_json_string(&b, "operation", writes ? "READ_WRITE" : "READ");
@@ -91,10 +95,14 @@ struct sc_error *sc_unity_table_credentials(const struct sc_unity *u, struct sc_
 struct sc_error *sc_unity_path_credentials(const struct sc_unity *u, struct sc_str location, struct sc_vended *ret) {
     const struct sc_str url = sc_unity_url(u->x->a, location);
     struct sc_buf b = {0};
+    const struct sc_str trial = sc_str_c(sc_trial_directory(u->x->reader.storage));
     SC_TRY_ALLOC(url.p);
+    *ret = (struct sc_vended){0};
+    if (trial.n && (!sc_uri_root(location).n || sc_path_is_within(location, trial, NULL)))
+        return NULL;
     sc_json_open(&b, NULL, '{');
     sc_json_str(&b, "url", url);
-    sc_json_string(&b, "operation", "PATH_CREATE_TABLE");
+    sc_json_string(&b, "operation", trial.n ? "PATH_READ" : "PATH_CREATE_TABLE");
     sc_json_close(&b, '}');
     return request(u, "create a table at", "/temporary-path-credentials", &b, location, ret);
 }

@@ -3,6 +3,7 @@
 #define SC_UNITY_PRIVATE_H
 
 #include "base/json_writer.h"
+#include "net/store/trial/trial.h"
 #include "net/store/web_service.h"
 #include "roles/common/serde/json/tree.h"
 #include "roles/driver/session/vended.h"
@@ -129,6 +130,20 @@ struct sc_error *sc_unity_vend_location(struct sc_run *x, const struct sc_namesp
                                         struct sc_vended *ret);
 /* Records that table, whose files are complete, with its columns and partitioning. TABLE_EXISTS. */
 struct sc_error *sc_unity_register_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t);
+
+/* ---- trial.c: only under a trial, but for the third and fourth ---- */
+
+/* Answers a request in place of the server, unless *ret_is_answered is false. */
+struct sc_error *sc_unity_trial_answer(const struct sc_unity *u, const struct sc_web_service_request *request,
+                                       struct sc_unity_reply *ret, bool *ret_is_answered);
+/* Applies the trial's changes to what the server has listed of `ns`. Takes the error of that. */
+struct sc_error *sc_unity_trial_merge(const struct sc_unity *u, const struct sc_namespace *ns, struct sc_error *listed,
+                                      struct sc_unity_items *items);
+bool sc_unity_is_of_trial(struct sc_str table_id); /* the server does not know it */
+struct sc_error *sc_unity_trial_commits(const struct sc_committer *c, struct sc_ratified *ret, bool *ret_is_own);
+/* Ratifies `added`, unless it is NULL, and forgets the commits up to `published`. */
+struct sc_error *sc_unity_trial_commit(const struct sc_committer *c, const struct sc_staged_commit *added,
+                                       int64_t published);
 
 /* ---- create.c: those of sc_catalog_ops ---- */
 

@@ -140,5 +140,11 @@ struct sc_error *sc_unity_drop_schema(struct sc_run *x, const struct sc_namespac
             return sc_unity_unsupported(&u, SC_F("CASCADE over " SC_STR_FMT
                                                  ", which is not an external table; drop that first",
                                                  SC_STR_ARG(sc_json_get_text(tables.all.v[i], "name"))));
+    for (size_t i = 0; i < tables.all.n && sc_trial_directory(x->reader.storage); i++) { /* else the server does that */
+        struct sc_web_service_request of_table = request;
+        const struct sc_str name = sc_json_get_text(tables.all.v[i], "name");
+        SC_TRY(sc_unity_resource(&u, ns, &name, &of_table.resource));
+        SC_TRY(sc_unity_send(&u, of_table, NULL, &reply));
+    }
     return send_to(&u, ns, request, NULL, &reply);
 }

@@ -5,6 +5,7 @@
 
 #include "base/remote.h"
 #include "base/vec.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/partition.h"
@@ -363,8 +364,10 @@ static void release(struct sc_node *node) {
 
 struct sc_error *sc_write_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used, struct sc_node **ret) {
     sc_node_new *provided = sc_provider_operators_of(p->write.format).write;
-    if (provided)
+    if (provided) {
+        SC_TRY(sc_trial_refuse(x->spec->storage, SC_F("write to the data source " SC_STR_FMT, SC_STR_ARG(p->write.format))));
         return provided(x, p, used, child_used, ret);
+    }
     const struct sc_schema *in = &p->children[0]->out;
     struct write *n = SC_NEW(&x->arena, struct write);
     (void)used;

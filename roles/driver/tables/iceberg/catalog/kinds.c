@@ -142,3 +142,33 @@ struct sc_error *sc_iceberg_catalog_properties(struct sc_run *x, const struct sc
         return sc_conf_with_prefix(x->a, &x->s->conf, sc_str_c(prefix), ret, ret_n);
     return named_catalog_properties(x, t, sc_str_c(kind), ret, ret_n);
 }
+
+static struct sc_error *change_properties(struct sc_arena *a, const struct sc_ast_alter *how,
+                                          struct sc_schema_info *info) {
+    struct sc_parameters all = {info->properties, info->n_properties};
+    SC_TRY(sc_parameters_copy(a, &all));
+    for (uint32_t i = 0; i < how->n_options; i++) {
+        if (how->action == SC_ALTER_SET_PROPERTIES)
+            SC_TRY(sc_parameters_set(a, &all, how->options[i].key, how->options[i].value));
+        else
+            sc_parameters_remove(&all, how->options[i].key);
+    }
+    info->properties = all.v;
+    info->n_properties = (uint32_t)all.n;
+    return NULL;
+}
+
+struct sc_error *sc_iceberg_alter_namespace_info(struct sc_run *x, const struct sc_ast_alter *how,
+                                                 struct sc_schema_info *info) {
+    if (how->action == SC_ALTER_SET_PROPERTIES || how->action == SC_ALTER_UNSET_PROPERTIES)
+        return change_properties(x->a, how, info);
+    if (how->action == SC_ALTER_COMMENT) {
+        info->comment = how->text;
+        return NULL;
+    }
+    if (how->action != SC_ALTER_SET_LOCATION)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "this form of ALTER NAMESPACE in an Iceberg catalog; set its "
+                                                       "properties, comment or location"});
+    info->location = how->text;
+    return how->text.n ? sc_run_locate(x, &info->location) : SC_ERR(EMPTY_LOCATION, {"location", ""});
+}

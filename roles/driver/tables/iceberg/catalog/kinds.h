@@ -37,6 +37,10 @@ struct sc_error *sc_iceberg_create_table(struct sc_run *x, const struct sc_names
 struct sc_error *sc_iceberg_alter_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                         const struct sc_ast_statement *s, const char *operation);
 
+/* Applies ALTER NAMESPACE to its description. */
+struct sc_error *sc_iceberg_alter_namespace_info(struct sc_run *x, const struct sc_ast_alter *how,
+                                                 struct sc_schema_info *info);
+
 /* For `register_table` (pointer.c): reads v->path into *m, which has its name. */
 struct sc_error *sc_iceberg_read_registered(struct sc_run *x, struct sc_iceberg_version *v,
                                             struct sc_iceberg_metadata *m);

@@ -1,5 +1,6 @@
 #include <stdarg.h>
 
+#include "net/store/trial/trial.h"
 #include "private.h"
 #include "roles/common/formats/options/options.h"
 
@@ -27,6 +28,8 @@ struct sc_error *sc_jdbc_catalog_quote(const struct sc_jdbc_catalog *c, struct s
 struct sc_error *sc_jdbc_catalog_execute(const struct sc_jdbc_catalog *c, const char *format, ...) {
     va_list args;
     char *sql;
+    SC_TRY(sc_trial_refuse(c->x->reader.storage,
+                           SC_F("change a definition in the JDBC catalog %s", c->ns->catalog->name.p)));
     va_start(args, format);
     const int n = vasprintf(&sql, format, args);
     va_end(args);

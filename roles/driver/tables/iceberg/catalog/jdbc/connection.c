@@ -1,3 +1,4 @@
+#include "net/store/trial/trial.h"
 #include "private.h"
 
 #define TIMEOUT_MS 120000
@@ -45,6 +46,10 @@ static struct sc_error *connect_to(struct sc_iceberg_jdbc *j) {
 
 /* ---- the catalog's tables ---- */
 
+static struct sc_error *refuse_in_trial(const struct sc_iceberg_jdbc *j) {
+    return sc_trial_refuse(j->x->reader.storage, SC_F("change the database of the catalog %s", j->ns->catalog->name.p));
+}
+
 static struct sc_error *find_types(struct sc_iceberg_jdbc *j) {
     struct sc_db_column *columns;
     uint32_t n;
@@ -82,11 +87,14 @@ static struct sc_error *prepare_tables(struct sc_iceberg_jdbc *j, bool *ret_has_
         return sc_iceberg_jdbc_refuse(j->ns, "a jdbc.schema-version other than V0 and V1");
     SC_TRY(j->db->backend->probe(j->db, "SELECT 1 FROM iceberg_tables WHERE 1=0", &exists));
     *ret_has_changed = !exists && !sc_str_ieqc(sc_iceberg_catalog_option(catalog, "jdbc.init-catalog-tables"), "false");
-    if (*ret_has_changed)
+    if (*ret_has_changed) {
+        SC_TRY(refuse_in_trial(j));
         SC_TRY(create_tables(j));
+    }
     SC_TRY(find_types(j));
     if (j->has_types || !sc_str_ieqc(version, "V1"))
         return NULL;
+    SC_TRY(refuse_in_trial(j));
     *ret_has_changed = true;
     SC_TRY(j->db->backend->execute(j->db, "ALTER TABLE iceberg_tables ADD COLUMN iceberg_type VARCHAR(5)"));
     j->has_types = true;
@@ -117,6 +125,7 @@ struct sc_error *sc_iceberg_jdbc_run(struct sc_run *x, const struct sc_namespace
 }
 
 struct sc_error *sc_iceberg_jdbc_commit(struct sc_iceberg_jdbc *j) {
+    SC_TRY(refuse_in_trial(j));
     struct sc_error *e = j->db->backend->commit(j->db);
     j->x->txn.outcome = e ? SC_COMMIT_UNKNOWN : SC_COMMITTED;
     return e ? sc_commit_unknown(SC_F("the change to the catalog %s", j->ns->catalog->name.p), e) : NULL;

@@ -113,21 +113,6 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_names
     return sc_external_create_schema(d.metastore, &info, &x->txn.outcome);
 }
 
-static struct sc_error *change_properties(struct sc_arena *a, const struct sc_ast_alter *how,
-                                          struct sc_schema_info *info) {
-    struct sc_parameters all = {info->properties, info->n_properties};
-    SC_TRY(sc_parameters_copy(a, &all));
-    for (uint32_t i = 0; i < how->n_options; i++) {
-        if (how->action == SC_ALTER_SET_PROPERTIES)
-            SC_TRY(sc_parameters_set(a, &all, how->options[i].key, how->options[i].value));
-        else
-            sc_parameters_remove(&all, how->options[i].key);
-    }
-    info->properties = all.v;
-    info->n_properties = (uint32_t)all.n;
-    return NULL;
-}
-
 static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namespace *ns,
                                         const struct sc_ast_alter *how) {
     struct sc_metastore_database stored = {0};
@@ -136,17 +121,7 @@ static struct sc_error *alter_namespace(struct sc_run *x, const struct sc_namesp
     SC_TRY(sc_iceberg_database_open(x, ns, &d));
     SC_TRY(fetch(x, ns, &d, &stored));
     SC_TRY(sc_external_decode_schema(x->a, &stored, &info));
-    if (how->action == SC_ALTER_COMMENT) {
-        info.comment = how->text;
-    } else if (how->action == SC_ALTER_SET_LOCATION) {
-        if (!(info.location = how->text).n)
-            return SC_ERR(EMPTY_LOCATION, {"location", ""});
-        SC_TRY(sc_run_locate(x, &info.location));
-    } else if (how->action == SC_ALTER_SET_PROPERTIES || how->action == SC_ALTER_UNSET_PROPERTIES) {
-        SC_TRY(change_properties(x->a, how, &info));
-    } else {
-        return refuse(&d, "this form of ALTER NAMESPACE; set its properties, comment or location");
-    }
+    SC_TRY(sc_iceberg_alter_namespace_info(x, how, &info));
     return sc_external_alter_schema(d.metastore, &stored, &info, &x->txn.outcome);
 }
 

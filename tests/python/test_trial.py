@@ -1,0 +1,254 @@
+"""Whole programs under --trial, and `sparkc diff --trial` after their real runs."""
+
+import json
+import os
+import signal
+import sys
+
+import pytest
+import stores
+from kafka_mock import PRODUCE, mock_broker
+from programs import SESSION, output
+from server import ROOT, SPARKC, WAIT_S
+from support.store_programs import FILE_SYSTEM, FILE_SYSTEM_CHECKS
+from test_catalog_scenarios import db  # noqa: F401
+from trials import options, unchanged
+
+sys.path.append(str(ROOT / "tests/support"))
+from catalog_scenarios import ICEBERG_CLASS, settings
+
+BEFORE = """
+    CREATE TABLE parts USING parquet PARTITIONED BY (p) AS SELECT id, id % 3 AS p FROM range(9);
+    CREATE TABLE log USING delta AS SELECT id, 'old' AS s FROM range(9);
+    CREATE TABLE ice.db.t USING iceberg AS SELECT id, 'old' AS s FROM range(9);
+    CREATE TABLE gone USING orc AS SELECT 1 AS id;
+    INSERT OVERWRITE DIRECTORY '@/report' USING csv SELECT 'old'
+"""
+JOB = """
+    INSERT OVERWRITE parts PARTITION (p = 1) VALUES (100);
+    MERGE INTO log USING range(7, 11) AS r ON log.id = r.id
+        WHEN MATCHED THEN UPDATE SET s = 'new' WHEN NOT MATCHED THEN INSERT (id) VALUES (r.id);
+    DELETE FROM ice.db.t WHERE id < 2;
+    DROP TABLE gone;
+    INSERT OVERWRITE DIRECTORY '@/report' USING csv
+        SELECT (SELECT sum(id) FROM parts), (SELECT count(*) FROM log), (SELECT count(*) FROM ice.db.t);
+    SELECT * FROM csv.`@/report`
+"""
+PLANTED = """
+    INSERT OVERWRITE parts PARTITION (p = 1) VALUES (101);
+    UPDATE log SET s = 'planted' WHERE id = 0;
+    UPDATE ice.db.t SET s = 'planted' WHERE id = 5;
+    INSERT OVERWRITE DIRECTORY '@/report' USING csv VALUES (124, 11, 8)
+"""
+
+
+def local(directory):
+    (directory / "real").mkdir()
+    return stores.Store(directory, None, str(directory / "real"), {})
+
+
+def compare(store, trial, conf=None):
+    done = store.run("diff", ["--trial", trial, "--json"], conf or {}, {})
+    targets = json.loads(done.stdout or "{}").get("targets")
+    assert targets and done.returncode == int(any(t["verdict"] == "different" for t in targets)), done
+    return {t["target"].replace(store.url, "@").removeprefix("spark_catalog.default."): t for t in targets}
+
+
+def verdicts(targets):
+    return {name: target["verdict"] for name, target in targets.items()}
+
+
+@pytest.mark.parametrize(
+    ("make", "make_own", "master"),
+    [
+        (local, local, "local[2]"),
+        (local, local, "local-cluster[3,1,256]"),
+        (stores.s3, local, "local[2]"),
+        (stores.readable_hdfs, stores.s3, "local-cluster[2,1,256]"),
+        (stores.gcs, stores.readable_hdfs, "local[2]"),
+        (stores.hierarchical_azure, stores.gcs, "local[2]"),
+        (local, stores.azure, "local[2]"),
+    ],
+)
+def test_a_job_is_tried_run_and_compared(tmp_path, make, make_own, master):
+    (tmp_path / "own").mkdir()
+    store, own = make(tmp_path), make_own(tmp_path / "own")
+    trial = f"{own.url}/trial"
+    store.conf |= own.conf | settings("ice", ICEBERG_CLASS, {"type": "hadoop", "warehouse": f"{store.url}/ice"})
+    store.conf |= {"spark.sql.warehouse.dir": f"{store.url}/wh", "spark.sql.catalogImplementation": "hive"}
+    store.sql(BEFORE)
+    store.conf["spark.master"] = master
+    (tmp_path / "real").mkdir(exist_ok=True)
+    with unchanged(tmp_path / "real", *filter(None, [store.mock])):
+        done = store.run("sql", ["-S", "--trial", trial, "-e", JOB.replace("@/", f"{store.url}/")], {}, {})
+        assert (done.returncode, done.stdout) == (0, "4\t2\t0\t2\n124\t11\t7\n"), done.stderr
+    listed = {words[1].rsplit(".", 1)[-1]: words[2:] for words in map(str.split, done.stderr.splitlines()[3:-1])}
+    assert "own Python or Java I/O is not covered" in done.stderr.splitlines()[0]
+    assert (listed["log"], listed["t"], listed["gone"]) == (["4", "merge"], ["2", "delete"], ["-", "drop"])
+
+    names = ["parts", "log", "ice.db.t", "gone", "@/report"]
+    assert verdicts(compare(store, trial)) == dict.fromkeys(names, "different")
+    store.sql(JOB)
+    assert verdicts(compare(store, trial)) == dict.fromkeys(names, "same")
+    store.sql(PLANTED)
+    planted = compare(store, trial)
+    assert planted.pop("gone")["verdict"] == "same"
+    assert [target["comparison"]["rows"]["changed"] for target in planted.values()] == [1] * 4, planted
+
+
+PROGRAM = """
+    from pyspark.ml.feature import StringIndexer, StringIndexerModel
+
+    sc = spark.sparkContext
+    sc.setCheckpointDir("@/rdd-checkpoints")
+    words = sc.textFile("@/in").map(str.upper)
+    words.checkpoint()
+    words.saveAsTextFile("@/text")
+    assert sorted(sc.textFile("@/text").collect()) == ["A", "B"] and spark.range(3).checkpoint().count() == 3
+
+    lines = spark.read.text("@/in")
+    StringIndexer(inputCol="value", outputCol="i").fit(lines).write().overwrite().save("@/model")
+    assert StringIndexerModel.load("@/model").labels == ["a", "b"]
+
+    for more in "c", "d":
+        spark.sql(f"SELECT '{more}'").write.mode("append").text("@/in")
+        stream = spark.readStream.text("@/in").dropDuplicates().writeStream.format("delta")
+        stream.option("checkpointLocation", "@/checkpoint").trigger(availableNow=True).start("@/out").awaitTermination()
+    assert rows(spark.read.load("@/out", "delta")) == [("a",), ("b",), ("c",), ("d",)]
+"""
+
+
+def test_rdds_models_and_streams(tmp_path):
+    store = local(tmp_path)
+    (tmp_path / "real/model").mkdir()
+    (tmp_path / "real/model/older").write_text("stays")
+    store.sql("INSERT OVERWRITE DIRECTORY '@/in' USING text VALUES ('a'), ('b')")
+    with unchanged(tmp_path / "real"):
+        done = store.program(PROGRAM, SPARKC_TRIAL="trial")
+    assert done.stderr.count("This is a trial") == done.stderr.count("The trial in") == 1, done.stderr
+    store.program(PROGRAM)
+    compared = verdicts(compare(store, "trial"))
+    assert [compared[f"@/{name}"] for name in ("text", "in", "out")] == ["same"] * 3, compared
+
+
+@pytest.mark.parametrize("make", [stores.s3, stores.readable_hdfs])
+@pytest.mark.parametrize("name", ["looking", "changing"])
+def test_hadoops_file_system(tmp_path, make, name):
+    store, text = make(tmp_path), FILE_SYSTEM_CHECKS[name]
+    first, rest = text.lstrip("\n").split("\n", 1)
+    store.program(f"{FILE_SYSTEM}{first}\n")
+    (tmp_path / "real").mkdir()
+    with unchanged(tmp_path / "real", store.mock):
+        store.program(FILE_SYSTEM + rest, SPARKC_TRIAL="trial")
+
+
+def test_a_link_leads_to_the_same_changes(tmp_path):
+    store = local(tmp_path)
+    store.sql("INSERT OVERWRITE DIRECTORY '@/v1' USING csv SELECT 1")
+    (tmp_path / "real/current").symlink_to("v1")
+    text = """
+    spark.range(2, 3).write.csv("@/current", mode="append")
+    assert rows(spark.read.csv("@/v1")) == [("1",), ("2",)]
+    assert fs.delete(at("current"), True) and not fs.exists(at("current")) and fs.exists(at("v1"))
+    """
+    with unchanged(tmp_path / "real"):
+        store.program(FILE_SYSTEM + text, SPARKC_TRIAL="trial")
+
+
+SINKS = """
+    from pyspark.sql.datasource import DataSource, DataSourceWriter
+
+    class Writer(DataSourceWriter):
+        def write(self, iterator):
+            open("@/written", "w").close()
+
+    class Own(DataSource):
+        def writer(self, schema, overwrite):
+            return Writer()
+
+    table = lambda name: spark.read.format("jdbc").options(**DB, dbtable=name).load()
+    put = lambda n, name, mode: spark.range(n, n + 2).write.format("jdbc").options(**DB, dbtable=name).save(mode=mode)
+    put(10, "replaced", "overwrite"), put(20, "replaced", "append"), put(30, "extended", "append")
+    spark.sql("SELECT 'hello' AS value").write.format("kafka").options(**KAFKA, topic="news").save()
+    assert rows(table("replaced")) == [(10,), (11,), (20,), (21,)]
+"""
+ONLY_IN_THE_TRIAL = """
+    fails(lambda: table("extended").collect(), "NOT_ALLOWED_IN_TRIAL", "extended")
+    spark.dataSource.register(Own)
+    spark.range(3).write.format("Own").save(mode="append")
+"""
+
+
+def test_sinks_get_no_rows(tmp_path, db):  # noqa: F811
+    store, contents = local(tmp_path), "TABLE replaced; TABLE extended"
+    db.sql("CREATE TABLE replaced AS SELECT 1::bigint AS id; CREATE TABLE extended AS TABLE replaced")
+    before = db.sql(contents)
+    with mock_broker() as broker:
+        broker.topic("news")
+        text = f"    DB, KAFKA = {db.options}, {broker.options}{SINKS}"
+        with unchanged(tmp_path / "real"):
+            store.program(text + ONLY_IN_THE_TRIAL, SPARKC_TRIAL="trial")
+        assert db.sql(contents) == before and not broker.asked[PRODUCE]
+        assert not any(db.options["password"].encode() in p.read_bytes() for p in tmp_path.glob("trial/j*"))
+        assert store.sql("SELECT count(*) FROM parquet.`trial/sinks/Own-*`") == ["3"]
+
+        def compared():
+            words = ["--trial", "trial", "--json", "--option", f"password={db.options['password']}"]
+            targets = json.loads(store.run("diff", words, {}, {}).stdout)["targets"]
+            return [t["reason"] if t["verdict"] == "failed" else t["verdict"] for t in targets]
+
+        assert compared() == ["different"] * 3 + ["not compared"]
+        store.program(text)
+        assert compared() == ["same"] * 3 + ["not compared"]
+
+
+def test_a_killed_trial_goes_on(sandbox):
+    real = sandbox.directory / "real"
+    output(sandbox.run(SPARKC, "sql", "-e", f"CREATE TABLE delta.`{real}` USING delta AS SELECT 0 AS id"))
+    text = f"""
+        for i in range(10**6):
+            spark.sql("UPDATE delta.`{real}` SET id = id + 1")
+            print(i, flush=True)
+    """
+    with unchanged(real):
+        with sandbox.started(SESSION, text, options=("--trial", "trial")) as job:
+            job.stdout.readline()
+            os.kill(sandbox.server_pid(), signal.SIGKILL)
+            job.communicate(timeout=WAIT_S)
+        query = f"UPDATE delta.`{real}` SET id = -id; SELECT count(*), max(id) <= -2 FROM delta.`{real}`"
+        assert output(sandbox.run(SPARKC, "sql", "-S", "--trial", "trial", "-e", query))[-1] == "1\ttrue"
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        (["sql", "--trial", "full", "-e", "SELECT 1"], "it has other files"),
+        (["sql", "--trial", "", "-e", "SELECT 1"], "--trial"),
+        (["sql", "--trial", "http://127.0.0.1:1/x", "-e", "SELECT 1"], "specify a local directory"),
+        (["submit", "--trial", "t", "--remote", "sc://127.0.0.1:1", "full/job.py"], "NOT_ALLOWED_IN_TRIAL"),
+        (["diff", "--trial", "full"], "no job has run"),
+    ],
+)
+def test_refusals(sandbox, words, message):
+    sandbox.write("full/job.py", SESSION)
+    done = sandbox.run(SPARKC, *words)
+    assert done.returncode and message in done.stderr, done.stderr
+
+
+def test_a_program_cannot_leave_the_trial(sandbox):
+    text = """
+        import contextlib, os
+        for key in "spark.sparkc.trial.dir", "spark.hadoop.fs.sparkc.trial", "fs.sparkc.trial":
+            for value in "", os.path.abspath("real/other"):
+                with contextlib.suppress(Exception):
+                    spark.conf.set(key, value)
+                with contextlib.suppress(Exception):
+                    spark.range(1).write.option(key, value).csv("real/out", mode="append")
+                with contextlib.suppress(Exception):
+                    spark.range(1).write.csv("real/out", mode="append")
+    """
+    (sandbox.directory / "real").mkdir()
+    log = options({"spark.eventLog.enabled": "true", "spark.eventLog.dir": sandbox.directory / "real"})
+    with unchanged(sandbox.directory / "real"):
+        output(sandbox.submit(SESSION, text, options=("--trial", "trial", *log)))
+    assert list(sandbox.directory.glob("trial/events/*")) and list(sandbox.directory.glob("trial/files/**/*.csv"))
