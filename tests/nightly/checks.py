@@ -36,10 +36,11 @@ def all_checks(seed):
     yield from sharded("checked", 4)
     yield from sharded("checked-64-slots", 4, "SLOTS=64")
     yield from sharded("checked-asan", 8, "SAN=address,undefined")
-    for name in "expressions", "merging", "equivalence":
+    for name in "expressions", "merging", "equivalence", "diff_random":
         variables = [f"ONLY=test_{name}.", f"SC_SEED={seed}", f"SC_SECONDS={RANDOM_SECONDS}"]
         yield make(f"random-{name}", "test", *variables)
         yield make(f"random-{name}-checked", "test", "CHECKED=1", *variables)
+    yield make("trial-scenarios", "test", "ONLY=test_trial_scenarios", "SC_TRIAL_TURNS=2")
     yield make("random-queries", "random", f"SEED={seed}", f"SECONDS={RANDOM_SECONDS}")
     for name in names_of("tests/external/check_*.py"):
         if name in PARTS:

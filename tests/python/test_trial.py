@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import sys
+import tarfile
 
 import pytest
 import stores
@@ -47,6 +48,11 @@ def local(directory):
     return stores.Store(directory, None, str(directory / "real"), {})
 
 
+def use_a_warehouse(store):
+    store.conf |= settings("ice", ICEBERG_CLASS, {"type": "hadoop", "warehouse": f"{store.url}/ice"})
+    store.conf |= {"spark.sql.warehouse.dir": f"{store.url}/wh", "spark.sql.catalogImplementation": "hive"}
+
+
 def compare(store, trial, conf=None):
     done = store.run("diff", ["--trial", trial, "--json"], conf or {}, {})
     targets = json.loads(done.stdout or "{}").get("targets")
@@ -74,8 +80,8 @@ def test_a_job_is_tried_run_and_compared(tmp_path, make, make_own, master):
     (tmp_path / "own").mkdir()
     store, own = make(tmp_path), make_own(tmp_path / "own")
     trial = f"{own.url}/trial"
-    store.conf |= own.conf | settings("ice", ICEBERG_CLASS, {"type": "hadoop", "warehouse": f"{store.url}/ice"})
-    store.conf |= {"spark.sql.warehouse.dir": f"{store.url}/wh", "spark.sql.catalogImplementation": "hive"}
+    store.conf |= own.conf
+    use_a_warehouse(store)
     store.sql(BEFORE)
     store.conf["spark.master"] = master
     (tmp_path / "real").mkdir(exist_ok=True)
@@ -252,3 +258,15 @@ def test_a_program_cannot_leave_the_trial(sandbox):
     with unchanged(sandbox.directory / "real"):
         output(sandbox.submit(SESSION, text, options=("--trial", "trial", *log)))
     assert list(sandbox.directory.glob("trial/events/*")) and list(sandbox.directory.glob("trial/files/**/*.csv"))
+
+
+def test_the_stored_sample(tmp_path):
+    """A bucket after BEFORE, with the trial of JOB."""
+    store = stores.s3(tmp_path)
+    use_a_warehouse(store)
+    with tarfile.open(ROOT / "tests/compat/trial.tar.gz") as sample:
+        store.mock.objects |= {member.name: sample.extractfile(member).read() for member in sample}
+    query = "SELECT (SELECT sum(id) FROM parts), (SELECT count(*) FROM log), (SELECT count(*) FROM ice.db.t)"
+    assert store.sql(query, SPARKC_TRIAL=f"{store.url}/trial") == ["124\t11\t7"]
+    store.sql(JOB)
+    assert list(verdicts(compare(store, f"{store.url}/trial")).values()) == ["same"] * 5
