@@ -179,7 +179,7 @@ static struct sc_error *begin(struct server *x) {
         return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has begun a second write"});
     if (x->n_words > 1)
         SC_TRY(sc_conf_set(&x->conf, sc_str_c(sc_conf_info(SC_K_LOCK_TIMEOUT)->key), x->words[1], "the application"));
-    if (!x->storage && getenv(SC_TRIAL_VARIABLE) && *getenv(SC_TRIAL_VARIABLE))
+    if (!x->storage && sc_str_c(getenv(SC_TRIAL_VARIABLE)).n)
         return SC_ERR(PROTOCOL, {"peer", "Python"}, {"reason", "it has begun a write of a trial without settings"});
     SC_TRY(sc_warnings_new(stderr, &x->warnings));
     const struct sc_locker locker = {x->storage ? x->storage : sc_storage_local(), NULL, sc_warnings_sink(x->warnings),

@@ -208,6 +208,16 @@ def test_sinks_get_no_rows(tmp_path, db):  # noqa: F811
         assert compared() == ["same"] * 3 + ["not compared"]
 
 
+def test_cluster_deploy_mode(cluster, tmp_path):
+    store = local(tmp_path)
+    (tmp_path / "job.py").write_text(f"{SESSION}spark.range(4).rdd.map(str).saveAsTextFile('{store.url}/out')")
+    words = ["--master", cluster.url, "--deploy-mode", "cluster", "--trial", "trial", "job.py"]
+    conf = {"spark.standalone.submit.waitAppCompletion": "true", "spark.executor.memory": "256m"}
+    with unchanged(tmp_path / "real"):
+        output(store.run("submit", words, conf | {"spark.driver.memory": "256m"}, cluster.env))
+    assert store.sql("SELECT count(*) FROM text.`@/out`", SPARKC_TRIAL="trial") == ["4"]
+
+
 def test_a_killed_trial_goes_on(sandbox):
     real = sandbox.directory / "real"
     output(sandbox.run(SPARKC, "sql", "-e", f"CREATE TABLE delta.`{real}` USING delta AS SELECT 0 AS id"))

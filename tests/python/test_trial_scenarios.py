@@ -1,6 +1,6 @@
 """The writing scenarios give Spark's answers when they begin for real and go on under --trial.
 
-SC_TRIAL_TURNS=n lets each scenario turn at n places instead of in its middle, and adds those that are left out for time.
+A sample of them turns in its middle. With SC_TRIAL_TURNS=n all run, and each turns at n places.
 """
 
 import contextlib

@@ -18,6 +18,8 @@
 #include "roles/common/conf/packages.h"
 
 #define MAGIC "SCA1"
+/* A release without trials must refuse the bundle, since it would ignore the setting and run the job for real. */
+#define TRIAL_MAGIC "SCA2"
 
 enum record { SETTING, ARGUMENT, PLAIN_FILE, EXECUTABLE_FILE };
 
@@ -166,7 +168,7 @@ static struct sc_error *pack_setting(struct packer *p, struct sc_str key, const 
 static struct sc_error *pack(struct packer *p, const struct sc_conf *conf, char *const *argv) {
     const char *application;
     p->is_jar = sc_is_jar(argv[0]);
-    sc_put_bytes(p->out, MAGIC, strlen(MAGIC));
+    sc_put_bytes(p->out, sc_conf_str(conf, SC_K_TRIAL_DIR) ? TRIAL_MAGIC : MAGIC, strlen(MAGIC));
     SC_TRY(pack_path(p, argv[0], false, &application));
     for (char *const *word = argv; *word; word++)
         put_record(p, ARGUMENT, SC_STR(""), sc_str_c(word == argv ? application : *word));
@@ -228,7 +230,8 @@ static struct sc_str get_string(struct sc_reader *r) {
 
 struct sc_error *sc_bundle_unpack(struct sc_str bundle, struct sc_arena *a, struct sc_conf *conf, char ***ret_argv) {
     SC_VEC(char *) argv = {0};
-    if (!sc_str_starts(bundle, SC_STR(MAGIC)) || bundle.n < strlen(MAGIC) + sizeof(uint64_t))
+    const bool has_magic = sc_str_starts(bundle, SC_STR(MAGIC)) || sc_str_starts(bundle, SC_STR(TRIAL_MAGIC));
+    if (!has_magic || bundle.n < strlen(MAGIC) + sizeof(uint64_t))
         return corrupt();
     bundle.n -= sizeof(uint64_t);
     struct sc_reader r = sc_reader(bundle.p + bundle.n, sizeof(uint64_t));

@@ -125,6 +125,17 @@ static void what_cannot_be_packed_is_named(void **state) {
     }
 }
 
+static void a_trial_has_a_mark_that_earlier_releases_refuse(void **state) {
+    struct fixture *f = *state;
+    char **argv;
+    set(&f->conf, "spark.sparkc.trial.dir", "/trial");
+    assert_null(sc_bundle_pack(&f->conf, arguments, 4096, "", &f->bundle));
+    assert_memory_equal(f->bundle.p, "SCA2", 4);
+    assert_int_equal(chdir("driver"), 0);
+    assert_null(sc_bundle_unpack((struct sc_str){(char *)f->bundle.p, f->bundle.n}, &f->mem, &f->unpacked, &argv));
+    assert_string_equal(sc_conf_get(&f->unpacked, "spark.sparkc.trial.dir"), "/trial");
+}
+
 static void a_corrupt_bundle_writes_nothing(void **state) {
     struct fixture *f = *state;
     char **argv;
@@ -143,6 +154,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(files_settings_and_arguments_arrive, setup, teardown),
         cmocka_unit_test_setup_teardown(what_cannot_be_packed_is_named, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_trial_has_a_mark_that_earlier_releases_refuse, setup, teardown),
         cmocka_unit_test_setup_teardown(a_corrupt_bundle_writes_nothing, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
