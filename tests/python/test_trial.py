@@ -1,5 +1,6 @@
 """Whole programs under --trial, and `sparkc diff --trial` after their real runs."""
 
+import contextlib
 import json
 import os
 import signal
@@ -8,15 +9,18 @@ import tarfile
 
 import pytest
 import stores
+import test_unity
 from kafka_mock import PRODUCE, mock_broker
 from programs import SESSION, output
 from server import ROOT, SPARKC, WAIT_S
 from support.store_programs import FILE_SYSTEM, FILE_SYSTEM_CHECKS
 from test_catalog_scenarios import db  # noqa: F401
-from trials import options, unchanged
+from test_unity import mock  # noqa: F401
+from trials import metastore, options, unchanged
 
 sys.path.append(str(ROOT / "tests/support"))
 from catalog_scenarios import ICEBERG_CLASS, settings
+from mock_iceberg_rest import MockIcebergRest
 
 BEFORE = """
     CREATE TABLE parts USING parquet PARTITIONED BY (p) AS SELECT id, id % 3 AS p FROM range(9);
@@ -102,6 +106,41 @@ def test_a_job_is_tried_run_and_compared(tmp_path, make, make_own, master):
     assert [target["comparison"]["rows"]["changed"] for target in planted.values()] == [1] * 4, planted
 
 
+@pytest.mark.parametrize(
+    ("kind", "schema", "clauses"),
+    [
+        ("unity", "uc.s", "USING delta"),
+        ("unity", "uc.s", "USING delta LOCATION 's3://bucket/NAME'"),
+        ("hive", "default", "USING parquet PARTITIONED BY (p)"),
+        ("glue", "default", "USING delta"),
+        ("rest", "ice.s", "USING iceberg"),
+    ],
+)
+def test_the_tables_of_a_catalog_service_are_compared(tmp_path, mock, kind, schema, clauses):  # noqa: F811
+    def create(name, query):
+        return f"CREATE TABLE {schema}.{name} {clauses.replace('NAME', name)} AS {query}"
+
+    store, old = local(tmp_path), f"{schema}.old"
+    job = f"INSERT INTO {old} VALUES (5, 5); INSERT INTO {old} VALUES (6, 0); {create('new', f'TABLE {old}')}"
+    with contextlib.ExitStack() as stack:
+        if kind == "unity":
+            mocks, store.conf = [mock, mock.s3], test_unity.settings(mock)
+        elif kind == "rest":
+            mocks = [MockIcebergRest(f"file://{store.url}")]
+            store.conf = settings("ice", ICEBERG_CLASS, {"type": "rest", "uri": mocks[0].url})
+            store.sql("CREATE NAMESPACE ice.s")
+        else:
+            *mocks, store.conf = stack.enter_context(metastore(kind, tmp_path / "real"))
+            store.conf |= {"spark.sql.warehouse.dir": f"{store.url}/wh", "spark.sql.catalogImplementation": "hive"}
+        store.sql(create("old", "SELECT id, id % 2 AS p FROM range(3)"))
+        with unchanged(tmp_path / "real", *mocks):
+            assert store.sql(f"{job}; SELECT sum(id) FROM {schema}.new", SPARKC_TRIAL="trial") == ["14"]
+        store.sql(job)
+        assert list(verdicts(compare(store, "trial")).values()) == ["same", "same"]
+        store.sql(f"INSERT INTO {old} VALUES (7, 7)")
+        assert [target["comparison"]["rows"]["extra"] for target in compare(store, "trial").values()] == [1, 0]
+
+
 PROGRAM = """
     from pyspark.ml.feature import StringIndexer, StringIndexerModel
 
@@ -162,32 +201,45 @@ def test_a_link_leads_to_the_same_changes(tmp_path):
 
 
 SINKS = """
-    from pyspark.sql.datasource import DataSource, DataSourceWriter
+    from pyspark.sql.datasource import DataSource, DataSourceStreamWriter, DataSourceWriter
 
     class Writer(DataSourceWriter):
         def write(self, iterator):
             open("@/written", "w").close()
 
+    class StreamWriter(DataSourceStreamWriter):
+        write = Writer.write
+
     class Own(DataSource):
         def writer(self, schema, overwrite):
             return Writer()
+
+        def streamWriter(self, schema, overwrite):
+            return StreamWriter()
+
+    def stream(sink, **given):
+        writer = spark.readStream.text("@/in").writeStream.format(sink).options(**given, checkpointLocation=f"@/{sink}")
+        writer.trigger(availableNow=True).start().awaitTermination()
 
     table = lambda name: spark.read.format("jdbc").options(**DB, dbtable=name).load()
     put = lambda n, name, mode: spark.range(n, n + 2).write.format("jdbc").options(**DB, dbtable=name).save(mode=mode)
     put(10, "replaced", "overwrite"), put(20, "replaced", "append"), put(30, "extended", "append")
     spark.sql("SELECT 'hello' AS value").write.format("kafka").options(**KAFKA, topic="news").save()
+    stream("kafka", **KAFKA, topic="news")
     assert rows(table("replaced")) == [(10,), (11,), (20,), (21,)]
 """
 ONLY_IN_THE_TRIAL = """
     fails(lambda: table("extended").collect(), "NOT_ALLOWED_IN_TRIAL", "extended")
     spark.dataSource.register(Own)
     spark.range(3).write.format("Own").save(mode="append")
+    stream("Own")
 """
 
 
 def test_sinks_get_no_rows(tmp_path, db):  # noqa: F811
     store, contents = local(tmp_path), "TABLE replaced; TABLE extended"
     db.sql("CREATE TABLE replaced AS SELECT 1::bigint AS id; CREATE TABLE extended AS TABLE replaced")
+    store.sql("INSERT OVERWRITE DIRECTORY '@/in' USING text SELECT 'streamed'")
     before = db.sql(contents)
     with mock_broker() as broker:
         broker.topic("news")
@@ -196,16 +248,16 @@ def test_sinks_get_no_rows(tmp_path, db):  # noqa: F811
             store.program(text + ONLY_IN_THE_TRIAL, SPARKC_TRIAL="trial")
         assert db.sql(contents) == before and not broker.asked[PRODUCE]
         assert not any(db.options["password"].encode() in p.read_bytes() for p in tmp_path.glob("trial/j*"))
-        assert store.sql("SELECT count(*) FROM parquet.`trial/sinks/Own-*`") == ["3"]
+        assert store.sql("SELECT count(*) FROM parquet.`trial/sinks/Own-*`") == ["4"]
 
         def compared():
             words = ["--trial", "trial", "--json", "--option", f"password={db.options['password']}"]
             targets = json.loads(store.run("diff", words, {}, {}).stdout)["targets"]
             return [t["reason"] if t["verdict"] == "failed" else t["verdict"] for t in targets]
 
-        assert compared() == ["different"] * 3 + ["not compared"]
+        assert compared() == ["different"] * 3 + ["not compared"] * 2
         store.program(text)
-        assert compared() == ["same"] * 3 + ["not compared"]
+        assert compared() == ["same"] * 3 + ["not compared"] * 2
 
 
 def test_cluster_deploy_mode(cluster, tmp_path):

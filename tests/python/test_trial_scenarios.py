@@ -11,7 +11,7 @@ import sys
 import pytest
 from server import ROOT
 from test_catalog_scenarios import NAMED, SESSION, db  # noqa: F401
-from trials import turning
+from trials import metastore, turning
 
 sys.path.append(str(ROOT / "tests/support"))
 import catalog_scenarios
@@ -19,10 +19,8 @@ import databases
 import delta_scenarios
 import iceberg_scenarios
 import metastore_scenarios
-import mock_glue
 from catalog_scenarios import ICEBERG_CLASS, Catalog, settings
 from mock_iceberg_rest import MockIcebergRest
-from mock_metastore import MockMetastore
 from mock_unity import MockUnity
 
 TURNS = int(os.environ.get("SC_TRIAL_TURNS", "0"))
@@ -61,13 +59,6 @@ def test_iceberg(real, tmp_path, title, share):
     with turning(real, tmp_path / "trial", int(len(steps) * share), iceberg_scenarios.settings(real)) as spark:
         for ours, sparks in zip(iceberg_scenarios.play(spark, title, steps, errors), steps, strict=True):
             assert ours == sparks, errors.get(ours[0])
-
-
-@contextlib.contextmanager
-def metastore(kind, real):
-    """Yields the mock and the settings that name it."""
-    with MockMetastore(real / "wh") if kind == "hive" else mock_glue.MockGlue() as mock:
-        yield mock, {"hive.metastore.uris": mock.uri} if kind == "hive" else mock_glue.settings(mock.url)
 
 
 @pytest.mark.parametrize("share", SHARES)

@@ -10,6 +10,7 @@ from server import ROOT, connect_server
 
 sys.path.append(str(ROOT / "tests/support"))
 import mock_glue
+from mock_metastore import MockMetastore
 
 OF_SESSION = re.compile(r"(SET|RESET|USE|CACHE|UNCACHE|DECLARE|CREATE (OR REPLACE )?TEMP)")
 CONTENTS = ("objects", "directories", "uploads", "databases", "schemas", "namespaces", "tables", "views", "partitions")
@@ -52,6 +53,13 @@ def unchanged(directory, *mocks):
     assert state() == before
     for mock in mocks:
         assert [getattr(r, "requestline", r) for r in requests_of(mock) if not is_read(mock, r)] == []
+
+
+@contextlib.contextmanager
+def metastore(kind, real):
+    """Yields the mock and the settings that name it."""
+    with MockMetastore(real / "wh") if kind == "hive" else mock_glue.MockGlue() as mock:
+        yield mock, {"hive.metastore.uris": mock.uri} if kind == "hive" else mock_glue.settings(mock.url)
 
 
 class Turning:

@@ -40,7 +40,8 @@ struct sc_error *sc_diverted_find(struct sc_run *x, struct sc_str format, struct
     if (!trial)
         return NULL;
     SC_TRY_ALLOC((ret->key = listing_key(x->a, format, system, name)).p);
-    sc_fmt_into(plain, sizeof plain, SC_STR_FMT "-" SC_STR_FMT, SC_STR_ARG(format), SC_STR_ARG(name));
+    sc_fmt_into(plain, sizeof plain, SC_STR_FMT "%s" SC_STR_FMT, SC_STR_ARG(format), name.n ? "-" : "",
+                SC_STR_ARG(name));
     for (char *p = plain; *p; p++)
         if (!sc_uri_is_unreserved((unsigned char)*p) || (p == plain && strchr("._", *p)))
             *p = '-';
@@ -67,6 +68,8 @@ struct sc_error *sc_diverted_write(struct sc_run *x, const struct sc_diverted *t
     SC_TRY(sc_run_output(x, t, &o));
     o.needs_file = replaces || to->state == SC_DIVERTED_NOTHING;
     o.replace = replaces ? SC_REPLACE_ALL : SC_REPLACE_NOTHING;
+    if (sc_change_current(x)) /* the target stays the sink, whatever the write of files says */
+        sc_change_describe(x, &sc_change_current(x)->object);
     sc_change_note_detail(x, to->directory);
     SC_TRY(sc_run_write(x, rows, &o));
     if (ret_rows)
