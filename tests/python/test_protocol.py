@@ -11,6 +11,7 @@ from server import ROOT
 
 Field = descriptor_pb2.FieldDescriptorProto
 LENGTH_DELIMITED = {Field.TYPE_STRING, Field.TYPE_BYTES, Field.TYPE_MESSAGE}
+OWN_FIELDS_FROM = 1000  # other clients skip them
 
 
 def declarations(files, package):
@@ -64,9 +65,11 @@ def test_messages_have_the_clients_fields(ours, theirs):
         if name.split(".")[0] == "Graph" or name.startswith("Delta"):  # of extensions
             continue
         original = theirs[0][name]
-        assert {f.name: f.number for f in message.field} == {f.name: f.number for f in original.field}, name
+        fields = [f for f in message.field if not (f.name.startswith("sparkc_") and f.number >= OWN_FIELDS_FROM)]
+        assert {f.name: f.number for f in fields} == {f.name: f.number for f in original.field}, name
+        assert all(f.number < OWN_FIELDS_FROM for f in original.field) or len(fields) == len(message.field), name
         originals = {f.name: f for f in original.field}
-        for field in message.field:
+        for field in fields:
             other, where = originals[field.name], f"{name}.{field.name}"
             assert (field.label, oneof(message, field)) == (other.label, oneof(original, other)), where
             if field.type == Field.TYPE_BYTES:

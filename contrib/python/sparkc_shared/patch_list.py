@@ -179,6 +179,7 @@ pyspark.sql.connect.client.core.SparkConnectClient._execute f14bde e440ae
 pyspark.sql.connect.client.core.SparkConnectClient._execute_and_fetch_as_iterator d1209e bd7683
 pyspark.sql.connect.client.core.SparkConnectClient._handle_error 66adbd f0503f
 pyspark.sql.connect.client.core.SparkConnectClient.to_pandas 2bbac6 c2d01c
+pyspark.sql.connect.client.core.from_proto
 pyspark.sql.connect.column.Column.__eq__ 7317e1 5c7799
 pyspark.sql.connect.column.Column.__new__ 47d5d2 12b630
 pyspark.sql.connect.column.Column.alias acd811 64802b
@@ -267,6 +268,9 @@ pyspark.sql.connect.session.SparkSession._get_default_session 885e42 8bb1be
 pyspark.sql.connect.session.SparkSession._set_default_and_active_session a09619 8ff3e2
 pyspark.sql.connect.session.SparkSession.createDataFrame 13627e 0711f2
 pyspark.sql.connect.session.SparkSession.getActiveSession 885e42 ce7e36
+pyspark.sql.connect.shell.progress.Progress.finish f4ca89 69d360
+pyspark.sql.connect.shell.progress.Progress.output f4ca89 9f2f4d
+pyspark.sql.connect.shell.progress.Progress.update_ticks 19a0fc d0c4fd
 pyspark.sql.connect.streaming.query.StreamingQuery.__new__
 pyspark.sql.connect.streaming.query.StreamingQuery.exception f4ca89 e39c82
 pyspark.sql.connect.streaming.query.StreamingQuery.name f4ca89 e00d76

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "metrics/events/statement.h"
 #include "metrics/eventlog/format.h"
 #include "metrics/eventlog/replay.h"
 #include "metrics/eventlog/writer.h"
@@ -93,6 +94,8 @@ static void describe_details(struct sc_buf *b, const struct sc_event *e) {
                    e->stream->state_rows, e->stream->processed_rows_per_second);
     if (e->session_info)
         sc_put_fmt(b, " %s %s", e->session_info->id, e->session_info->user);
+    if (e->statement)
+        sc_statement_put_json(b, e->statement);
 }
 
 static void describe(void *arg, const struct sc_event *e) {
@@ -286,6 +289,11 @@ static void run_query(struct fixture *f, const struct sc_error *why) {
     nodes[0] = (struct sc_plan_node){"Join", "b = a", 2, 1, true, 5, 123456789, 1 << 20, 99};
     nodes[2].has_metrics = true;
     report_progress(f, &plan);
+    const struct sc_statement_object source = {{"view", "v"}, .is_temporary = true};
+    const struct sc_statement_object target = {{"table", "t", "delta", "/t", "x", "merge", "d", "unknown"},
+                                               {9, 2, 800, 0, -1, 3}};
+    const struct sc_statement_info statement = {"MERGE", "ada", "MERGE INTO \"t\"", &source, &target, 1, 1, true};
+    emit(f, (struct sc_event){SC_EV_STATEMENT, 300, .execution = 1, .statement = &statement});
     emit(f, (struct sc_event){SC_EV_SQL_END, 300, .ms = 220, .error = why, .execution = 1, .plan = &plan});
 }
 
