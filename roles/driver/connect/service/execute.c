@@ -52,7 +52,7 @@ static struct sc_error *sql_input(struct sc_arena *a, const Connect__SqlCommand 
     return copy_arguments(a, m, sql);
 }
 
-/* .p NULL: it is no SQL. */
+/* .p NULL: it is not SQL. */
 static struct sc_str sql_text(const Connect__Relation *input) {
     if (input->rel_type_case == CONNECT__RELATION__REL_TYPE_WITH_RELATIONS)
         input = input->with_relations->root;
