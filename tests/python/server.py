@@ -17,6 +17,10 @@ SPARKC = str(BUILD / "sparkc")
 start_listeners = []  # each is called with every server that has started
 
 
+def options(settings):
+    return [word for key, value in settings.items() for word in ("--conf", f"{key}={value}")]
+
+
 @contextlib.contextmanager
 def connect_server(*options, env=None, stderr=None):
     """Yields the process of `sparkc connect`, with its address as .url and its working directory as .directory."""

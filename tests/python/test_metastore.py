@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from pyspark.sql import SparkSession
 from pyspark.sql import functions as F
-from server import ROOT, SPARKC, connect_server
+from server import ROOT, SPARKC, connect_server, options
 from support.harness import WAIT_S, environment
 
 sys.path.append(str(ROOT / "tests/support"))
@@ -26,10 +26,6 @@ from thrift_binary import I64, REPLY, Struct, message
 URIS = "hive.metastore.uris"
 QUICK = {"hive.metastore.client.connect.retry.delay": "1ms", "spark.sparkc.storage.maxAttempts": "3"}
 PARTITIONED = "CREATE TABLE t USING parquet PARTITIONED BY (p) AS SELECT id, string(id % 3) AS p FROM range(0, 6, 1, 2)"
-
-
-def options(settings):
-    return [word for key, value in settings.items() for word in ("--conf", f"{key}={value}")]
 
 
 class Site:

@@ -12,11 +12,11 @@ import stores
 import test_unity
 from kafka_mock import PRODUCE, mock_broker
 from programs import SESSION, output
-from server import ROOT, SPARKC, WAIT_S
+from server import ROOT, SPARKC, WAIT_S, options
 from support.store_programs import FILE_SYSTEM, FILE_SYSTEM_CHECKS
 from test_catalog_scenarios import db  # noqa: F401
 from test_unity import mock  # noqa: F401
-from trials import metastore, options, unchanged
+from trials import metastore, unchanged
 
 sys.path.append(str(ROOT / "tests/support"))
 from catalog_scenarios import ICEBERG_CLASS, settings

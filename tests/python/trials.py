@@ -6,7 +6,7 @@ import re
 import sys
 
 from pyspark.sql import SparkSession
-from server import ROOT, connect_server
+from server import ROOT, connect_server, options
 
 sys.path.append(str(ROOT / "tests/support"))
 import mock_glue
@@ -14,10 +14,6 @@ from mock_metastore import MockMetastore
 
 OF_SESSION = re.compile(r"(SET|RESET|USE|CACHE|UNCACHE|DECLARE|CREATE (OR REPLACE )?TEMP)")
 CONTENTS = ("objects", "directories", "uploads", "databases", "schemas", "namespaces", "tables", "views", "partitions")
-
-
-def options(settings):
-    return [word for key, value in settings.items() for word in ("--conf", f"{key}={value}")]
 
 
 def files_below(directory):

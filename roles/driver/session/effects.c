@@ -80,7 +80,6 @@ static void copy_options(struct sc_run *x, const struct sc_data_object *from, st
     struct sc_option *options = n ? SC_NEW_N(x->a, struct sc_option, n) : NULL;
     to->options = options;
     to->n_options = 0;
-    to->lacks_options = from->n_options > (options ? n : 0);
     for (uint32_t i = 0; options && i < n; i++) {
         const struct sc_option given = from->options[i];
         if (sc_str_starts(given.key, SC_STR(INTERNAL_OPTIONS)) || sc_str_ieqc(given.key, "path"))
@@ -91,7 +90,6 @@ static void copy_options(struct sc_run *x, const struct sc_data_object *from, st
                                       sc_arena_str(x->a, sc_run_redact_option(x, given.key, given.value))};
         if (copy.key.p && copy.value.p)
             options[to->n_options++] = copy;
-        to->lacks_options |= !copy.key.p || !copy.value.p || !sc_str_eq(copy.value, given.value);
     }
 }
 

@@ -57,7 +57,6 @@ struct sc_data_object {
     const char *external_name;       /* the database's table or query, or the topics */
     const struct sc_option *options; /* of a reader, such as `header`; none for Delta and Iceberg but their storage's */
     uint32_t n_options;
-    bool lacks_options; /* some are redacted or left out */
     bool is_temporary;
 };
 
