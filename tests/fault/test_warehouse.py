@@ -4,6 +4,7 @@
 import fcntl
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -202,6 +203,20 @@ def a_reader_on_a_full_disk_sees_all_of_a_killed_write_or_none_or_an_error(w):
     expect(outcomes, {"7;1", "7;2", "INCOMPLETE_COMMIT"})
 
 
+def a_table_that_is_replaced_after_its_listing_is_listed_again(w):
+    w.run("CREATE TABLE t AS SELECT 1 AS v")
+    (file,), log = w.root.rglob("*.parquet"), w.root / "trace"
+    log.touch()
+    stop = "-einject=?open,openat:error=ENOENT:signal=STOP:when=1"
+    process = w.start("SELECT v FROM t", ["strace", "-qqf", "-o", log, "-P", file, stop])
+    until("the reader to open the file", lambda: "stopped by" in log.read_text() or process.poll() is not None)
+    if process.returncode is not None:
+        raise Skip(process.stderr.read().strip())
+    w.run("INSERT OVERWRITE t VALUES (2)")
+    os.kill(int(log.read_text().split()[0]), signal.SIGCONT)
+    expect(Warehouse.outcome(process), "2")
+
+
 class Skip(Exception):
     pass
 
@@ -221,6 +236,7 @@ def main():
         a_lock_that_is_never_released_ends_in_a_timeout,
         a_kill_at_any_rename_or_removal_leaves_all_or_nothing,
         a_reader_on_a_full_disk_sees_all_of_a_killed_write_or_none_or_an_error,
+        a_table_that_is_replaced_after_its_listing_is_listed_again,
     ):
         name = test.__name__.replace("_", " ")
         try:

@@ -12,6 +12,8 @@
 #include "roles/common/storage/path.h"
 #include "warehouse.h"
 
+#define LISTINGS_MAX 16 /* of a table whose files are replaced while they are inspected */
+
 struct schema {
     struct sc_arena mem;
     struct sc_schema_info info;
@@ -374,8 +376,8 @@ static struct sc_error *not_such_files(struct sc_error *e, struct sc_str format)
     return sc_error_because(SC_ERR(DIRECT_QUERY, {"dataSourceType", SC_F(SC_STR_FMT, SC_STR_ARG(format))}, {"reason", why}), e);
 }
 
-struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold,
-                                 const struct sc_fact_request *what, struct sc_fact *ret) {
+static struct sc_error *look_up(struct sc_catalog *c, const struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold,
+                                const struct sc_fact_request *what, struct sc_fact *ret) {
     const struct sc_str *parts = what->parts + (3 - SC_MIN(what->n_parts, 3u));
     const struct sc_table *t;
     *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
@@ -410,6 +412,23 @@ struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s,
         e = sc_txn_note_read(s->txn, t, 0);
     sc_txn_read_end(s->txn);
     return e;
+}
+
+/* Files are inspected after the locks of their listing have ended, so another statement may have replaced them. Nothing
+ * depends on that listing yet, and it is made again for as long as it changes. */
+struct sc_error *sc_catalog_fact(struct sc_catalog *c, const struct sc_scope *s, struct sc_arena *a, struct sc_hold *hold,
+                                 const struct sc_fact_request *what, struct sc_fact *ret) {
+    const size_t n_reads = s->txn ? s->txn->reads.n : 0;
+    uint64_t listed = 0;
+    for (unsigned attempt = 1;; attempt++) {
+        struct sc_error *e = look_up(c, s, a, hold, what, ret);
+        if (!e || e->cls != SC_E_PATH_NOT_FOUND || !s->txn || s->txn->reads.n != n_reads + 1 ||
+            attempt == LISTINGS_MAX || s->txn->reads.v[n_reads].files == listed)
+            return e;
+        listed = s->txn->reads.v[n_reads].files;
+        s->txn->reads.n = n_reads;
+        sc_error_free(e);
+    }
 }
 
 /* ---- functions ---- */
