@@ -1,6 +1,7 @@
 #include "launch.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -110,6 +111,15 @@ static struct sc_error *add_word(struct launch *l, const char *word) {
     return sc_vec_push(&l->base.mem, &l->command.words, word) ? NULL : sc_error_no_memory();
 }
 
+/* The JVM binds a socket through this descriptor, since the directory's path may be too long for that. */
+static struct sc_error *pass_directory(struct launch *l) {
+    const int fd = open(l->base.scratch.path, O_RDONLY | O_DIRECTORY);
+    if (fd < 0)
+        return SC_ERR(IO, {"action", "open"}, {"path", l->base.scratch.path}, {"reason", strerror(errno)});
+    const char *option = sc_arena_printf(&l->base.mem, "-Dsparkc.directory=/proc/self/fd/%d", fd);
+    return option ? add_word(l, option) : sc_error_no_memory();
+}
+
 static struct sc_error *become_jvm(struct launch *l, char **argv) {
     const char *jar = NULL;
     if (argv)
@@ -119,6 +129,7 @@ static struct sc_error *become_jvm(struct launch *l, char **argv) {
     SC_TRY(find_jvm(l, argv ? "driver" : "shell"));
     SC_TRY(sc_user_program_write_settings(&l->base));
     SC_TRY(export_library_path(l));
+    SC_TRY(pass_directory(l));
     if (!argv && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO))
         SC_TRY(add_word(l, "-Dsparkc.terminal=true"));
     SC_TRY(add_word(l, argv ? "sparkc.driver.Submit" : "sparkc.driver.Shell"));

@@ -1,6 +1,9 @@
 import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
 import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,11 +28,15 @@ import javax.tools.ToolProvider;
  * in WORK/sources. WORK becomes TARGET, unless another process has made that meanwhile.
  */
 public final class Build {
-  /** Spark's other jars are its own engine, which nothing must start by accident. */
-  private static final Pattern SPARK_LIBRARY =
+  /** Spark's servers and cluster managers. Grafts keep the rest of its engine from starting. */
+  private static final Pattern UNWANTED =
+      Pattern.compile("spark-(connect|hive|kubernetes|pipelines|repl|yarn)[-_].*");
+
+  /** Most classes come from these, and a class is looked for in one jar after another. */
+  private static final Pattern FIRST =
       Pattern.compile(
-          "spark-(common-utils|config|core|kvstore|launcher|mllib-local|network|sketch|tags"
-              + "|unsafe|variant)[-_].*");
+          "(scala-(library|reflect)|spark-(common|config|core|network-common|unsafe)|log4j-(api|core)"
+              + "|slf4j-api|jackson-(core|databind)|hadoop-client|xbean).*");
 
   private static final List<String> OPENED_PACKAGES =
       List.of(
@@ -48,6 +55,7 @@ public final class Build {
           "sun.util.calendar");
 
   private static final String LOG_SETTINGS = "sparkc-log4j2.properties";
+  private static final String REFUSALS = "sparkc-refusals.properties";
   private static final Duration UNUSED_MAX = Duration.ofDays(30);
 
   private Build() {}
@@ -83,17 +91,9 @@ public final class Build {
 
   private static List<Path> libraries(Path client) throws IOException {
     List<Path> jars =
-        jarsIn(
-            client.getParent().getParent(),
-            name -> !name.startsWith("spark-") || SPARK_LIBRARY.matcher(name).matches());
+        jarsIn(client.getParent().getParent(), name -> !UNWANTED.matcher(name).matches());
+    jars.sort(Comparator.comparing(jar -> !FIRST.matcher(jar.getFileName().toString()).matches()));
     jars.add(0, client);
-    return jars;
-  }
-
-  /** Scala's compiler must know every class that a signature of the API names. */
-  private static List<Path> shellLibraries(Path client) throws IOException {
-    List<Path> jars = jarsIn(client.getParent(), name -> !name.startsWith("spark-"));
-    jars.addAll(jarsIn(client.getParent().getParent(), name -> name.startsWith("spark-sql_")));
     return jars;
   }
 
@@ -112,19 +112,43 @@ public final class Build {
     options.addAll(List.of("-proc:none", "-implicit:none", "-sourcepath", "", "-d", classes));
     // Concatenation by invokedynamic costs a JVM tens of milliseconds to set up.
     options.addAll(List.of("-XDstringConcat=inline", "-cp", join(libraries)));
-    String jar = work.resolve("sparkc.jar").toString();
     Files.copy(work.resolve("sources").resolve(LOG_SETTINGS), Path.of(classes, LOG_SETTINGS));
     return ToolProvider.getSystemJavaCompiler()
-            .getTask(null, null, null, options, null, sources)
-            .call()
-        && java.util.spi.ToolProvider.findFirst("jar")
-                .orElseThrow()
-                .run(System.out, System.err, "-cf", jar, "-C", classes, ".")
-            == 0;
+        .getTask(null, null, null, options, null, sources)
+        .call();
   }
 
-  private static void writeOptions(Path file, List<Path> classPath, String... own)
-      throws IOException {
+  /** Adds the copies of Spark's classes that sparkc/graft changes. */
+  private static boolean graft(Path work, List<Path> libraries)
+      throws IOException, ReflectiveOperationException {
+    Path classes = work.resolve("classes");
+    List<URL> path = new ArrayList<>(List.of(classes.toUri().toURL()));
+    for (Path library : libraries) {
+      path.add(library.toUri().toURL());
+    }
+    try (URLClassLoader loader = new URLClassLoader(path.toArray(URL[]::new))) {
+      loader
+          .loadClass("sparkc.graft.Grafter")
+          .getMethod("run", Path.class, Path.class)
+          .invoke(null, work.resolve("sources").resolve(REFUSALS), classes);
+      return true;
+    } catch (InvocationTargetException error) {
+      System.out.println(error.getCause());
+      return false;
+    }
+  }
+
+  private static boolean archive(Path work) {
+    String[] words = {
+      "-cf", work.resolve("sparkc.jar").toString(), "-C", work.resolve("classes").toString(), "."
+    };
+    return java.util.spi.ToolProvider.findFirst("jar")
+            .orElseThrow()
+            .run(System.out, System.err, words)
+        == 0;
+  }
+
+  private static void writeOptions(Path file, List<Path> classPath) throws IOException {
     List<String> options = new ArrayList<>(List.of("-XX:+IgnoreUnrecognizedVMOptions"));
     for (String name : OPENED_PACKAGES) {
       options.add("--add-opens=java.base/" + name + "=ALL-UNNAMED");
@@ -136,7 +160,9 @@ public final class Build {
     }
     options.add("-Dio.netty.tryReflectionSetAccessible=true");
     options.add("-Dorg.sparkproject.io.netty.tryReflectionSetAccessible=true");
-    options.addAll(List.of(own));
+    options.add("-Darrow.struct.conflict.policy=CONFLICT_APPEND");
+    options.add("-Darrow.enable_null_check_for_get=false");
+    options.add("-Darrow.enable_unsafe_memory_access=true");
     options.addAll(List.of("-cp", join(classPath)));
     options.replaceAll(text -> '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"');
     Files.write(file, options, StandardCharsets.UTF_8);
@@ -158,28 +184,24 @@ public final class Build {
     }
   }
 
-  public static void main(String[] arguments) throws IOException {
+  public static void main(String[] arguments) throws IOException, ReflectiveOperationException {
     Path work = Path.of(arguments[0]);
     Path client = Path.of(arguments[1]);
     Path target = Path.of(arguments[2]);
     List<Path> classPath = libraries(client);
-    List<Path> all = new ArrayList<>(classPath);
-    all.addAll(jarsIn(client.getParent(), name -> !name.startsWith("spark-")));
-    if (!compile(work, all, List.of(arguments).subList(3, arguments.length))) {
+    List<Path> ofShell = jarsIn(client.getParent(), name -> !name.startsWith("spark-"));
+    List<Path> all = Stream.concat(classPath.stream(), ofShell.stream()).toList();
+    if (!compile(work, all, List.of(arguments).subList(3, arguments.length))
+        || !graft(work, classPath)
+        || !archive(work)) {
       System.exit(1);
     }
     remove(work.resolve("classes"));
     remove(work.resolve("sources"));
     classPath.add(0, target.resolve("sparkc.jar"));
-    writeOptions(
-        work.resolve("worker.options"),
-        classPath,
-        "-Darrow.struct.conflict.policy=CONFLICT_APPEND",
-        "-Darrow.enable_null_check_for_get=false",
-        "-Darrow.enable_unsafe_memory_access=true",
-        "-XX:+UseParallelGC");
+    writeOptions(work.resolve("worker.options"), classPath);
     writeOptions(work.resolve("driver.options"), classPath);
-    classPath.addAll(shellLibraries(client));
+    classPath.addAll(ofShell);
     writeOptions(work.resolve("shell.options"), classPath);
     try {
       Files.move(work, target, StandardCopyOption.ATOMIC_MOVE);

@@ -8,6 +8,7 @@
 
 struct sc_usage_account {
     _Atomic uint32_t refs;
+    _Atomic unsigned languages; /* enum sc_language */
     const struct sc_shared_counters *shared;
     _Atomic uint64_t used[SC_ROLE_COUNT][SC_U_COUNT];
     struct sc_sampling sampling;
@@ -59,6 +60,11 @@ void sc_account_charge(struct sc_usage_account *a, enum sc_account_role role, co
     }
 }
 
+void sc_account_note_language(struct sc_usage_account *a, enum sc_language language) {
+    if (a)
+        atomic_fetch_or_explicit(&a->languages, (unsigned)language, memory_order_relaxed);
+}
+
 static uint64_t used(const struct sc_usage_account *a, enum sc_account_role role, enum sc_usage_counter counter) {
     return atomic_load_explicit(&a->used[role][counter], memory_order_relaxed);
 }
@@ -98,19 +104,21 @@ static uint64_t minus(uint64_t a, uint64_t b) {
 static void read_times(const struct sc_usage_account *a, uint64_t *v) {
     const uint64_t network_ns = used(a, SC_ROLE_COMPUTE, SC_U_NETWORK_WAIT_NS);
     const uint64_t python_ns = used(a, SC_ROLE_COMPUTE, SC_U_PYTHON_WAIT_NS);
+    const bool is_jvm = atomic_load_explicit(&a->languages, memory_order_relaxed) == SC_LANGUAGE_JVM;
     struct activity io = {0};
     struct activity python = {0};
     add_activity(&io, a, SC_ROLE_IO);
     add_activity(&python, a, SC_ROLE_PYTHON);
     add_activity(&python, a, SC_ROLE_PYTHON_DAEMON);
     v[SC_TM_CPU_TIME] = used(a, SC_ROLE_COMPUTE, SC_U_CPU_NS) + io.cpu_ns;
-    v[SC_TM_PYTHON_CPU_TIME] = used(a, SC_ROLE_PYTHON, SC_U_CPU_NS);
+    v[SC_TM_PYTHON_CPU_TIME] = v[SC_TM_PYTHON_WAIT_TIME] = v[SC_TM_JVM_CPU_TIME] = v[SC_TM_JVM_WAIT_TIME] = 0;
+    v[is_jvm ? SC_TM_JVM_CPU_TIME : SC_TM_PYTHON_CPU_TIME] = used(a, SC_ROLE_PYTHON, SC_U_CPU_NS);
     io = during_wait(io, network_ns);
     python = during_wait(python, python_ns);
     v[SC_TM_RUN_QUEUE_TIME] = used(a, SC_ROLE_COMPUTE, SC_U_RUN_QUEUE_NS) + io.run_queue_ns + python.run_queue_ns;
     v[SC_TM_DISK_WAIT_TIME] = used(a, SC_ROLE_COMPUTE, SC_U_DISK_WAIT_NS) + io.disk_ns + python.disk_ns;
     v[SC_TM_NETWORK_WAIT_TIME] = minus(network_ns, io.cpu_ns + io.run_queue_ns + io.disk_ns);
-    v[SC_TM_PYTHON_WAIT_TIME] = minus(python_ns, python.run_queue_ns + python.disk_ns);
+    v[is_jvm ? SC_TM_JVM_WAIT_TIME : SC_TM_PYTHON_WAIT_TIME] = minus(python_ns, python.run_queue_ns + python.disk_ns);
     v[SC_TM_PYTHON_START_TIME] = SC_MIN(used(a, SC_ROLE_PYTHON_DAEMON, SC_U_CPU_NS), v[SC_TM_PYTHON_WAIT_TIME]);
 }
 

@@ -31,6 +31,10 @@ const struct sc_shared_counters *sc_account_shared(const struct sc_usage_account
 void sc_account_charge(struct sc_usage_account *a, enum sc_account_role role, const struct sc_usage_counters *before,
                        const struct sc_usage_counters *after);
 
+enum sc_language { SC_LANGUAGE_PYTHON = 1, SC_LANGUAGE_JVM = 2 };
+/* Its workers, which are charged as SC_ROLE_PYTHON, run functions of that language. `a` may be NULL. */
+void sc_account_note_language(struct sc_usage_account *a, enum sc_language language);
+
 /* Sets the time and kernel rows of task_metrics.def, and leaves the others alone. */
 void sc_account_read(const struct sc_usage_account *a, struct sc_task_metrics *metrics);
 

@@ -82,7 +82,7 @@ static uint64_t amount_read(const uint64_t *v, enum measure measure) {
 
 static uint64_t thread_ns(const uint64_t *v) {
     return v[SC_TM_CPU_TIME] + v[SC_TM_RUN_QUEUE_TIME] + v[SC_TM_DISK_WAIT_TIME] + v[SC_TM_NETWORK_WAIT_TIME] +
-           v[SC_TM_PYTHON_WAIT_TIME];
+           v[SC_TM_PYTHON_WAIT_TIME] + v[SC_TM_JVM_WAIT_TIME];
 }
 
 static uint64_t waited_ns(const struct host *h) {
@@ -216,8 +216,7 @@ static bool has_slow_disk(const struct stage *s) {
 }
 
 /* Separated by commas; empty if the operators are not known. */
-static void list_functions(const char *operators, char *ret, size_t capacity) {
-    const struct sc_str prefix = SC_STR(SC_PYTHON_OPERATOR);
+static void list_functions(const char *operators, struct sc_str prefix, char *ret, size_t capacity) {
     size_t n = 0;
     ret[0] = 0;
     for (const char *line = operators; line && *line && n < capacity; line += strspn(line, "\n")) {
@@ -239,7 +238,7 @@ static bool has_slow_python(const struct stage *s) {
     if ((double)ns < SC_MAX((double)MIN_PYTHON_MS, MIN_DELAY_SHARE * s->ms) * NS_PER_MS ||
         (double)ns < MIN_WAIT_SHARE * all_ns)
         return false;
-    list_functions(s->operators, names, sizeof names);
+    list_functions(s->operators, SC_STR(SC_PYTHON_OPERATOR), names, sizeof names);
     const bool is_plural = strchr(names, ',') != NULL;
     const bool computes = v[SC_TM_PYTHON_CPU_TIME] >= ns / 2;
     return report(
@@ -250,6 +249,22 @@ static bool has_slow_python(const struct stage *s) {
                         NS_TEXT(v[SC_TM_PYTHON_CPU_TIME])),
         computes ? "Use built-in functions or a vectorized UDF; the flame graph of a running stage shows the line."
                  : "Batch or overlap the calls to other services; the flame graph of a running stage shows the line.");
+}
+
+static bool has_slow_jvm(const struct stage *s) {
+    const uint64_t *v = s->total;
+    const uint64_t ns = v[SC_TM_JVM_WAIT_TIME];
+    const double all_ns = (double)(thread_ns(v) - v[SC_TM_RUN_QUEUE_TIME]);
+    char names[160];
+    if ((double)ns < SC_MAX((double)MIN_PYTHON_MS, MIN_DELAY_SHARE * s->ms) * NS_PER_MS ||
+        (double)ns < MIN_WAIT_SHARE * all_ns)
+        return false;
+    list_functions(s->operators, SC_STR(SC_JVM_OPERATOR), names, sizeof names);
+    return report(s,
+                  "Tasks spent %.0f %% of their time (%s) in Java or Scala code%s%s, and the JVM computed for %s. %s",
+                  100 * (double)ns / all_ns, NS_TEXT(ns), names[0] ? " of " : "", names, NS_TEXT(v[SC_TM_JVM_CPU_TIME]),
+                  v[SC_TM_JVM_CPU_TIME] >= ns / 2 ? "Use built-in functions, or profile the JVM."
+                                                  : "Batch or overlap the calls to other services.");
 }
 
 static bool has_few_partitions(const struct stage *s) {
@@ -281,6 +296,7 @@ void sc_diagnose(const struct sc_diagnosis *d, sc_ms stage_ms, uint32_t slots, c
         {SC_CAUSE_SLOW_LINK, has_slow_link},
         {SC_CAUSE_SLOW_DISK, has_slow_disk},
         {SC_CAUSE_PYTHON, has_slow_python},
+        {SC_CAUSE_JVM, has_slow_jvm},
         {SC_CAUSE_FEW_PARTITIONS, has_few_partitions},
         {SC_CAUSE_CPU_CONTENTION, has_cpu_contention},
     };
@@ -303,6 +319,9 @@ void sc_diagnosis_put_times(const struct sc_diagnosis *d, struct sc_buf *b) {
                NS_TEXT(v[SC_TM_NETWORK_WAIT_TIME]), NS_TEXT(v[SC_TM_PYTHON_WAIT_TIME]));
     if (v[SC_TM_PYTHON_CPU_TIME])
         sc_put_fmt(b, "  Python workers computed for %s\n", NS_TEXT(v[SC_TM_PYTHON_CPU_TIME]));
+    if (v[SC_TM_JVM_WAIT_TIME] || v[SC_TM_JVM_CPU_TIME])
+        sc_put_fmt(b, "  Waited %s for the JVM, which computed for %s\n", NS_TEXT(v[SC_TM_JVM_WAIT_TIME]),
+                   NS_TEXT(v[SC_TM_JVM_CPU_TIME]));
     if (v[SC_TM_DISK_READ_BYTES] || v[SC_TM_DISK_WRITE_BYTES] || v[SC_TM_MAJOR_FAULTS]) {
         sc_put_fmt(b, "  Disk: read %s, wrote %s, %" PRIu64 " major faults", SC_BYTES_TEXT(v[SC_TM_DISK_READ_BYTES]),
                    SC_BYTES_TEXT(v[SC_TM_DISK_WRITE_BYTES]), v[SC_TM_MAJOR_FAULTS]);
@@ -328,6 +347,7 @@ const char *sc_cause_name(enum sc_cause cause) {
         [SC_CAUSE_SMALL_FILES] = "small files",
         [SC_CAUSE_FEW_PARTITIONS] = "too few partitions",
         [SC_CAUSE_PYTHON] = "slow Python function",
+        [SC_CAUSE_JVM] = "slow Java or Scala function",
     };
     return names[cause];
 }

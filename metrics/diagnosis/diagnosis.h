@@ -18,6 +18,7 @@ enum sc_cause {
     SC_CAUSE_SMALL_FILES,
     SC_CAUSE_FEW_PARTITIONS,
     SC_CAUSE_PYTHON,
+    SC_CAUSE_JVM,
     SC_CAUSE_COUNT
 };
 

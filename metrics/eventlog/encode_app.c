@@ -49,6 +49,8 @@ void sc_log_put_error(struct sc_buf *out, const struct sc_error *error) {
         sc_log_put_string(out, "template", sc_error_class_info(error->cls)->text);
         sc_json_open(out, "parameters", '{');
         for (uint32_t i = 0; i < error->n_params; i++) {
+            if (error->params[i].name[0] == '_') /* it is for a program, and is in no template */
+                continue;
             sc_json_key(out, sc_str_c(error->params[i].name));
             sc_json_str(out, NULL, bounded(error->params[i].value, MESSAGE_BYTES_MAX));
         }

@@ -31,6 +31,7 @@ struct sc_executor_info {
 };
 
 #define SC_PYTHON_OPERATOR "Python " /* followed by the names of its functions */
+#define SC_JVM_OPERATOR "JVM "       /* likewise */
 
 struct sc_stage_info {
     uint32_t stage, n_tasks; /* n_tasks 0: not known yet */

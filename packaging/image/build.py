@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Builds BUILD/image/sparkc.tar and, with --python, BUILD/image/sparkc-python.tar. `make image` runs it."""
+"""Builds BUILD/image/sparkc.tar and, on request, sparkc-python.tar and sparkc-java.tar. `make image` runs it."""
 
 import argparse
 import fcntl
@@ -39,12 +39,23 @@ def python_layers(cache: Path, system: list[Path], requirements: list[Path]) -> 
     ]
 
 
+def java_layers(cache: Path, system: list[Path]) -> list[oci.Blob]:
+    home, pins = contents.java_home(), HERE / "requirements.txt"
+    files = sorted(set(contents.java_files(home)) - set(system))
+    return [
+        layer(cache, "java", [*files, *system], lambda root: contents.fill_java(root, home, files)),
+        layer(cache, "jars", [contents.PYTHON, pins.read_text()], lambda root: contents.fill_jars(root, pins)),
+    ]
+
+
 def write(path: Path, name: str, layers: list[oci.Blob]) -> None:
     oci.write_archive(path, name, SETTINGS, layers)
     print(f"{path}: {name}, {path.stat().st_size / 1e6:.0f} MB")
 
 
-def build_images(build: Path, name: str, python_name: str | None, requirements: list[Path]) -> None:
+def build_images(
+    build: Path, name: str, python_name: str | None, java_name: str | None, requirements: list[Path]
+) -> None:
     cache = build / "image/layers"
     for abandoned in cache.glob("partial-*"):
         shutil.rmtree(abandoned)
@@ -55,8 +66,10 @@ def build_images(build: Path, name: str, python_name: str | None, requirements: 
     sparkc = layer(cache, "sparkc", parts, lambda root: contents.fill_sparkc(root, *parts))
     write(build / "image/sparkc.tar", name, [system, sparkc])
     if python_name:
-        layers = [system, *python_layers(cache, files, requirements), sparkc]
-        write(build / "image/sparkc-python.tar", python_name, layers)
+        layers = [system, *python_layers(cache, files, requirements)]
+        write(build / "image/sparkc-python.tar", python_name, [*layers, sparkc])
+        if java_name:
+            write(build / "image/sparkc-java.tar", java_name, [*layers, *java_layers(cache, files), sparkc])
 
 
 def main() -> None:
@@ -64,8 +77,11 @@ def main() -> None:
     parser.add_argument("build", type=Path, help="the directory with sparkc, libsparkc.so and lazy.so")
     parser.add_argument("name", type=oci.full_name, help="of the small image")
     parser.add_argument("--python", type=oci.full_name, metavar="NAME", help="of the image with Python")
+    parser.add_argument("--java", type=oci.full_name, metavar="NAME", help="of the image with Python and Java")
     parser.add_argument("--requirements", type=Path, action="append", default=[], help="more packages, for pip")
     options = parser.parse_args()
+    if options.java and not options.python:
+        parser.error("--java requires --python")
     if not shutil.which("dpkg-query"):
         raise SystemExit("the images are made of Debian's packages, so they can only be built on Debian")
     for file in options.requirements:
@@ -74,7 +90,8 @@ def main() -> None:
     (options.build / "image/layers").mkdir(parents=True, exist_ok=True)
     with (options.build / "image/layers/lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        build_images(options.build, options.name, options.python, [HERE / "requirements.txt", *options.requirements])
+        requirements = [HERE / "requirements.txt", *options.requirements]
+        build_images(options.build, options.name, options.python, options.java, requirements)
 
 
 if __name__ == "__main__":

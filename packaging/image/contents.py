@@ -1,8 +1,11 @@
 """The files of each layer. Those of Debian packages are copied from this system to the same paths."""
 
+import hashlib
 import os
 import re
 import shutil
+import ssl
+import struct
 import subprocess
 import sys
 import sysconfig
@@ -24,6 +27,13 @@ SYSTEM_DATA += f" {LIBRARIES}/gconv"  # iconv's encodings
 UNUSED_ZONES = ("/usr/share/zoneinfo/right/", "/usr/share/zoneinfo/posix/", "/usr/share/zoneinfo/localtime")
 UNUSED_MODULES = "bin share pyspark/jars/* pyspark/examples pyspark/data pyspark/python pyarrow/include pyarrow/src"
 UNUSED_MODULES += " pyarrow/tests pandas/tests numpy/**/tests"
+# Graphics and sound, the debugger's agent, old releases' classes for javac, and this machine's authorities.
+UNUSED_OF_JAVA = re.compile(
+    r"lib(atk-wrapper|awt_xawt|fontmanager|javajpeg|jawt|jsound|lcms|saproc|splashscreen)\.so|src\.zip|ct\.sym|cacerts"
+)
+SITE = f"usr/local/lib/{PYTHON}/dist-packages"
+PIP_INSTALL = [sys.executable, "-m", "pip", "install", "-q", "--no-compile", "--root-user-action=ignore"]
+PIP_INSTALL += ["--disable-pip-version-check", "--no-warn-conflicts"]
 SYSTEM_SETTINGS = {
     "etc/passwd": f"root:x:0:0::/:/sbin/nologin\nspark:x:{USER_ID}:{USER_ID}::{WORK_DIRECTORY}:/sbin/nologin\n",
     "etc/group": f"root:x:0:\nspark:x:{USER_ID}:\n",
@@ -164,9 +174,8 @@ def fill_python(root: Path, files: list[Path]) -> None:
 
 
 def fill_packages(root: Path, requirements: list[Path]) -> None:
-    site = place(root, f"usr/local/lib/{PYTHON}/dist-packages")
-    install = [sys.executable, "-m", "pip", "install", "-q", "--no-compile", "--root-user-action=ignore"]
-    install += ["--disable-pip-version-check", "--no-warn-conflicts", f"--target={site}"]
+    site = place(root, SITE)
+    install = [*PIP_INSTALL, f"--target={site}"]
     if subprocess.run([*install, *(f"--requirement={file}" for file in requirements)], check=False).returncode:
         raise SystemExit(f"pip cannot install {' and '.join(map(str, requirements))}")
     for path in [path for pattern in UNUSED_MODULES.split() for path in site.glob(pattern)]:
@@ -175,3 +184,53 @@ def fill_packages(root: Path, requirements: list[Path]) -> None:
         else:
             path.unlink(missing_ok=True)
     compile_modules(root)
+
+
+# ---- Java ----
+
+
+def java_home() -> Path:
+    compiler = Path("/usr/bin/javac")
+    if not compiler.exists():
+        raise SystemExit("the image with Java requires Debian's default-jdk-headless")
+    return compiler.resolve().parents[1]
+
+
+def java_files(home: Path) -> list[Path]:
+    """The JDK, and the programs that Hadoop's local file system runs."""
+    found = {file for part in ("bin", "conf", "legal", "lib") for file in (home / part).rglob("*") if file.is_file()}
+    files = {file for file in found if not UNUSED_OF_JAVA.fullmatch(file.name)} | {home / "release"}
+    programs = {Path("/usr/bin", name) for name in ("chmod", "ls", "readlink", "stat")}
+    # The JDK's other libraries need libjvm.so, which only its launcher finds, and otherwise only these.
+    return sorted(files | programs | needed_libraries([*programs, home / "bin/java", home / "lib/server/libjvm.so"]))
+
+
+def java_authorities() -> bytes:
+    """Mozilla's, as a key store of the format JKS. keytool would put the time into it."""
+
+    def text(value: str) -> bytes:
+        return struct.pack(">H", len(value)) + value.encode()
+
+    certificates = [ssl.PEM_cert_to_DER_cert(file.read_text()) for file in sorted(AUTHORITIES.glob("*.crt"))]
+    store = struct.pack(">III", 0xFEEDFEED, 2, len(certificates))
+    for i, der in enumerate(certificates):
+        store += struct.pack(">I", 2) + text(f"mozilla-{i}") + bytes(8) + text("X.509")
+        store += struct.pack(">I", len(der)) + der
+    return store + hashlib.sha1("changeit".encode("utf-16-be") + b"Mighty Aphrodite" + store).digest()
+
+
+def fill_java(root: Path, home: Path, files: list[Path]) -> None:
+    copy_files(root, files)
+    add_notices(root, files)
+    place(root, home / "lib/security/cacerts").write_bytes(java_authorities())
+    place(root, "usr/bin/java").symlink_to(home / "bin/java")
+    place(root, "usr/bin/spark-shell").symlink_to("sparkc")
+
+
+def fill_jars(root: Path, requirements: Path) -> None:
+    """Those of the pyspark that fill_packages installs, at their place in it."""
+    (pin,) = re.findall(r"^pyspark==.*", requirements.read_text(), re.MULTILINE)
+    whole = root / "whole"
+    output(*PIP_INSTALL, "--no-deps", f"--target={whole}", pin)
+    (whole / "pyspark/jars").rename(place(root, f"{SITE}/pyspark/jars"))
+    shutil.rmtree(whole)

@@ -8,6 +8,7 @@ import difflib
 import functools
 import os
 import pty
+import re
 import select
 import signal
 import subprocess
@@ -25,6 +26,7 @@ from processes import run_tests
 
 SOURCES = Path(__file__).with_name("jvm")
 PROGRAMS = "Report Lambdas Beans HiveFunctions Datasets Scalars Typed Groups Aggregators Streams Errors".split()
+PROGRAMS += ["Rdds", "RddFiles", "Classic"]
 TWO_EXECUTORS = "local-cluster[2,1,1024]"
 OLDEST_PYSPARK = "pyspark==4.0.4"
 STATE = tempfile.TemporaryDirectory(prefix="sc-jvm-")
@@ -43,6 +45,8 @@ def oldest_spark():
 def install():
     old_scala()
     oldest_spark()
+    servers.delta_pyspark()
+    servers.delta_class_path()
     jvm_conditions.table()
 
 
@@ -91,12 +95,32 @@ def program(name):
 
 
 def the_oldest_release_of_spark_4(_):
-    for name in "Report", "Lambdas", "Typed", "Aggregators", "Streams":
+    for name in "Report", "Lambdas", "Typed", "Aggregators", "Streams", "Rdds", "RddFiles", "Classic":
         compare(name, "local[2]", oldest_spark())
 
 
-def faults(scratch, *steps, options=(), **env):
-    done = scratch.run("submit", *options, "--class", "Faults", jar("java"), *steps, env=OWN | env)
+def delta_tables(scratch):
+    home, delta = servers.delta_pyspark() / "pyspark", servers.delta_class_path()
+    sources = [SOURCES / "Cases.scala", SOURCES / "delta/DeltaTables.scala"]
+    application = jvm_programs.build(scratch.directory / "delta.jar", sources, [delta], home)
+    options = ["--master", "local[4]", "--jars", delta.replace(":", ","), "--class", "DeltaTables"]
+    options += ["-c", "spark.sql.extensions=io.delta.sql.DeltaSparkSessionExtension", "-c", "spark.ui.enabled=false"]
+    options += ["-c", "spark.sql.catalog.spark_catalog=org.apache.spark.sql.delta.catalog.DeltaCatalog"]
+    options += ["-c", "spark.databricks.delta.snapshotPartitions=1"]
+    outputs = []
+    for engine, submit in ("sparkc", jvm_programs.SUBMIT["sparkc"]), ("spark", [home / "bin/spark-submit"]):
+        (directory := scratch.directory / engine).mkdir()
+        env = jvm_programs.environment(STATE.name, home) | {"LC_ALL": "C.UTF-8"}
+        command = [*submit, *options, application, directory]
+        done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=3 * WAIT_S)
+        assert done.returncode == 0 and "fails with" not in done.stdout, done.stdout + done.stderr[-3000:]
+        outputs.append(done.stdout)
+    assert outputs[0] == outputs[1] and "conflict: an append" in outputs[0], "\n".join(outputs)
+
+
+def faults(scratch, *steps, options=(), program="Faults", **env):
+    application = jar("java" if program == "Faults" else "scala")
+    done = scratch.run("submit", *options, "--class", program, application, *steps, env=OWN | env)
     return dict(line.split(": ", 1) for line in done.stdout.splitlines()) | {"stderr": done.stderr}
 
 
@@ -107,21 +131,47 @@ def crashes_and_exceptions_are_retried_on_a_cluster(scratch):
     assert "[JAVA_WORKER_EXITED]" in got["halt"] and "exited with status 9" in got["halt"], got
 
 
+def rows_and_accumulators_are_exact_after_kills(scratch):
+    got = faults(scratch, "jvm", "executor", "chain", options=["--master", TWO_EXECUTORS], program="RddFaults")
+    assert got["jvm"] == got["executor"] == "(1000,200000,1000,20000100000)", got
+    assert got["chain"] == str(60 * 4950), got
+    assert len([path for path in scratch.directory.iterdir() if path.name.startswith(("jvm ", "executor "))]) == 4
+
+
+def rdds_spill(scratch):
+    options = ["--master", "local[2]", "--driver-memory", "256m"]
+    got = faults(scratch, "spill", options=options, program="RddFaults")
+    assert got.get("spill") == f"(0,{sum(range(3000000))})", got
+
+
+def sparks_scheduler_and_planner_never_run(scratch):
+    """Verification may load a class, so this looks for those that are initialized."""
+    log = f"-Xlog:class+init=info:file={scratch.directory}/classes-%p"
+    options = ["--master", TWO_EXECUTORS, "--driver-java-options", log, "-c", f"spark.executor.extraJavaOptions={log}"]
+    done = scratch.run("submit", *options, "--class", "Classic", jar("scala"), scratch.directory, env=OWN)
+    logs = [file.read_text() for file in scratch.directory.glob("classes-*")]
+    used = set(re.findall(r"Initializing 'org/apache/spark/([^']*)'", "".join(logs)))
+    assert done.returncode == 0 and len(logs) >= 3 and "rdd/ShuffledRDD" in used, done
+    engine = "scheduler/TaskSchedulerImpl scheduler/TaskSetManager scheduler/ResultStage executor/Executor"
+    engine += " shuffle/sort/SortShuffleManager sql/execution/SparkPlanner sql/execution/SparkOptimizer"
+    assert not used & set(engine.split()), used & set(engine.split())
+
+
 def the_application_goes_on_after_any_failure_of_a_function(scratch):
     expected = {
-        "halt": "exited with status 9",
         "recurse": "StackOverflowError",
-        "allocate": "--executor-memory",
+        "allocate": "--driver-memory",
         "session": "only the driver can",
         "cancel": "CANCEL",
-        "rdd": "Use a Dataset",
-        "accumulator": "Dataset.observe",
+        "barrier": "[UNSUPPORTED_FEATURE]",
+        "scheduler": "statusTracker",
+        "static": "300",
         "all columns": "name them",
         "sum": "4950",
     }
     got = faults(scratch, *expected, "uncaught")
     assert all(text in got[step] for step, text in expected.items()), got
-    assert "sparkc: sparkc runs no RDDs" in got["stderr"], got
+    assert "Use Dataset.explain" in got["stderr"], got
 
 
 def descendants(scratch):
@@ -172,8 +222,8 @@ def files_have_aliases_and_archives_a_warning(scratch):
 
 def a_shared_server_takes_the_jars(scratch):
     server = scratch.start("connect", "--port", "0", env=OWN, stdout=subprocess.PIPE, text=True)
-    got = faults(scratch, "sum", options=["--remote", server.stdout.readline().strip()])
-    assert got["sum"] == "4950", got
+    got = faults(scratch, "sum", "rdd", options=["--remote", server.stdout.readline().strip()])
+    assert got["sum"] == "4950" and "without --remote" in got["rdd"], got
 
 
 def what_cannot_start_says_why(scratch):
@@ -195,7 +245,11 @@ def what_cannot_start_says_why(scratch):
     refused(1, ["library/Words", "--jars"], "--class", "Lambdas", jar("java"))
     refused(1, ["[JAVA_NOT_AVAILABLE]", "Install a JDK"], *faulty, JAVA_HOME="", PATH="/nowhere")
     refused(1, ["[JAVA_NOT_AVAILABLE]", "Install pyspark"], *faulty, SPARK_HOME="", PYSPARK_PYTHON="false")
-    got = faults(scratch, "sum", options=["--conf", "spark.executorEnv.JAVA_HOME=/nowhere"])
+    future = scratch.directory / "next/jars/connect-repl/spark-connect-client-jvm_2.13-4.10.0.jar"
+    future.parent.mkdir(parents=True)
+    future.touch()
+    refused(1, ["[JAVA_NOT_AVAILABLE]", "Spark 4.10.0", "4.0 to 4.3"], *faulty, SPARK_HOME=str(future.parents[2]))
+    got = faults(scratch, "sum", options=["--master", TWO_EXECUTORS, "--conf", "spark.executorEnv.JAVA_HOME=/nowhere"])
     assert "JAVA_HOME is /nowhere" in got["sum"], got
 
 
@@ -205,6 +259,7 @@ def the_shell_runs_functions_of_its_own_classes(scratch):
         val factor = 3
         val pairs = spark.range(1000).map(i => Pair(i * factor, library.Words.shout("w" + i % 2)))
         println("total " + pairs.filter(_.word == "W1!").select(sum(udf((n: Long) => n + 1).apply($"n"))).head())
+        println("rdd " + sc.parallelize(1 to 9).map(i => (Pair(i % 2, "k"), i * factor)).reduceByKey(_ + _).values.max())
         println("setting " + spark.conf.get("spark.mine"))
     """
     link = scratch.directory / "spark-shell"
@@ -212,6 +267,7 @@ def the_shell_runs_functions_of_its_own_classes(scratch):
     options = ("--jars", jar("library"), "--conf", "spark.mine=x")
     done = scratch.run(*options, program=link, stdin=lines.encode(), env=OWN | {"HOME": str(scratch.directory)})
     assert done.returncode == 0 and "total [750500]" in done.stdout and "setting x" in done.stdout, done
+    assert "rdd 75" in done.stdout, done
 
 
 def ctrl_c_in_the_shell_cancels_the_query(scratch):
@@ -271,7 +327,11 @@ def the_table_of_conditions_is_current(_):
 CASES = [
     *map(program, PROGRAMS),
     the_oldest_release_of_spark_4,
+    delta_tables,
     crashes_and_exceptions_are_retried_on_a_cluster,
+    rows_and_accumulators_are_exact_after_kills,
+    rdds_spill,
+    sparks_scheduler_and_planner_never_run,
     the_application_goes_on_after_any_failure_of_a_function,
     a_signal_leaves_nothing_behind,
     cluster_deploy_mode_sends_the_jars,

@@ -17,6 +17,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE / "kubernetes"))
+import jvm_programs
 import servers
 
 # isort: split
@@ -25,7 +26,7 @@ import spark_operator
 from airflow_task import Task
 from harness import WAIT_S, until
 from servers import BUILD, ROOT
-from space import IMAGE, PYTHON_IMAGE, K, Space
+from space import IMAGE, JAVA_IMAGE, PYTHON_IMAGE, K, Space
 
 N = 4000
 ANSWER = f"query {[(k, sum(i * i for i in range(k, N, 3))) for k in range(3)]}"
@@ -94,6 +95,15 @@ def sql_and_shared_object(s, mode):
     shared = s.submit(s.directory / "a.so", "3", conf=SMALL, mode=mode)
     assert str(7 + sum(range(N))) in s.output(sql.ends()).split()
     assert "sum 499500" in s.output(shared.ends(3))
+
+
+@case
+def jar_with_rdds(s):
+    jar = jvm_programs.build(s.directory / "squares.jar", [HERE / "kubernetes/Squares.java"])
+    conf = {K + "container.image": JAVA_IMAGE, "spark.executor.memory": "1g"}
+    run = s.submit("--class", "Squares", jar, "s3a://data/squares", conf=conf)
+    output = s.output(run.ends())
+    assert f"squares [[0, 1, 2], {SQUARES}, {N}]" in output and "WARN" not in output, output
 
 
 @in_both_modes
@@ -681,7 +691,7 @@ def run_case(cluster, conf, function, suffix=""):
 
 def run_inside(directory, names):
     cluster = node.Cluster(directory)
-    for archive in "sparkc.tar", "sparkc-python.tar":
+    for archive in "sparkc.tar", "sparkc-python.tar", "sparkc-java.tar":
         cluster.import_image(BUILD / "image" / archive)
     with servers.minio(host=node.NODE_ADDRESS) as port:
         conf = put_numbers(port)

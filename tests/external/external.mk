@@ -39,7 +39,7 @@ interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/externa
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex \
 	    $(patsubst %,$(BUILD)/%-venv/ready,$(sort $(if $(filter pyspark35,$(INTEROP)),connect) $(if $(filter projects,$(INTEROP)),projects35) \
 	        $(filter $(OWN_VENVS),$(INTEROP)) $(if $(filter kubernetes yarn,$(INTEROP)),airflow)))
-	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory image)
+	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory $(if $(filter kubernetes,$(INTEROP)),java-image,image))
 	$(if $(filter wheel,$(INTEROP)),@$(MAKE) --no-print-directory portable-wheel)
 	$(RUN_TESTS) --command $(SPARK_VENV)/bin/python tests/external/install.py $(INTEROP)
 ifdef PART

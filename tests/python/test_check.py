@@ -305,10 +305,11 @@ def test_what_java_and_scala_cannot_do(sandbox):
                 archive.writestr(path, "\0".join(names))
 
     session = "org/apache/spark/sql/SparkSession"
-    jar("fine.jar", {"a/A.class": [session], "b/B.class": ["scala/Serializable"]})
+    supported = [f"org/apache/spark/{name}" for name in ("rdd/RDD", "graphx/Graph", "ml/linalg/Vector")]
+    jar("fine.jar", {"a/A.class": [session, *supported], "b/B.class": ["scala/Serializable"]})
     jar("old.jar", {"a/A$.class": [session, "scala/collection/mutable/WrappedArray"]})
-    jar("rdd.jar", {"a/A.class": ["org/apache/spark/api/java/JavaPairRDD"]})
-    sandbox.write("A.scala", "import org.apache.spark.sql._\n// df.rdd\nspark.read.textFile(p)\ndf.rdd.count()\n")
+    jar("stream.jar", {"a/A.class": ["org/apache/spark/streaming/StreamingContext"]})
+    sandbox.write("A.scala", "import org.apache.spark.sql._\n// a.barrier()\ndf.rdd.count()\nrdd.barrier()\n")
     sandbox.write("build.sbt", 'libraryDependencies += "org.apache.spark" %% "spark-sql"\nscalaVersion := "2.12.18"\n')
     findings = check(sandbox)
     assert brief(findings) == [
@@ -316,11 +317,15 @@ def test_what_java_and_scala_cannot_do(sandbox):
         "A.scala 4 blocker java",
         "build.sbt 2 blocker java",
         "old.jar blocker java",
-        "rdd.jar blocker java",
+        "stream.jar blocker java",
     ]
-    assert "a.A$ was compiled for Scala 2.12" in findings[3]["message"] and "a.A uses RDDs" in findings[4]["message"]
+    assert "a.A$ was compiled for Scala 2.12" in findings[3]["message"]
+    assert "a.A uses DStreams" in findings[4]["message"]
     (lack,) = check(sandbox, "fine.jar", JAVA_HOME="/no/such/java")
     assert (lack["severity"], lack["remedy"]) == ("blocker", "Install a JDK 17 or later.")
+    sandbox.write("next/jars/connect-repl/spark-connect-client-jvm_2.13-4.10.0.jar", "")
+    (lack,) = check(sandbox, "fine.jar", SPARK_HOME=str(sandbox.directory / "next"))
+    assert "has those of 4.10.0" in lack["message"]
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,7 @@ JAR_BYTES_MAX = 1 << 30  # of its classes, unpacked
 LIBRARY_PACKAGES = ("org/apache/spark/", "scala/", "io/delta/", "org/apache/iceberg/")
 DATA_SOURCES = "META-INF/services/org.apache.spark.sql.sources.DataSourceRegister"
 CLIENT_JAR = "jars/connect-repl/spark-connect-client-jvm_2.13-*.jar"
+KNOWN_RELEASE = re.compile(r"4\.[0-3]\.")
 # As in contrib/java/sparkc/shared/Failures.java.
 OF_SCALA_2_12 = re.compile(
     rb"scala/(Serializable|collection/(generic/CanBuildFrom|mutable/WrappedArray|(Gen)?Traversable))"
@@ -35,29 +36,34 @@ class Refusal(NamedTuple):
 
 REFUSALS = (
     Refusal(
-        "RDDs",
-        "Use a Dataset: it has map, flatMap, mapPartitions and groupByKey.",
-        r"\borg\.apache\.spark\.rdd\b|\bJava(Pair|Double)?RDD\b|\.(rdd|toJavaRDD|javaRDD)\b"
-        r"|\.(parallelize|makeRDD|wholeTextFiles)\(|\b(sc|jsc|sparkContext(\(\))?)\.textFile\(",
-        rb"org/apache/spark/(rdd/|api/java/Java\w*RDD)",
-    ),
-    Refusal(
-        "accumulators",
-        "Use Dataset.observe or an aggregation.",
-        r"\.(long|double|collection)Accumulator\b|\bAccumulatorV2\b",
-        rb"org/apache/spark/util/\w*Accumulator",
-    ),
-    Refusal(
         "functions with state",
         "Use an aggregation, or Python's applyInPandasWithState or transformWithState.",
         r"\.((flatM|m)apGroupsWithState|transformWithState)\b",
         rb"apGroupsWithState|transformWithState",
     ),
     Refusal(
-        "MLlib, GraphX or DStreams",
-        "Use pyspark.ml, GraphFrames or Structured Streaming.",
-        r"\borg\.apache\.spark\.(ml|mllib|graphx|streaming)\.",
-        rb"org/apache/spark/(ml|mllib|graphx|streaming)/",
+        "estimators or transformers of spark.ml",
+        "Use pyspark.ml, or spark.mllib.",
+        r"\borg\.apache\.spark\.ml\.(?!linalg\b)",
+        rb"org/apache/spark/ml/(?!linalg/)",
+    ),
+    Refusal(
+        "DStreams",
+        "Use Structured Streaming.",
+        r"\borg\.apache\.spark\.streaming\.",
+        rb"org/apache/spark/streaming/",
+    ),
+    Refusal(
+        "barrier stages or resource profiles",
+        "Use PySpark's barrier mode, or spark.task.cpus.",
+        r"\b(BarrierTaskContext|ResourceProfileBuilder)\b|\.barrier\(\)",
+        rb"org/apache/spark/(rdd/RDDBarrier|BarrierTaskContext|resource/ResourceProfileBuilder)",
+    ),
+    Refusal(
+        "plans or extensions of Catalyst",
+        "Use the Dataset API, or SQL.",
+        r"\borg\.apache\.spark\.sql\.(classic|catalyst\.(plans\.logical|rules))\.|\bSparkSessionExtensions\b",
+        rb"org/apache/spark/sql/(classic/|catalyst/(plans/logical|rules)/|SparkSessionExtensions)",
     ),
 )
 
@@ -67,10 +73,11 @@ def _has_java() -> bool:
     return bool(shutil.which("java", path=os.path.join(home, "bin") if home else None))
 
 
-def _has_jars() -> bool:
+def _release_of_jars() -> str | None:
     pyspark = importlib.util.find_spec("pyspark")
     homes = [os.environ.get("SPARK_HOME"), *((pyspark and pyspark.submodule_search_locations) or ())]
-    return any(home and glob.glob(os.path.join(glob.escape(home), CLIENT_JAR)) for home in homes)
+    jars = [jar for home in homes if home for jar in glob.glob(os.path.join(glob.escape(home), CLIENT_JAR))]
+    return jars[0].rpartition("_2.13-")[2][: -len(".jar")] if jars else None
 
 
 def require_runtime(project: Project, place: Place) -> None:
@@ -81,9 +88,13 @@ def require_runtime(project: Project, place: Place) -> None:
     if not _has_java():
         message = "This requires Java, and this machine has none in JAVA_HOME or PATH."
         project.add(place, "blocker", "java", message, "Install a JDK 17 or later.")
-    if not _has_jars():
+    release = _release_of_jars()
+    if release is None:
         message = "This requires the jars of Spark 4, and this machine has none in SPARK_HOME or in pyspark."
         project.add(place, "blocker", "java", message, "Install pyspark 4, or set SPARK_HOME to a Spark 4.")
+    elif not KNOWN_RELEASE.match(release):
+        message = f"This requires the jars of Spark 4.0 to 4.3, and this machine has those of {release}."
+        project.add(place, "blocker", "java", message, "Install such a pyspark, or set SPARK_HOME to such a Spark.")
 
 
 def _line_of(text: str, found: re.Match[str]) -> int:

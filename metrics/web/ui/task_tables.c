@@ -13,6 +13,7 @@ static const struct {
     {"Disk wait", SC_MEASURE(DISK_WAIT_TIME)},
     {"Network wait", SC_MEASURE(NETWORK_WAIT_TIME)},
     {"Python wait", SC_MEASURE(PYTHON_WAIT_TIME)},
+    {"JVM wait", SC_MEASURE(JVM_WAIT_TIME)},
     {"Input", SC_MEASURE(INPUT_BYTES)},
     {"Input rows", SC_MEASURE(INPUT_ROWS)},
     {"Shuffle read", SC_MEASURE_SHUFFLE_READ},

@@ -1,7 +1,8 @@
 #include "view.h"
 
-const enum sc_task_metric sc_ui_time_parts[SC_TIME_PARTS] = {SC_TM_CPU_TIME, SC_TM_RUN_QUEUE_TIME, SC_TM_DISK_WAIT_TIME,
-                                                             SC_TM_NETWORK_WAIT_TIME, SC_TM_PYTHON_WAIT_TIME};
+const enum sc_task_metric sc_ui_time_parts[SC_TIME_PARTS] = {SC_TM_CPU_TIME,         SC_TM_RUN_QUEUE_TIME,
+                                                             SC_TM_DISK_WAIT_TIME,   SC_TM_NETWORK_WAIT_TIME,
+                                                             SC_TM_PYTHON_WAIT_TIME, SC_TM_JVM_WAIT_TIME};
 
 struct split {
     double part_ns[SC_TIME_PARTS + 1]; /* the last: the rest of the tasks' duration */
@@ -40,9 +41,9 @@ static void put_bar(struct sc_ui_view *v, const struct split *split, const char 
 
 static void put_kernel_counts(struct sc_ui_view *v, const struct sc_task_metrics *metrics) {
     static const enum sc_task_metric shown[] = {
-        SC_TM_PYTHON_CPU_TIME,        SC_TM_PYTHON_START_TIME, SC_TM_DISK_READ_BYTES,
-        SC_TM_DISK_WRITE_BYTES,       SC_TM_DISK_REQUESTS,     SC_TM_NETWORK_SENT_BYTES,
-        SC_TM_NETWORK_RECEIVED_BYTES, SC_TM_RETRANSMITS,       SC_TM_MAJOR_FAULTS};
+        SC_TM_PYTHON_CPU_TIME,  SC_TM_PYTHON_START_TIME, SC_TM_JVM_CPU_TIME,       SC_TM_DISK_READ_BYTES,
+        SC_TM_DISK_WRITE_BYTES, SC_TM_DISK_REQUESTS,     SC_TM_NETWORK_SENT_BYTES, SC_TM_NETWORK_RECEIVED_BYTES,
+        SC_TM_RETRANSMITS,      SC_TM_MAJOR_FAULTS};
     bool has_any = false;
     for (size_t i = 0; i < SC_COUNTOF(shown); i++)
         has_any |= metrics->v[shown[i]] != 0;

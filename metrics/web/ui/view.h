@@ -65,7 +65,7 @@ void sc_ui_changes_cell(struct sc_ui_view *v, const struct sc_statement_info *st
 void sc_ui_statement_tables(struct sc_ui_view *v, const struct sc_statement_info *statement);
 
 /* time_split.c: where the tasks' time went. */
-enum { SC_TIME_PARTS = 5 };
+enum { SC_TIME_PARTS = 6 };
 extern const enum sc_task_metric sc_ui_time_parts[SC_TIME_PARTS]; /* the CSS class of part i is "pi" */
 void sc_ui_time_split(struct sc_ui_view *v, const struct sc_task_totals *totals);
 void sc_ui_time_legend(struct sc_ui_view *v); /* of those cells */

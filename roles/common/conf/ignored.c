@@ -229,7 +229,7 @@ void sc_conf_warn_all_ignored(const struct sc_warner *w, const struct sc_conf *c
         for (uint32_t i = 0; i < layer->values.n; i++) {
             struct sc_str key = layer->values.entries[i].key;
             const char *value = layer->values.entries[i].value;
-            if (value && value == sc_conf_shown(c, key) && !(sc_conf_runs_jar(c) && sc_str_eqc(key, "spark.jars")))
+            if (value && value == sc_conf_shown(c, key) && !sc_conf_acts_in_jvm(c, key))
                 sc_conf_warn_ignored(w, key, sc_str_c(value));
         }
     }

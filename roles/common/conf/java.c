@@ -19,6 +19,20 @@ void sc_java_take_option(struct sc_str *text, struct sc_buf *word) {
     *text = sc_str_trim(sc_str_sub(*text, i, text->n));
 }
 
+/* Hadoop's keys are for the formats of RDDs, or the program's own. Those of stores and of the engine's formats are the
+ * engine's to judge. */
+bool sc_conf_acts_in_jvm(const struct sc_conf *c, struct sc_str key) {
+    static const char *const keys[] = {"spark.jars", "spark.extraListeners", "spark.sql.queryExecutionListeners"};
+    static const char *const of_engine[] = {"fs.", "dfs.", "hive.", "parquet.", "orc.", "hadoop.security.", "google."};
+    const struct sc_str hadoop = SC_STR("spark.hadoop.");
+    bool acts = sc_str_starts(key, hadoop);
+    for (size_t i = 0; acts && i < SC_COUNTOF(of_engine); i++)
+        acts = !sc_str_starts(sc_str_sub(key, hadoop.n, key.n), sc_str_c(of_engine[i]));
+    for (size_t i = 0; i < SC_COUNTOF(keys); i++)
+        acts |= sc_str_eqc(key, keys[i]);
+    return acts && sc_conf_runs_jar(c);
+}
+
 static bool halves_executors(const struct sc_conf *c) {
     const struct sc_str master = sc_str_c(sc_conf_str(c, SC_K_MASTER));
     return sc_conf_runs_jar(c) && (sc_str_eqc(master, "yarn") || sc_str_starts(master, SC_STR("k8s://")) ||

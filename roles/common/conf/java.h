@@ -7,7 +7,9 @@
 
 /* Set for every application that is a JAR. Empty: its manifest names the class. */
 #define SC_MAIN_CLASS "spark.sparkc.mainClass"
-#define SC_JAVA_OPTIONS "java options" /* the field by which a job's record asks for a JVM */
+/* A parameter of the error JAVA_EXCEPTION, from which the application's JVM makes the cause. It is never shown,
+ * and the event log leaves out names that begin with an underscore. */
+#define SC_SERIALIZED_EXCEPTION "_exception"
 
 static inline bool sc_is_jar(const char *path) {
     return sc_str_ends(sc_str_c(path), SC_STR(".jar"));
@@ -16,6 +18,9 @@ static inline bool sc_is_jar(const char *path) {
 static inline bool sc_conf_runs_jar(const struct sc_conf *c) {
     return sc_conf_get(c, SC_MAIN_CLASS) != NULL;
 }
+
+/* Is the application a JAR, and the key one that its JVM acts on although the engine does not? */
+bool sc_conf_acts_in_jvm(const struct sc_conf *c, struct sc_str key);
 
 /* The bytes of an executor's engine, and those of its JVM's heap: each has spark.executor.memory, or half of it where
  * a container limits both together and the application is a JAR. */

@@ -1,6 +1,7 @@
 /* EXPLAIN's physical plan: one tree over all stages, joined where a stage reads another. */
 #include "dataset.h"
 #include "explain.h"
+#include "record.h"
 #include "code.h"
 #include "jdbc.h"
 #include "methods.h"
@@ -63,6 +64,7 @@ static void put_read_schema(struct text *t, const char *before, const struct sc_
 static const char *node_name(const struct sc_plan *n) {
     if (n->op == SC_OP_JOIN && n->join.filter_only)
         return "RuntimeFilter";
+    if (n->op == SC_OP_PYTHON && sc_is_java_job(n->python.record)) return "JVM";
     return sc_plan_is_dataset_scan(n) ? "InMemoryTableScan" : op_name((enum sc_op)n->op);
 }
 

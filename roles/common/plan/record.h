@@ -76,4 +76,11 @@ static inline int64_t sc_record_number(struct sc_str record, const char *key) {
     return sc_record_find(&record, key, &value) ? strtoll(SC_F(SC_STR_FMT, SC_STR_ARG(value)), NULL, 10) : 0;
 }
 
+#define SC_JAVA_OPTIONS "java options" /* the field by which a job's record asks for a JVM */
+
+static inline bool sc_is_java_job(struct sc_str record) {
+    struct sc_str options;
+    return sc_record_find(&record, SC_JAVA_OPTIONS, &options);
+}
+
 #endif

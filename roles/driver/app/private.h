@@ -103,6 +103,7 @@ struct sc_app {
     struct sc_fair_limits fair; /* constant */
     struct web *web;         /* web.c; NULL: spark.ui.enabled is false */
     struct sc_log_writer *event_log; /* NULL: spark.eventLog.enabled is false */
+    struct sc_log_feed *feed;        /* on the loop's thread; NULL: the application is not a JAR */
     struct sc_rpc_traffic traffic;
     struct sc_hook flush;    /* sends what the core wants to say, once links that opened are in place */
 

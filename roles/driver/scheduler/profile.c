@@ -9,7 +9,7 @@
 const char *sc_operator_label(struct sc_arena *a, const struct sc_plan *p) {
     const bool has_functions = p->op == SC_OP_PYTHON && p->python.name.n;
     const char *names = has_functions ? sc_redact_copy(a, p->python.name, SOURCE_BYTES_MAX) : NULL;
-    const char *label = names ? sc_arena_printf(a, SC_PYTHON_OPERATOR "%s", names) : NULL;
+    const char *label = names ? sc_arena_printf(a, "%s %s", sc_operator_name(p), names) : NULL;
     return label ? label : sc_operator_name(p);
 }
 

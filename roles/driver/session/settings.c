@@ -5,6 +5,7 @@
 #include "roles/common/column/collation.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/ignored.h"
+#include "roles/common/conf/java.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/conf/security/protections.h"
 #include "roles/common/conf/security/redact.h"
@@ -228,7 +229,8 @@ static struct sc_error *put(struct sc_run *x, struct sc_str name, struct sc_str 
         if (sc_is_metastore_key(key) && !sc_str_eq(value, sc_str_c(sc_conf_get(&x->s->conf, SC_F(SC_STR_FMT, SC_STR_ARG(key))))))
             sc_warn(x->env.warner, "The setting " SC_STR_FMT " does not act on " SC_CATALOG_NAME " in a running application; give it at the start.", SC_STR_ARG(key));
         SC_TRY(sc_conf_set(&x->s->conf, key, value, "SET"));
-        sc_conf_warn_ignored(x->env.warner, key, value);
+        if (!sc_conf_acts_in_jvm(&x->s->conf, key))
+            sc_conf_warn_ignored(x->env.warner, key, value);
     }
     return row(x, name, value);
 }

@@ -13,8 +13,9 @@
 #include "roles/common/storage/storage.h"
 
 #define SOCKET_NAME "socket"
-#define SOCKET_BUFFER_BYTES (4 << 20) /* or what the kernel grants */
-#define CONNECT_TIMEOUT_S 120         /* it waits only while the backlog is full */
+#define OWN_JVM_VARIABLE "SPARKC_JVM_DIR" /* our parent is a JVM with a socket in that directory */
+#define SOCKET_BUFFER_BYTES (4 << 20)     /* or what the kernel grants */
+#define CONNECT_TIMEOUT_S 120             /* it waits only while the backlog is full */
 #define EXIT_WAIT_MS 2000
 #define EXIT_POLL_MS 2
 
@@ -33,16 +34,24 @@ static struct sockaddr_un address_of(const struct sc_jvm *jvm) {
     return address;
 }
 
-/* Returns an errno value, or 0. *ret is the caller's in either case. */
-static int connect_to(const struct sc_jvm *jvm, int *ret) {
-    const struct sockaddr_un address = address_of(jvm);
+/* Returns an errno value, or 0. */
+static int open_socket(int *ret) {
     const struct timeval timeout = {.tv_sec = CONNECT_TIMEOUT_S};
     const int bytes = SOCKET_BUFFER_BYTES;
     if ((*ret = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) < 0)
         return errno;
     (void)setsockopt(*ret, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
     (void)setsockopt(*ret, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-    return connect(*ret, (const struct sockaddr *)&address, sizeof address) ? errno : 0;
+    return 0;
+}
+
+/* Returns an errno value, or 0. An *fd of -1 is opened, and is the caller's in either case. */
+static int connect_to(const struct sc_jvm *jvm, int *fd) {
+    const struct sockaddr_un address = address_of(jvm);
+    int failure = *fd < 0 ? open_socket(fd) : 0;
+    while (!failure && connect(*fd, (const struct sockaddr *)&address, sizeof address))
+        failure = errno == EINTR ? 0 : errno;
+    return failure;
 }
 
 static void close_descriptor(int *fd) {
@@ -117,23 +126,37 @@ static struct sc_error *start(struct sc_jvm *jvm, struct sc_arena *a, const stru
     return failure ? not_started(r, "java cannot be started", failure) : NULL;
 }
 
+/* Its threads are charged from now on, and it is never killed. */
+static struct sc_error *attach(struct sc_jvm *jvm, const struct sc_jvm_request *r, const char *directory) {
+    if (jvm->directory >= 0)
+        return NULL;
+    if ((jvm->directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
+        return not_started(r, "the application's directory cannot be opened", errno);
+    jvm->usage = (struct sc_python_usage){.daemon = getppid(), .worker = getppid()};
+    sc_python_usage_requested(&jvm->usage);
+    return NULL;
+}
+
 /* Returns an errno value, or 0. After half a pair, the JVM would match the wrong connections. */
 static int connect_worker(struct sc_jvm *jvm, struct sc_python_worker *w) {
-    int failure = connect_to(jvm, &w->socket);
-    if (!failure && (failure = connect_to(jvm, &w->lifeline)) && failure != ECONNREFUSED) {
+    int failure = open_socket(&w->lifeline); /* so that a lack of descriptors shows before the first half */
+    if (!failure)
+        failure = connect_to(jvm, &w->socket);
+    if (!failure && (failure = connect_to(jvm, &w->lifeline)) && failure != ECONNREFUSED && jvm->pid) {
         kill(jvm->pid, SIGKILL);
         (void)reap(jvm, EXIT_WAIT_MS);
     }
     return failure;
 }
 
-struct sc_error *sc_jvm_connect(struct sc_jvm *jvm, const struct sc_jvm_request *request, bool shares_output,
+struct sc_error *sc_jvm_connect(struct sc_jvm *jvm, const struct sc_jvm_request *request, bool is_local,
                                 struct sc_python_worker *w) {
+    const char *own = is_local ? getenv(OWN_JVM_VARIABLE) : NULL;
     struct sc_arena mem = {0};
     pthread_mutex_lock(&jvm->lock);
-    struct sc_error *e = reap(jvm, 0) ? start(jvm, &mem, request, shares_output) : NULL;
+    struct sc_error *e = own ? attach(jvm, request, own) : reap(jvm, 0) ? start(jvm, &mem, request, is_local) : NULL;
     const int failure = e ? 0 : connect_worker(jvm, w);
-    if (failure == ECONNREFUSED && reap(jvm, EXIT_WAIT_MS))
+    if (failure == ECONNREFUSED && !own && reap(jvm, EXIT_WAIT_MS))
         e = SC_ERR(JAVA_SETUP, {"host", request->host}, {"reason", SC_F("the JVM %s", jvm->last_end)},
                    {"remedy", "The executor's standard error may say why."});
     else if (failure)

@@ -1,5 +1,6 @@
 #include "runtime.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -15,6 +16,8 @@
 #include "roles/common/storage/storage.h"
 
 #define CLIENT_JAR "jars/connect-repl/spark-connect-client-jvm_2.13-*.jar"
+#define RELEASES "Spark 4.0 to 4.3"
+#define LAST_MINOR '3'
 #define LOOKUP_TIMEOUT_MS 60000
 #define BUILD_TIMEOUT_MS 300000
 #define OUTPUT_BYTES_MAX ((size_t)1 << 20)
@@ -101,6 +104,16 @@ static struct sc_error *find_spark(struct lookup *l) {
                                INSTALL_SPARK);
 }
 
+/* contrib/java replaces methods of these jars, so another release could compile and then go wrong. */
+static struct sc_error *check_release(const struct lookup *l) {
+    const char *release = strstr(strrchr(l->client_jar, '/'), "_2.13-") + strlen("_2.13-");
+    if (!strncmp(release, "4.", 2) && release[2] >= '0' && release[2] <= LAST_MINOR && release[3] == '.')
+        return NULL;
+    return unusable(
+        l, SC_F("%.150s has the jars of Spark %.*s", l->home, (int)(strlen(release) - strlen(".jar")), release),
+        "sparkc knows those of " RELEASES ": install such a pyspark, or set SPARK_HOME to such a Spark.");
+}
+
 /* ---- the cache ---- */
 
 static void hash_text(crypto_generichash_state *hash, const char *text) {
@@ -165,7 +178,7 @@ static struct sc_error *build_failure(const struct lookup *l, struct sc_command_
         sc_arena_printf(l->a, "%s cannot compile sparkc's Java classes against %s: %s" SC_STR_FMT, l->java,
                         l->client_jar, end.failure ? strerror(end.failure) : "\n", SC_STR_ARG(output));
     SC_TRY_ALLOC(reason);
-    return unusable(l, reason, "They require a JDK 17 or later, not only a JRE, and the jars of Spark 4.0 to 4.3.");
+    return unusable(l, reason, "They require a JDK 17 or later, not only a JRE, and the jars of " RELEASES ".");
 }
 
 /* contrib/java/Build.java renames `work` to `target`, unless another process was first. */
@@ -214,6 +227,33 @@ static struct sc_error *add_options(struct sc_arena *a, struct sc_jvm_command *c
     return NULL;
 }
 
+static bool names_collector(struct sc_str options) {
+    for (const char *p = options.p, *end = p + options.n; p && (p = memmem(p, (size_t)(end - p), "+Use", 4)); p++) {
+        size_t n = 0;
+        while (p + n < end && (p[n] == '+' || isalnum((unsigned char)p[n])))
+            n++;
+        if (sc_str_ends((struct sc_str){p, n}, SC_STR("GC")))
+            return true;
+    }
+    return false;
+}
+
+/* The JVM refuses a second collector, and warns of huge pages that the kernel does not offer. */
+static struct sc_error *add_tuning(const struct lookup *l, struct sc_jvm_command *c) {
+    static const char *const variables[] = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"};
+    bool has_collector = names_collector(l->r->options);
+    char mode[64] = "";
+    for (size_t i = 0; i < SC_COUNTOF(variables); i++)
+        has_collector |= names_collector(sc_str_c(variable(l, variables[i])));
+    if (!has_collector)
+        SC_TRY(add_word(l->a, c, "-XX:+UseParallelGC"));
+    FILE *f = fopen("/sys/kernel/mm/transparent_hugepage/enabled", "re");
+    const bool is_on_request = f && fgets(mode, sizeof mode, f) && strstr(mode, "[madvise]");
+    if (f)
+        (void)fclose(f);
+    return is_on_request ? add_word(l->a, c, "-XX:+UseTransparentHugePages") : NULL;
+}
+
 struct sc_error *sc_jvm_command(struct sc_arena *a, const struct sc_jvm_request *request, struct sc_jvm_command *ret) {
     struct lookup *l = SC_NEW(a, struct lookup);
     SC_TRY_ALLOC(l);
@@ -221,6 +261,7 @@ struct sc_error *sc_jvm_command(struct sc_arena *a, const struct sc_jvm_request 
     l->r = request;
     SC_TRY(find_java(l));
     SC_TRY(find_spark(l));
+    SC_TRY(check_release(l));
     const char *cache = cache_directory(l);
     if (!cache)
         return unusable(l, "there is no directory for compiled classes", "Set HOME or XDG_CACHE_HOME.");
@@ -231,5 +272,6 @@ struct sc_error *sc_jvm_command(struct sc_arena *a, const struct sc_jvm_request 
     *ret = (struct sc_jvm_command){.home = l->home};
     SC_TRY(add_word(a, ret, l->java));
     SC_TRY(add_word(a, ret, sc_arena_printf(a, "@%s/%s.options", directory, request->role)));
+    SC_TRY(add_tuning(l, ret));
     return add_options(a, ret, request->options);
 }

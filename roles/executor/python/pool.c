@@ -95,7 +95,8 @@ static void add_unless_set(const char **all, const char *variable) {
 
 /* `variables` and ours, without what makes PySpark a driver or gives access to one. NULL: out of memory. */
 static const char **make_environment(struct sc_arena *a, const char *const *variables) {
-    static const char *const dropped[] = {"SPARKC_LAUNCH_DIR=", "SPARK_CONNECT_", "SPARK_REMOTE=", "NOTIFY_SOCKET="};
+    static const char *const dropped[] = {"SPARKC_LAUNCH_DIR=", "SPARKC_JVM_DIR=", "SPARK_CONNECT_",
+                                          "SPARK_REMOTE=", "NOTIFY_SOCKET="};
     const size_t n_given = count_variables(variables), n_ours = count_variables((const char *const *)environ);
     const char **all = SC_NEW_N(a, const char *, n_given + n_ours + 3);
     char binary[PATH_MAX];

@@ -4,13 +4,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.spark.SparkFiles;
 import org.apache.spark.TaskContext;
-import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.java.function.MapFunction;
 import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.SparkSession;
 
 /** What only sparkc is asked to do. Each argument names a step; a failure is printed. */
 public final class Faults {
+  private static long weight;
+
   private Faults() {}
 
   private static long recurse(long x) {
@@ -61,10 +62,15 @@ public final class Faults {
       case "file" -> total(spark, x -> Files.size(Path.of(SparkFiles.get("alias"))));
       case "mode" ->
           spark.sparkContext().deployMode() + " " + spark.conf().get("spark.submit.deployMode");
-      case "rdd" -> new JavaSparkContext(spark.sparkContext()).textFile("x");
-      case "accumulator" -> spark.sparkContext().longAccumulator();
+      case "barrier" -> spark.range(1).rdd().barrier();
+      case "scheduler" -> spark.sparkContext().taskScheduler();
+      case "rdd" -> spark.range(1).javaRDD().count();
+      case "static" -> {
+        weight = 3;
+        yield total(spark, x -> weight);
+      }
       case "all columns" -> spark.range(1).groupBy().sum().head();
-      default -> spark.range(1).javaRDD();
+      default -> spark.range(1).queryExecution().optimizedPlan();
     };
   }
 

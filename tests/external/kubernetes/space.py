@@ -13,6 +13,7 @@ from servers import BUILD, ROOT
 
 VERSION = (ROOT / "VERSION").read_text().strip()
 IMAGE, PYTHON_IMAGE = f"localhost/sparkc:{VERSION}", f"localhost/sparkc-python:{VERSION}"
+JAVA_IMAGE = f"localhost/sparkc-java:{VERSION}"
 K = "spark.kubernetes."
 LEVEL = "pod-security.kubernetes.io/enforce"
 

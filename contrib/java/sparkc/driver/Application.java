@@ -11,19 +11,32 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connect.client.RetryPolicy;
 import org.apache.spark.sql.connect.client.SparkConnectClient;
 import scala.collection.immutable.List$;
+import sparkc.shared.Causes;
 import sparkc.shared.Failures;
+import sparkc.shared.Members;
 
 /** The running application: one server and its sessions. It is thread-safe. */
 public final class Application {
   private static final Set<String> CLIENT_SETTINGS = Set.of("spark.remote", "spark.api.mode");
   private static final Set<String> QUIET_LEVELS = Set.of("ERROR", "FATAL", "OFF");
+  private static final Pattern LOCAL = Pattern.compile("local(?:\\[\\s*(\\d+|\\*).*)?");
+  private static final int CORES_FRESH_MS = 1000;
   private static volatile Application running;
   private static boolean hasShutdownHook;
   private static volatile boolean hasFailed;
+
+  public final JobLabels labels = new JobLabels(this);
+  public final Releases releases = new Releases(this);
+  public final SharedFiles files = new SharedFiles(this);
+
+  /** What tasks may need at any later time. */
+  public final Set<Object> pinned = ConcurrentHashMap.newKeySet();
 
   private final long startTimeMs = System.currentTimeMillis();
   private final Map<String, String> settings;
@@ -31,8 +44,12 @@ public final class Application {
   private final Map<Session, Boolean> sessions = new WeakHashMap<>();
   private final Server server; // null with --remote
   private final String url;
-  private SparkContext context;
-  private Session own;
+  private final Object contextLock = new Object();
+  private volatile Context context;
+  private Session first;
+  private boolean isFirstTaken;
+  private volatile int cores;
+  private volatile long coresAskedMs;
   private volatile boolean isStopped;
 
   private Application(Map<String, String> settings) throws IOException, InterruptedException {
@@ -43,7 +60,8 @@ public final class Application {
       throw Failures.unsupported(
           "A trial cannot use a remote server, which would make its changes for real.");
     }
-    server = settings.containsKey("spark.remote") ? null : new Server(given);
+    server = settings.containsKey("spark.remote") ? null : new Server(given, isLocal());
+    Causes.trustServer(server != null);
     setLogLevel(settings.getOrDefault("spark.log.level", "WARN"));
     url = server == null ? settings.get("spark.remote") : server.awaitAddress();
   }
@@ -54,12 +72,13 @@ public final class Application {
       return running;
     }
     if (System.getenv("SPARKC_LAUNCH_DIR") == null) {
-      throw Failures.unsupported("A function cannot use a SparkSession; only the driver can.");
+      throw Failures.unsupported(Failures.ONLY_DRIVER);
     }
     Map<String, String> settings = Launch.settings();
     settings.putAll(options);
     // The program's own JAR stays, as it does in Spark's local mode.
     settings.merge("spark.jars", System.getProperty("spark.jars", ""), Application::union);
+    Warmup.beforeServer();
     try {
       running = new Application(settings);
     } catch (IOException | InterruptedException error) {
@@ -69,7 +88,20 @@ public final class Application {
       Runtime.getRuntime().addShutdownHook(new Thread(Application::stopRunning, "sparkc-stop"));
       hasShutdownHook = true;
     }
+    Listeners.addConfigured(running);
     return running;
+  }
+
+  /** Null if there is none. */
+  public static Application running() {
+    return running;
+  }
+
+  public static Thread startThread(String name, Runnable work) {
+    Thread thread = new Thread(work, name);
+    thread.setDaemon(true);
+    thread.start();
+    return thread;
   }
 
   private static String union(String first, String second) {
@@ -84,6 +116,9 @@ public final class Application {
   private static void stopRunning() {
     Application application = running; // without the lock, which a start may hold for long
     if (application != null) {
+      if (application.context != null) {
+        application.context.stop();
+      }
       application.isStopped = true;
       if (application.server != null) {
         application.server.stop(hasFailed);
@@ -107,6 +142,25 @@ public final class Application {
     return isStopped;
   }
 
+  /** With --remote, the server is not the application's own, and may be Spark's. */
+  public boolean isRemote() {
+    return server == null;
+  }
+
+  private Matcher localMaster() {
+    return LOCAL.matcher(settings.getOrDefault("spark.master", "local[*]"));
+  }
+
+  /** Its functions then run in this JVM. */
+  public boolean isLocal() {
+    return !settings.containsKey("spark.remote") && localMaster().matches();
+  }
+
+  /** It does not exist yet, and goes with the program. */
+  public Path temporaryFile(String name) {
+    return Launch.DIRECTORY.resolve(name);
+  }
+
   // ---- sessions ----
 
   /** `id` is that of a session that the server has; null: it is a new one. */
@@ -120,7 +174,7 @@ public final class Application {
       builder.option("authorization", "Bearer " + server.token);
       builder.retryPolicy(List$.MODULE$.<RetryPolicy>empty());
     }
-    builder.interceptor(new Iterators());
+    builder.interceptor(new Calls(this));
     Session session = new Session(this, builder.interceptor(batches).build());
     batches.serve(session);
     synchronized (sessions) {
@@ -128,6 +182,7 @@ public final class Application {
     }
     if (id == null) {
       lateSettings.forEach(session.conf()::set);
+      files.sendAll(session);
     }
     if (id == null && server == null) {
       apply(session, settings, false);
@@ -135,6 +190,18 @@ public final class Application {
         session.addArtifact(jar.toUri());
       }
     }
+    return session;
+  }
+
+  /** The first session, which also runs the stages of RDDs. Executors load classes for each one. */
+  public synchronized Session session() {
+    return first == null ? first = connect(null) : first;
+  }
+
+  /** For a builder. */
+  synchronized Session newSession() {
+    Session session = isFirstTaken ? connect(null) : session();
+    isFirstTaken = true;
     return session;
   }
 
@@ -181,8 +248,39 @@ public final class Application {
 
   // ---- for SparkContext ----
 
-  public synchronized SparkContext context() {
-    return context == null ? context = new SparkContext(this) : context;
+  public Context context() {
+    return context == null ? context(null) : context;
+  }
+
+  /** `made` is a SparkContext that the program constructs, or null. */
+  public Context context(SparkContext made) {
+    synchronized (contextLock) {
+      if (context == null) {
+        context = new Context(this, made == null ? Members.blank(SparkContext.class) : made);
+      } else if (made != null) {
+        context.share(made);
+      }
+      return context;
+    }
+  }
+
+  public int defaultParallelism() {
+    String configured = settings.get("spark.default.parallelism");
+    Matcher local = localMaster();
+    if (configured != null) {
+      return Integer.parseInt(configured.trim());
+    }
+    if (local.matches()) {
+      String slots = local.group(1) == null ? "1" : local.group(1);
+      return slots.equals("*")
+          ? Runtime.getRuntime().availableProcessors()
+          : Integer.parseInt(slots);
+    }
+    if (System.currentTimeMillis() - coresAskedMs > CORES_FRESH_MS) {
+      cores = Math.max(2, Integer.parseInt(ask("spark.sparkc.app.cores")));
+      coresAskedMs = System.currentTimeMillis();
+    }
+    return cores;
   }
 
   public long startTimeMs() {
@@ -196,12 +294,17 @@ public final class Application {
   }
 
   /** A value that the engine has worked out, such as spark.app.id. */
-  public synchronized String ask(String key) {
-    own = own == null ? connect(null) : own;
-    return own.conf().get(key);
+  public String ask(String key) {
+    return session().conf().get(key);
   }
 
+  /** A null value unsets it. */
   public void setInAllSessions(String key, String value) {
+    if (value == null) {
+      lateSettings.remove(key);
+      allSessions().forEach(session -> session.conf().unset(key));
+      return;
+    }
     lateSettings.put(key, value);
     allSessions().forEach(session -> session.conf().set(key, value));
   }

@@ -39,7 +39,7 @@ final class Batches {
   }
 
   void start(StreamingQueryInstanceId query) {
-    Server.startThread("foreachBatch " + query.getId(), () -> run(query));
+    Application.startThread("foreachBatch " + query.getId(), () -> run(query));
   }
 
   /** Null when the query has ended. */

@@ -1,58 +1,78 @@
 package sparkc.driver;
 
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
+import org.sparkproject.com.google.gson.JsonObject;
 
-/** A thread's local properties. Those that the engine uses travel as tags of Spark Connect. */
-public final class JobLabels {
+/** The local properties of each thread. They travel as tags of Spark Connect (service/labels.c). */
+public final class JobLabels extends InheritableThreadLocal<Properties> {
   public static final String GROUP = "spark.jobGroup.id";
-  public static final String DESCRIPTION = "spark.job.description";
 
+  private static final String TAGS = "spark.job.tags";
   private static final Map<String, String> TAGGED =
-      Map.of(GROUP, "group", DESCRIPTION, "description", "spark.scheduler.pool", "pool");
-  private static final InheritableThreadLocal<Map<String, String>> PROPERTIES =
-      new InheritableThreadLocal<>() {
-        @Override
-        protected Map<String, String> initialValue() {
-          return new HashMap<>();
-        }
+      Map.of(
+          GROUP, "group", "spark.job.description", "description", "spark.scheduler.pool", "pool");
 
-        @Override
-        protected Map<String, String> childValue(Map<String, String> parent) {
-          return new HashMap<>(parent);
-        }
-      };
+  final Application application;
 
-  private JobLabels() {}
+  JobLabels(Application application) {
+    this.application = application;
+  }
+
+  @Override
+  protected Properties initialValue() {
+    return new Properties();
+  }
+
+  @Override
+  protected Properties childValue(Properties parent) {
+    return (Properties) parent.clone();
+  }
 
   /** A tag cannot hold a comma. */
-  private static String tag(String key, String value) {
+  private static String tag(String name, String value) {
     return "sparkc-"
-        + TAGGED.get(key)
+        + name
         + "-"
         + HexFormat.of().formatHex(value.getBytes(StandardCharsets.UTF_8));
   }
 
-  public static String get(String key) {
-    return PROPERTIES.get().get(key);
+  public static String groupTag(String group) {
+    return tag(TAGGED.get(GROUP), group);
   }
 
-  /** A null value removes it. */
-  public static void set(Application application, String key, String value) {
-    String old = PROPERTIES.get().put(key, value);
-    for (Session session : application.allSessions()) {
-      if (old != null && TAGGED.containsKey(key)) {
-        session.removeTag(tag(key, old));
-      }
-      if (value != null && TAGGED.containsKey(key)) {
-        session.addTag(tag(key, value));
+  /** It names the jobs of a request in the web UI. */
+  public static String siteTag(String callSite) {
+    return tag("site", callSite);
+  }
+
+  /** Those of addJobTag. */
+  public Set<String> tags() {
+    Set<String> tags = new TreeSet<>(List.of(get().getProperty(TAGS, "").split(",")));
+    tags.remove("");
+    return tags;
+  }
+
+  /** For a request of the calling thread. */
+  List<String> asTags() {
+    if (get().isEmpty()) {
+      return List.of();
+    }
+    List<String> tags = new ArrayList<>(tags());
+    JsonObject all = new JsonObject();
+    for (String key : get().stringPropertyNames()) {
+      all.addProperty(key, get().getProperty(key));
+      if (TAGGED.containsKey(key)) {
+        tags.add(tag(TAGGED.get(key), get().getProperty(key)));
       }
     }
-  }
-
-  public static void cancelGroup(Application application, String group) {
-    application.allSessions().forEach(session -> session.interruptTag(tag(GROUP, group)));
+    tags.add(tag("all", all.toString()));
+    return tags;
   }
 }

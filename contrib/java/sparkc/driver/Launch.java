@@ -3,6 +3,9 @@ package sparkc.driver;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,6 +16,7 @@ import sparkc.shared.AddedFiles;
 import sparkc.shared.Loader;
 import sparkc.shared.Logs;
 import sparkc.shared.TimeClasses;
+import sparkc.worker.Main;
 
 /** What cmd/jvm/launch.c hands to this JVM. */
 final class Launch {
@@ -20,14 +24,18 @@ final class Launch {
   static final Path DIRECTORY = Path.of(System.getenv("SPARKC_LAUNCH_DIR"));
   static final String MAIN_CLASS = "spark.sparkc.mainClass";
   private static final String CLASS_PATH = "java.class.path";
+  private static final int BACKLOG = 4096;
 
   /** Settings that are no system properties: Spark's client would start Spark's server for some. */
   private static final Map<String, String> HIDDEN = new TreeMap<>();
+
+  private static boolean servesFunctions;
 
   private Launch() {}
 
   /** As with spark-submit, the settings become system properties. Returns the user's classes. */
   static ClassLoader prepare() throws IOException {
+    Warmup.beforeMain();
     String[] parts =
         new String(Files.readAllBytes(DIRECTORY.resolve("settings")), "UTF-8").split("\0", -1);
     for (int i = 0; i + 1 < parts.length; i += 2) {
@@ -51,8 +59,19 @@ final class Launch {
         .forEach(Launch::addToClassPath);
     paths("spark.jars").forEach(jar -> addToClassPath(jar.toFile()));
     Logs.configure(loader);
-    TimeClasses.install(Session::usesJava8Times);
+    TimeClasses.setForDriver(Session::usesJava8Times);
     return loader;
+  }
+
+  /** In local mode this JVM is the executor's too. */
+  static synchronized void serveFunctions() throws IOException {
+    if (!servesFunctions) {
+      ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+      listener.bind(
+          UnixDomainSocketAddress.of(System.getProperty("sparkc.directory") + "/socket"), BACKLOG);
+      Main.serveInApplication(listener);
+      servesFunctions = true;
+    }
   }
 
   /** As an agent would. Spark's client looks for some of the user's classes beside its own. */

@@ -1,11 +1,24 @@
 package sparkc.driver;
 
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkThrowable;
+import org.apache.spark.connect.proto.AnalyzePlanRequest;
+import org.apache.spark.connect.proto.Command;
+import org.apache.spark.connect.proto.ExecutePlanResponse;
+import org.apache.spark.connect.proto.Plan;
+import org.apache.spark.connect.proto.Relation;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
+import org.apache.spark.sql.connect.Dataset;
 import org.apache.spark.sql.connect.SparkSession;
-import org.apache.spark.sql.connect.SparkSession$;
 import org.apache.spark.sql.connect.client.SparkConnectClient;
+import scala.Function1;
+import scala.Option;
+import scala.collection.immutable.Seq;
+import scala.runtime.BoxedUnit;
+import sparkc.shared.Failures;
 
 /** Spark's Connect session, with what programs expect of a classic one. */
 public final class Session extends SparkSession {
@@ -13,19 +26,76 @@ public final class Session extends SparkSession {
   private static final AtomicLong PLAN_IDS = new AtomicLong();
 
   private final transient Application application;
+  private final transient Internals internals = new Internals(this);
 
   Session(Application application, SparkConnectClient client) {
     super(client, PLAN_IDS);
     this.application = application;
   }
 
-  Application application() {
+  public Application application() {
     return application;
+  }
+
+  public Internals internals() {
+    return internals;
+  }
+
+  public static Session of(org.apache.spark.sql.SparkSession session) {
+    if (session instanceof Session ours) {
+      return ours;
+    }
+    throw Failures.unsupported(
+        "A session that the builder has made with remote(…) has only what Spark Connect has.");
+  }
+
+  public static long nextPlanId() {
+    return PLAN_IDS.getAndIncrement();
+  }
+
+  /** The server reads such marks. */
+  @SuppressWarnings("deprecation") // of source_info
+  public static void mark(Relation.Builder relation, String mark) {
+    relation.getCommonBuilder().setSourceInfo(mark);
+  }
+
+  @Override
+  public <T> Dataset<T> newDataset(
+      AgnosticEncoder<T> encoder,
+      Seq<Column> columns,
+      Function1<Relation.Builder, BoxedUnit> fill) {
+    Dataset<T> dataset = super.newDataset(encoder, columns, fill);
+    if (application == null || application.isRemote()) { // the former in the constructor
+      return dataset;
+    }
+    return new Dataset<>(this, Analysis.keep(this, dataset.plan()), encoder);
+  }
+
+  @Override
+  public Seq<ExecutePlanResponse> execute(Command command) {
+    boolean writes =
+        command.hasWriteOperation()
+            || command.hasWriteOperationV2()
+            || command.hasMergeIntoTableCommand();
+    return writes
+        ? internals.observe(
+            Plan.newBuilder().setCommand(command).build(), () -> super.execute(command))
+        : super.execute(command);
+  }
+
+  /** `mode` is one of Dataset.explain. */
+  public String explain(Plan plan, String mode) {
+    var known =
+        AnalyzePlanRequest.Explain.ExplainMode.valueOf(
+            "EXPLAIN_MODE_" + mode.toUpperCase(Locale.ROOT));
+    return analyze(plan, AnalyzePlanRequest.AnalyzeCase.EXPLAIN, Option.apply(known))
+        .getExplain()
+        .getExplainString();
   }
 
   /** Of the active session. */
   static boolean usesJava8Times() {
-    scala.Option<SparkSession> active = SparkSession.getActiveSession();
+    Option<SparkSession> active = SparkSession.getActiveSession();
     return active.isDefined()
         && active
             .get()
@@ -51,7 +121,7 @@ public final class Session extends SparkSession {
 
   @Override
   public SparkContext sparkContext() {
-    return application.context();
+    return application.context().spark;
   }
 
   @Override
@@ -71,7 +141,7 @@ public final class Session extends SparkSession {
       super.close();
     } else {
       client().shutdown();
-      SparkSession$.MODULE$.onSessionClose(this);
+      SessionBuilder.COMPANION.onSessionClose(this);
     }
   }
 

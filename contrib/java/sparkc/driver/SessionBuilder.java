@@ -2,9 +2,11 @@ package sparkc.driver;
 
 import java.util.Map;
 import org.apache.spark.SparkContext;
+import org.apache.spark.TaskContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.SparkSession$;
 import org.apache.spark.sql.SparkSessionBuilder;
+import org.apache.spark.sql.SparkSessionCompanion;
 import org.apache.spark.sql.SparkSessionExtensions;
 import scala.Function1;
 import scala.Option;
@@ -14,6 +16,20 @@ import sparkc.shared.Failures;
 
 /** What SparkSession.builder() passes its options to. The first session starts the server. */
 public final class SessionBuilder extends SparkSessionBuilder {
+  /** It stands for that of classic Spark, which SparkSession.builder() uses by default. */
+  public static final SparkSessionCompanion COMPANION =
+      new SparkSessionCompanion() {
+        @Override
+        public Option<SparkSession> tryCastToImplementation(SparkSession session) {
+          return Option.apply(session);
+        }
+
+        @Override
+        public SparkSessionBuilder builder() {
+          return new SessionBuilder();
+        }
+      };
+
   @Override
   public boolean handleBuilderConfig(String key, String value) {
     return false;
@@ -36,6 +52,9 @@ public final class SessionBuilder extends SparkSessionBuilder {
 
   @Override
   public SparkSession getOrCreate() {
+    if (TaskContext.get() != null) {
+      throw Failures.unsupported(Failures.ONLY_DRIVER);
+    }
     synchronized (SessionBuilder.class) {
       Session active = usable(SparkSession$.MODULE$.getActiveSession());
       Session found = active == null ? usable(SparkSession$.MODULE$.getDefaultSession()) : active;
@@ -51,8 +70,9 @@ public final class SessionBuilder extends SparkSessionBuilder {
   public SparkSession create() {
     Map<String, String> options = CollectionConverters.asJava(options());
     Application application = Application.start(options);
-    Session session = application.connect(null);
+    Session session = application.newSession();
     application.apply(session, application.changed(options), true);
+    session.internals().addConfigured(application.settings());
     SparkSession$.MODULE$.setDefaultAndActiveSession(session);
     return session;
   }

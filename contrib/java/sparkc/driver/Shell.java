@@ -79,6 +79,7 @@ public final class Shell {
 
   public static void main(String[] arguments) throws IOException, ReflectiveOperationException {
     Launch.prepare();
+    System.setProperty(Launch.MAIN_CLASS, Shell.class.getName());
     SparkSession spark = SparkSession.builder().classic().getOrCreate();
     String banner =
         "sparkc, with Spark's client "

@@ -79,8 +79,6 @@ public final class Submit {
   public static void main(String[] arguments) {
     try {
       Method main = mainMethod(Launch.prepare(), arguments[0]);
-      // If Spark's client could not find ours, it would look for a server on its default port.
-      org.apache.spark.sql.SparkSession.builder().classic();
       main.invoke(null, (Object) Arrays.copyOfRange(arguments, 1, arguments.length));
     } catch (Refusal refusal) {
       System.err.println("sparkc: " + refusal.getMessage());

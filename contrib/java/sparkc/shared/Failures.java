@@ -9,24 +9,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.apache.spark.SparkThrowable;
 import org.apache.spark.SparkUnsupportedOperationException;
 
 /** Says what users can do about code that does not run here. */
 public final class Failures {
-  public static final String RDDS =
-      "sparkc runs no RDDs in Java or Scala. Use a Dataset: it has map, flatMap, mapPartitions and"
-          + " groupByKey, and SparkSession has createDataset and read.textFile.";
+  public static final String ONLY_DRIVER =
+      "A function cannot use a SparkSession or a SparkContext; only the driver can.";
   public static final String SCALA_2_12 =
       "It was compiled for Scala 2.12, but Spark 4 requires Scala 2.13. Build it again with Scala"
           + " 2.13 and Spark 4.";
 
-  private static final int TEXT_CHARS_MAX = 8000; // in UTF-8, below what an executor passes on
+  private static final int TEXT_CHARS_MAX = 8000; // in UTF-8, 8 KB below what an executor sends
   private static final Pattern OF_SCALA_2_12 =
       Pattern.compile(
           "scala[./](Serializable|collection[./](generic[./]CanBuildFrom|mutable[./]WrappedArray"
               + "|(Gen)?Traversable))");
-  private static final Pattern OF_RDDS =
-      Pattern.compile("org[./]apache[./]spark[./](rdd|api[./]java[./]Java\\w*RDD|streaming)\\b");
+  private static final Pattern OF_CLASSIC =
+      Pattern.compile("cannot be cast to class org\\.apache\\.spark\\.sql\\.classic\\.");
   private static final Pattern OF_SPARK = Pattern.compile("org[./]apache[./]spark[./]");
 
   private Failures() {}
@@ -35,6 +35,17 @@ public final class Failures {
   public static RuntimeException unsupported(String message) {
     return new SparkUnsupportedOperationException(
         "_LEGACY_ERROR_TEMP_3107", Map.of("message", "[UNSUPPORTED_FEATURE] " + message));
+  }
+
+  /** Throws it, as Scala would. The result is only for the caller's `throw`. */
+  @SuppressWarnings("unchecked")
+  public static <E extends Throwable> RuntimeException unchecked(Throwable error) throws E {
+    throw (E) error;
+  }
+
+  /** Spark reports such an error of a task as it is, and not as the cause of another. */
+  static boolean isOfEncoder(SparkThrowable error) {
+    return "NOT_NULL_ASSERT_VIOLATION".equals(error.getCondition());
   }
 
   /** Does the text name a class that Scala 2.13 no longer has? */
@@ -48,8 +59,8 @@ public final class Failures {
       return "Raise the heap with --driver-memory, or for functions on a cluster"
           + " --executor-memory.";
     }
-    if (text.startsWith("[UNSUPPORTED_CONNECT_FEATURE.RDD]")) {
-      return RDDS;
+    if (error instanceof ClassCastException && OF_CLASSIC.matcher(text).find()) {
+      return "This code uses Spark SQL's internals, which sparkc does not have: see docs/java.md.";
     }
     if (!(error instanceof LinkageError || error instanceof ClassNotFoundException)
         || error instanceof ExceptionInInitializerError
@@ -62,11 +73,8 @@ public final class Failures {
     if (isOfScala212(text) || text.contains("scala.collection.Seq")) {
       return SCALA_2_12;
     }
-    if (OF_RDDS.matcher(text).find()) {
-      return RDDS;
-    }
     return OF_SPARK.matcher(text).find()
-        ? "Of Spark's classes, sparkc has the Dataset and SQL API of Spark 4: see docs/java.md."
+        ? "These jars of Spark lack it. Build the application for their release, or add its JAR."
         : "Put the class into the application's JAR, or name its JAR in --jars.";
   }
 

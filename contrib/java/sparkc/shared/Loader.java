@@ -3,6 +3,7 @@ package sparkc.shared;
 import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.ObjectInputStream;
 import java.io.ObjectStreamClass;
 import java.io.UncheckedIOException;
@@ -23,24 +24,42 @@ public final class Loader extends URLClassLoader {
   /** Tells it from others without keeping it alive. */
   public final long number = NUMBERS.incrementAndGet();
 
-  /** That of the calling thread's task. A thread that a task starts inherits it. */
-  public static Loader current() {
-    if (Thread.currentThread().getContextClassLoader() instanceof Loader loader) {
-      return loader;
+  /** The shell compiles classes into a loader of its own. */
+  private static volatile ClassLoader ofProgram;
+
+  /** In local mode, functions have the classes that the calling thread has, with their state. */
+  public static void noteProgramsClasses() {
+    ClassLoader own = Thread.currentThread().getContextClassLoader();
+    if (own != ClassLoader.getSystemClassLoader() && !(own instanceof Loader)) {
+      ofProgram = own;
     }
-    throw new IllegalStateException("This thread does not belong to a task.");
+  }
+
+  @Override
+  protected Class<?> findClass(String name) throws ClassNotFoundException {
+    ClassLoader program = ofProgram;
+    try {
+      return program == null ? super.findClass(name) : program.loadClass(name);
+    } catch (ClassNotFoundException error) {
+      return super.findClass(name);
+    }
   }
 
   public Object deserialize(byte[] bytes) {
+    return read(new ByteArrayInputStream(bytes), this);
+  }
+
+  /** One object of Java's serialization. It closes the stream. */
+  public static Object read(InputStream bytes, ClassLoader classes) {
     try (ObjectInputStream in =
-        new ObjectInputStream(new ByteArrayInputStream(bytes)) {
+        new ObjectInputStream(bytes) {
           @Override
           protected Class<?> resolveClass(ObjectStreamClass type)
               throws IOException, ClassNotFoundException {
             boolean isPrimitive = type.getName().matches("[a-z]+");
             return isPrimitive
                 ? super.resolveClass(type)
-                : Class.forName(type.getName(), false, Loader.this);
+                : Class.forName(type.getName(), false, classes);
           }
         }) {
       return in.readObject();

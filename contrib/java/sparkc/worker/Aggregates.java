@@ -1,5 +1,8 @@
 package sparkc.worker;
 
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -7,56 +10,158 @@ import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.apache.spark.sql.connect.client.arrow.ArrowSerializer;
 import org.apache.spark.sql.connect.common.UdfPacket;
 import org.apache.spark.sql.expressions.Aggregator;
+import org.sparkproject.org.apache.arrow.vector.BitVector;
 import org.sparkproject.org.apache.arrow.vector.FieldVector;
+import org.sparkproject.org.apache.arrow.vector.VarBinaryVector;
 import org.sparkproject.org.apache.arrow.vector.complex.ListVector;
+import org.sparkproject.org.apache.arrow.vector.complex.StructVector;
 import org.sparkproject.org.apache.arrow.vector.types.pojo.Field;
+import org.sparkproject.org.apache.arrow.vector.util.TransferPair;
 
 /**
- * Aggregators. A group is a list with a struct of the arguments for each row. A null stands for the
- * list before it: the rows of a window with the same frame share a result.
+ * An Aggregator. A row is a struct of its arguments, and a group is a list of rows or of items. An
+ * item is a struct of a serialized buffer and a row, one of which is null.
  */
 final class Aggregates {
-  private Aggregates() {}
+  /** Fewer rows of a group in one batch are cheaper than their buffer. */
+  private static final int COMBINED_ROWS_MIN = 16;
 
-  /** The arguments of udaf are the fields of the input, in their order. */
-  private static List<Field> named(Field list, String[] names) {
-    Field struct = list.getChildren().get(0);
-    List<Field> fields = new ArrayList<>();
-    for (Field field : struct.getChildren()) {
-      fields.add(Input.renamed(field, names[fields.size()], field.getChildren()));
-    }
-    return List.of(
-        Input.renamed(
-            list, list.getName(), List.of(Input.renamed(struct, struct.getName(), fields))));
-  }
+  private final Job job;
+  private final UdfPacket packet;
+  private final Aggregator<Object, Object, Object> function;
+  private final AgnosticEncoder<?> encoder;
+  private final boolean isRow; // its one argument is a struct of all columns
+  private boolean combines = true; // until a buffer cannot be serialized
 
   @SuppressWarnings("unchecked")
-  static void run(Job job) {
-    UdfPacket packet = job.packet(job.function);
-    Aggregator<Object, Object, Object> function =
-        (Aggregator<Object, Object, Object>) packet.function();
-    AgnosticEncoder<?> encoder = packet.inputEncoders().head();
-    boolean isRow = job.function.number("row") != 0;
-    if (!isRow && encoder.isStruct() && !encoder.schema().isEmpty()) {
-      job.input.renaming = fields -> named(fields.get(0), encoder.schema().fieldNames());
+  Aggregates(Job job, Fields record) {
+    this.job = job;
+    packet = job.packet(record);
+    function = (Aggregator<Object, Object, Object>) packet.function();
+    encoder = packet.inputEncoders().head();
+    isRow = record.number("row") != 0;
+  }
+
+  /** The arguments of udaf are the fields of the input, in their order. `path` leads to a row. */
+  private List<Field> named(List<Field> fields, int[] path, int depth) {
+    List<Field> named = new ArrayList<>(fields);
+    if (depth < path.length) {
+      Field own = fields.get(path[depth]);
+      named.set(
+          path[depth],
+          Input.renamed(own, own.getName(), named(own.getChildren(), path, depth + 1)));
+      return named;
     }
+    String[] names = encoder.schema().fieldNames();
+    for (int i = 0; i < fields.size(); i++) {
+      named.set(i, Input.renamed(fields.get(i), names[i], fields.get(i).getChildren()));
+    }
+    return named;
+  }
+
+  private void nameRows(int... path) {
+    if (!isRow && encoder.isStruct() && !encoder.schema().isEmpty()) {
+      job.input.renaming = fields -> named(fields, path, 0);
+    }
+  }
+
+  private IntFunction<Object> reader(FieldVector rows) {
+    return job.values.objectReader(encoder, isRow ? rows.getChildrenFromFields().get(0) : rows);
+  }
+
+  // ---- before the shuffle ----
+
+  /** Null if its class does not allow it. */
+  private byte[] serialize(Object buffer) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+      out.writeObject(buffer);
+    } catch (IOException unserializable) {
+      combines = false;
+      return null;
+    }
+    return bytes.toByteArray();
+  }
+
+  /** For each group, its buffer; null if its rows stay as they are. */
+  private byte[][] reduce(BatchGroups groups, IntFunction<Object> reader) {
+    Object[] buffers = new Object[groups.count];
+    byte[][] serialized = new byte[groups.count][];
+    for (int row = 0; combines && row < job.input.rows(); row++) {
+      int group = groups.ofRow[row];
+      if (group >= 0 && groups.sizes[group] >= COMBINED_ROWS_MIN) {
+        Object buffer = row == groups.firsts[group] ? function.zero() : buffers[group];
+        buffers[group] = function.reduce(buffer, reader.apply(row));
+      }
+    }
+    for (int group = 0; combines && group < groups.count; group++) {
+      serialized[group] =
+          groups.sizes[group] >= COMBINED_ROWS_MIN ? serialize(buffers[group]) : null;
+    }
+    return serialized;
+  }
+
+  /** The input is a row, the keys and perhaps a guard. Each gives an item, or null. */
+  void combine() {
+    nameRows(0);
+    serialize(function.zero());
+    StructVector items = (StructVector) job.output.column(0);
+    VarBinaryVector results = (VarBinaryVector) items.getChildrenFromFields().get(0);
+    IntFunction<Object> reader = null;
+    while (job.input.next()) {
+      List<FieldVector> columns = job.input.root().getFieldVectors();
+      BitVector guard = job.function.has("guarded") ? (BitVector) job.input.column(-1) : null;
+      List<FieldVector> keys = columns.subList(1, columns.size() - (guard == null ? 0 : 1));
+      reader = reader == null ? reader(columns.get(0)) : reader;
+      BatchGroups groups = new BatchGroups(keys, guard, job.input.rows());
+      byte[][] buffers = reduce(groups, reader);
+      List<TransferPair> copies = new ArrayList<>();
+      StructVector rows = (StructVector) items.getChildrenFromFields().get(1);
+      for (FieldVector argument : columns.get(0).getChildrenFromFields()) {
+        copies.add(argument.makeTransferPair(rows.getChildrenFromFields().get(copies.size())));
+      }
+      for (int row = 0; row < job.input.rows(); row++) {
+        int group = groups.ofRow[row];
+        if (group >= 0 && buffers[group] == null) {
+          items.setIndexDefined(job.output.row);
+          rows.setIndexDefined(job.output.row);
+          for (TransferPair copy : copies) {
+            copy.copyValueSafe(row, job.output.row);
+          }
+        } else if (group >= 0 && row == groups.firsts[group]) {
+          items.setIndexDefined(job.output.row);
+          results.setSafe(job.output.row, buffers[group]);
+        }
+        job.output.endRow();
+      }
+      job.output.flush();
+    }
+  }
+
+  // ---- after the shuffle ----
+
+  /**
+   * A null stands for the list before it: the rows of a window with the same frame share a result.
+   */
+  void finish(boolean hasItems) {
+    nameRows(hasItems ? new int[] {0, 0, 1} : new int[] {0, 0});
     ArrowSerializer.Serializer writer = Values.writer(packet.outputEncoder(), job.output.column(0));
     IntFunction<Object> reader = null;
     Object result = null;
     while (job.input.next()) {
       ListVector groups = (ListVector) job.input.column(0);
-      if (reader == null) {
-        FieldVector structs = groups.getDataVector();
-        reader =
-            job.values.objectReader(
-                encoder, isRow ? structs.getChildrenFromFields().get(0) : structs);
-      }
+      List<FieldVector> parts = groups.getDataVector().getChildrenFromFields();
+      VarBinaryVector partials = hasItems ? (VarBinaryVector) parts.get(0) : null;
+      reader = reader == null ? reader(hasItems ? parts.get(1) : groups.getDataVector()) : reader;
       for (int group = 0; group < job.input.rows(); group++) {
         if (!groups.isNull(group)) {
           Object buffer = function.zero();
           int end = groups.getElementEndIndex(group);
           for (int row = groups.getElementStartIndex(group); row < end; row++) {
-            buffer = function.reduce(buffer, reader.apply(row));
+            buffer =
+                partials == null || partials.isNull(row)
+                    ? function.reduce(buffer, reader.apply(row))
+                    : function.merge(buffer, job.loader.deserialize(partials.get(row)));
           }
           result = function.finish(buffer);
         }

@@ -20,6 +20,7 @@ final class Channel implements AutoCloseable {
   static final int BATCH = 2;
   static final int DONE = 4;
   static final int FAILED = 5;
+  static final int UPDATES = 7;
   static final BufferAllocator ALLOCATOR = new RootAllocator();
 
   private static final int FETCH = 8;
@@ -34,6 +35,16 @@ final class Channel implements AutoCloseable {
 
   /** Whoever receives it closes `bytes`. */
   record Frame(int kind, ArrowBuf bytes, int length) {
+    /** Of a batch; with null, the end of the input. */
+    static Frame of(byte[] batch) {
+      if (batch == null) {
+        return new Frame(DONE, ALLOCATOR.getEmpty(), 0);
+      }
+      Frame frame = new Frame(BATCH, ALLOCATOR.buffer(batch.length), batch.length);
+      frame.view().put(batch);
+      return frame;
+    }
+
     ByteBuffer view() {
       return bytes.nioBuffer(0, length);
     }
@@ -79,7 +90,7 @@ final class Channel implements AutoCloseable {
     return frame;
   }
 
-  Frame receive() {
+  synchronized Frame receive() {
     return early.isEmpty() ? read() : early.remove();
   }
 
@@ -95,7 +106,7 @@ final class Channel implements AutoCloseable {
     return toHeap(receive());
   }
 
-  void send(int kind, ByteBuffer bytes) {
+  synchronized void send(int kind, ByteBuffer bytes) {
     transfer(true, header.clear().putInt(kind).putInt(bytes.remaining()).flip(), bytes);
   }
 
@@ -104,7 +115,7 @@ final class Channel implements AutoCloseable {
   }
 
   /** The path of the executor's copy of an artifact; empty if the driver does not have it. */
-  String fetch(String digest) {
+  synchronized String fetch(String digest) {
     send(FETCH, digest);
     Frame frame;
     while ((frame = read()).kind() != FETCHED) {

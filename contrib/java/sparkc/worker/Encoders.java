@@ -6,20 +6,24 @@ import java.util.Arrays;
 import java.util.function.UnaryOperator;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.Row$;
+import org.apache.spark.sql.catalyst.CatalystTypeConverters;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
 import org.apache.spark.sql.catalyst.encoders.Codec;
+import org.apache.spark.sql.catalyst.encoders.RowEncoder$;
 import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.sql.types.DecimalType;
+import org.apache.spark.sql.types.UserDefinedType;
 import scala.Enumeration;
 import scala.Product;
 import scala.collection.immutable.ArraySeq;
 import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
+import scala.reflect.ClassTag;
 import scala.reflect.ClassTag$;
 
 /** Changes encoders so that the converters of Spark's client do what classic Spark's do. */
-final class Encoders {
+public final class Encoders {
   private Encoders() {}
 
   /** Encoders and their fields are case classes, so they can be built again from their parts. */
@@ -59,14 +63,89 @@ final class Encoders {
     }
   }
 
-  @SuppressWarnings("unchecked")
   private static AgnosticEncoder<?> converting(
       AgnosticEncoder<?> declared, AgnosticEncoder<?> stored, UnaryOperator<Object> convert) {
+    return converting(declared.clsTag(), stored, convert);
+  }
+
+  @SuppressWarnings("unchecked")
+  private static AgnosticEncoder<?> converting(
+      ClassTag<?> declared, AgnosticEncoder<?> stored, UnaryOperator<Object> convert) {
     return new AgnosticEncoders.TransformingEncoder<>(
-        ((AgnosticEncoder<Object>) declared).clsTag(),
+        (ClassTag<Object>) declared,
         (AgnosticEncoder<Object>) stored,
         () -> new Conversion(convert),
         true);
+  }
+
+  // ---- classes that the client cannot convert ----
+
+  /** Catalyst's helpers turn a Row into what a user-defined type reads, and back. */
+  @SuppressWarnings("unchecked")
+  private static AgnosticEncoder<?> withoutUserType(AgnosticEncoder<?> encoder, boolean writes) {
+    if (!(encoder instanceof AgnosticEncoders.UDTEncoder<?> own)) {
+      return encoder;
+    }
+    UserDefinedType<Object> type = (UserDefinedType<Object>) own.udt();
+    AgnosticEncoder<?> stored = RowEncoder$.MODULE$.encoderForDataType(type.sqlType(), false);
+    if (writes) {
+      var toRow = CatalystTypeConverters.createToScalaConverter(type.sqlType());
+      return converting(encoder, stored, value -> toRow.apply(type.serialize(value)));
+    }
+    var fromRow = CatalystTypeConverters.createToCatalystConverter(type.sqlType());
+    return converting(encoder, stored, row -> type.deserialize(fromRow.apply(row)));
+  }
+
+  private static AgnosticEncoders.EncoderField converting(
+      AgnosticEncoders.EncoderField field, ClassTag<?> declared, UnaryOperator<Object> convert) {
+    AgnosticEncoder<?> own = converting(declared, field.enc(), convert);
+    return new AgnosticEncoders.EncoderField(
+        field.name(),
+        own,
+        field.nullable(),
+        field.metadata(),
+        field.readMethod(),
+        field.writeMethod());
+  }
+
+  /** The client finds accessors by the encoder's class, but a type parameter is erased. */
+  private static AgnosticEncoders.EncoderField withErasure(
+      Class<?> bean, AgnosticEncoders.EncoderField field) {
+    try {
+      Class<?> erased = bean.getMethod(field.readMethod().get()).getReturnType();
+      return erased == field.enc().clsTag().runtimeClass()
+          ? field
+          : converting(field, ClassTag$.MODULE$.apply(erased), value -> value);
+    } catch (NoSuchMethodException error) {
+      throw new IllegalArgumentException(
+          bean + " lacks a public getter for " + field.name(), error);
+    }
+  }
+
+  private static AgnosticEncoder<?> convertible(AgnosticEncoder<?> encoder, boolean writes) {
+    Class<?> type = encoder.clsTag().runtimeClass();
+    if (encoder instanceof AgnosticEncoders.JavaBeanEncoder<?> bean) {
+      return new AgnosticEncoders.JavaBeanEncoder<>(
+          bean.clsTag(), bean.fields().toList().map(field -> withErasure(type, field)));
+    }
+    if (writes && encoder instanceof AgnosticEncoders.ProductEncoder<?> product) {
+      UnaryOperator<Object> unbox = ValueClasses.unboxing(type);
+      return unbox == null
+          ? encoder
+          : new AgnosticEncoders.ProductEncoder<>(
+              product.clsTag(),
+              product
+                  .fields()
+                  .toList()
+                  .map(field -> converting(field, field.enc().clsTag(), unbox)),
+              product.outerPointerGetter());
+    }
+    return withoutUserType(encoder, writes);
+  }
+
+  /** For the rows of createDataset. */
+  public static AgnosticEncoder<?> forLocalData(AgnosticEncoder<?> encoder) {
+    return (AgnosticEncoder<?>) map(encoder, part -> convertible(part, true));
   }
 
   // ---- arguments ----
@@ -101,7 +180,7 @@ final class Encoders {
 
   /** The client would look for an Enumeration beside its own classes, not among the session's. */
   static AgnosticEncoder<?> forArguments(AgnosticEncoder<?> encoder) {
-    return (AgnosticEncoder<?>) map(encoder, Encoders::withOwnEnumeration);
+    return (AgnosticEncoder<?>) map(encoder, part -> convertible(withOwnEnumeration(part), false));
   }
 
   // ---- results ----
@@ -160,6 +239,6 @@ final class Encoders {
 
   /** It rounds decimals, and takes Java's maps, Scala's tuples and either class of a time. */
   static AgnosticEncoder<?> forResults(AgnosticEncoder<?> encoder) {
-    return (AgnosticEncoder<?>) map(encoder, Encoders::lenient);
+    return (AgnosticEncoder<?>) map(encoder, part -> convertible(lenient(part), true));
   }
 }

@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.sparkproject.org.apache.arrow.flatbuf.Message;
 import org.sparkproject.org.apache.arrow.flatbuf.RecordBatch;
@@ -18,18 +19,24 @@ import org.sparkproject.org.apache.arrow.vector.types.pojo.Field;
 import org.sparkproject.org.apache.arrow.vector.types.pojo.Schema;
 
 /** A job's batches. Each is loaded into the same vectors, without a copy. */
-final class Input implements AutoCloseable {
+public final class Input implements AutoCloseable {
   static final int PREFIX_BYTES = 8; // of an Arrow message: -1, and the length of its metadata
 
   /** Changes the names in the schema. It counts until the first batch. */
   UnaryOperator<List<Field>> renaming = fields -> fields;
 
-  private final Channel channel;
+  private final Supplier<Channel.Frame> frames;
   private VectorSchemaRoot root; // null before the first batch
+  private ByteBuffer stream; // of the current batch, whose vectors keep it allocated
   private boolean hasEnded;
 
-  Input(Channel channel) {
-    this.channel = channel;
+  Input(Supplier<Channel.Frame> frames) {
+    this.frames = frames;
+  }
+
+  /** `batches` gives null at the end. */
+  public static Input of(Supplier<byte[]> batches) {
+    return new Input(() -> Channel.Frame.of(batches.get()));
   }
 
   /** Of the message at the start of `bytes`, with its prefix but without its body. */
@@ -47,7 +54,7 @@ final class Input implements AutoCloseable {
 
   /** A frame is a whole stream: the schema, and one batch. */
   private void load(Channel.Frame frame) throws IOException {
-    ByteBuffer stream = frame.view();
+    stream = frame.view();
     if (root == null) {
       List<Field> fields = MessageSerializer.deserializeSchema(message(stream)).getFields();
       root = VectorSchemaRoot.create(new Schema(renaming.apply(fields)), Channel.ALLOCATOR);
@@ -68,7 +75,7 @@ final class Input implements AutoCloseable {
     if (hasEnded) {
       return false;
     }
-    Channel.Frame frame = channel.receive();
+    Channel.Frame frame = frames.get();
     try {
       hasEnded = frame.kind() != Channel.BATCH;
       if (loads && !hasEnded) {
@@ -83,7 +90,7 @@ final class Input implements AutoCloseable {
   }
 
   /** False at the end. A batch has at least one row. */
-  boolean next() {
+  public boolean next() {
     return receive(true);
   }
 
@@ -93,16 +100,23 @@ final class Input implements AutoCloseable {
     }
   }
 
+  /** The current batch as it has arrived. */
+  public byte[] bytes() {
+    byte[] copy = new byte[stream.capacity()];
+    stream.get(0, copy);
+    return copy;
+  }
+
   VectorSchemaRoot root() {
     return root;
   }
 
-  int rows() {
+  public int rows() {
     return root.getRowCount();
   }
 
   /** A negative position counts from the end. */
-  FieldVector column(int position) {
+  public FieldVector column(int position) {
     return root.getVector(position < 0 ? root.getFieldVectors().size() + position : position);
   }
 

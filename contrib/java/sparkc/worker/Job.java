@@ -1,50 +1,106 @@
 package sparkc.worker;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.apache.spark.sql.connect.common.UdfPacket;
+import org.apache.spark.util.TaskCompletionListener;
+import org.sparkproject.com.google.gson.JsonObject;
+import org.sparkproject.com.google.gson.JsonParser;
+import scala.collection.Iterator;
+import sparkc.rdd.Environment;
 import sparkc.shared.AddedFiles;
 import sparkc.shared.Loader;
+import sparkc.shared.TimeClasses;
 
 /** One run of functions over one partition. As in Spark, each gets a new copy of its function. */
-final class Job implements AutoCloseable {
-  private static final ThreadLocal<Boolean> JAVA_8_TIMES = ThreadLocal.withInitial(() -> false);
+public final class Job implements AutoCloseable {
+  private static final ThreadLocal<Job> CURRENT = new ThreadLocal<>();
 
   final List<Fields> functions; // roles/driver/planner/java/java.h
   final Fields function; // the first
-  final Loader loader;
-  final Input input;
-  final Output output;
+  public final Loader loader;
+  public final Input input;
+  public final Output output;
   final Values values;
-  final TaskContext task;
+  final ByteArrayOutputStream updates = new ByteArrayOutputStream(); // of finished attempts
+  private final Channel channel;
+  private final Fields record;
 
   Job(Channel channel, Fields record) throws IOException {
+    this.channel = channel;
+    this.record = record;
     functions = record.records("function");
     function = functions.get(0);
     SessionFiles files = SessionFiles.of(record);
     for (Fields each : functions) {
-      files.install(channel, each.all("artifact"));
+      files.install(channel, innermost(each).all("artifact"));
     }
     files.install(channel, record.all("artifact"));
     loader = files.loader;
     Thread.currentThread().setContextClassLoader(loader);
     AddedFiles.setForTask(files.directory.toFile());
-    JAVA_8_TIMES.set(record.number("java 8 times") != 0);
+    TimeClasses.OF_TASK.set(record.number("java 8 times") != 0);
+    Environment.locate(files.directory.resolveSibling("jvm-spill"), record.number("remote") != 0);
     values = new Values(record.records("settings").get(0).text("spark.sql.session.timeZone"));
-    input = new Input(channel);
-    output = new Output(channel, record.all("results").get(0));
-    task =
-        new TaskContext(
-            (int) record.number("stage"),
-            (int) record.number("partition ID"),
-            (int) record.number("attempt"),
-            (int) record.number("cpus"));
+    input = new Input(channel::receive);
+    output = new Output(channel, record.all("results").get(0), this::reportUpdates);
+    CURRENT.set(this);
   }
 
-  static boolean usesJava8Times() {
-    return JAVA_8_TIMES.get();
+  private static Fields innermost(Fields function) {
+    return function.has("inner") ? innermost(function.records("inner").get(0)) : function;
+  }
+
+  /** That of the calling thread; null if it is not a worker. */
+  public static Job current() {
+    return CURRENT.get();
+  }
+
+  int number(String key) {
+    return (int) record.number(key);
+  }
+
+  Map<String, String> localProperties() {
+    Map<String, String> all = new HashMap<>();
+    if (record.has("properties")) {
+      JsonObject given = JsonParser.parseString(record.text("properties")).getAsJsonObject();
+      given.entrySet().forEach(each -> all.put(each.getKey(), each.getValue().getAsString()));
+    }
+    return all;
+  }
+
+  /** As Channel.fetch. A thread that the function has started may call it too. */
+  public String fetch(String digest) {
+    return channel.fetch(digest);
+  }
+
+  /** The executor may have enough rows, and then does not wait for the end. */
+  private void reportUpdates() {
+    byte[] current = Attempt.currentUpdates();
+    if (updates.size() + current.length > 0) {
+      ByteBuffer all = ByteBuffer.allocate(updates.size() + current.length);
+      channel.send(Channel.UPDATES, all.put(updates.toByteArray()).put(current).flip());
+    }
+  }
+
+  /** The objects of batches whose last field is a row. They are freed with the task. */
+  public Iterator<Object> decode(
+      java.util.Iterator<byte[]> batches, AgnosticEncoder<?> encoder, TaskContext task) {
+    Input own = Input.of(() -> batches.hasNext() ? batches.next() : null);
+    task.addTaskCompletionListener((TaskCompletionListener) completed -> own.close());
+    return new Partitions.Objects(
+        own, () -> values.objectReader(encoder, own.column(0).getChildrenFromFields().get(1)));
+  }
+
+  /** As the rows of the Dataset that the function returns. */
+  public void addAll(AgnosticEncoder<?> encoder, Iterator<Object> objects) {
+    Partitions.addAll(rows(encoder), objects);
   }
 
   UdfPacket packet(Fields of) {
@@ -56,21 +112,28 @@ final class Job implements AutoCloseable {
     return output.rows(encoder, function.has("value"));
   }
 
+  private void call() throws Throwable {
+    switch (function.text("java")) {
+      case "scalar" -> Scalars.run(this);
+      case "each" -> Elements.run(this);
+      case "aggregate" -> new Aggregates(this, function).finish(false);
+      case "combine" -> new Aggregates(this, innermost(function)).combine();
+      case "merge" -> new Aggregates(this, innermost(function)).finish(true);
+      case "partitions" -> Partitions.map(this);
+      case "reduce" -> Partitions.reduce(this);
+      case "foreach" -> Partitions.write(this);
+      case "groups" -> Groups.run(this);
+      case "load" -> Class.forName(function.text("class"), true, loader);
+      case "describe" -> NamedFunction.describe(this);
+      default -> throw new IllegalArgumentException("Unknown work: " + function.text("java"));
+    }
+  }
+
   void run() throws Throwable {
-    try {
-      switch (function.text("java")) {
-        case "scalar" -> Scalars.run(this);
-        case "aggregate" -> Aggregates.run(this);
-        case "partitions" -> Partitions.map(this);
-        case "reduce" -> Partitions.reduce(this);
-        case "foreach" -> Partitions.write(this);
-        case "groups" -> Groups.run(this);
-        case "load" -> Class.forName(function.text("class"), true, loader);
-        case "describe" -> NamedFunction.describe(this);
-        default -> throw new IllegalArgumentException("Unknown work: " + function.text("java"));
-      }
-    } finally {
-      task.complete();
+    if (function.has("payload") && Work.isOne(function.all("payload").get(0))) {
+      Work.of(function.all("payload").get(0), loader).run(this);
+    } else {
+      new Attempt(this, number("partition ID"), 0, 0).run(this::call);
     }
     output.flush();
     input.skipRest();
@@ -78,6 +141,8 @@ final class Job implements AutoCloseable {
 
   @Override
   public void close() {
+    CURRENT.remove();
+    TimeClasses.OF_TASK.remove();
     input.close();
     output.close();
     Thread.currentThread().setContextClassLoader(Job.class.getClassLoader());

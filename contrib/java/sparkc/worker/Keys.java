@@ -23,7 +23,7 @@ final class Keys {
     return are;
   }
 
-  private static boolean areEqualFields(List<FieldVector> x, int i, List<FieldVector> y, int k) {
+  static boolean areEqualFields(List<FieldVector> x, int i, List<FieldVector> y, int k) {
     boolean are = true;
     for (int n = 0; are && n < x.size(); n++) {
       are = areEqual(x.get(n), i, y.get(n), k);

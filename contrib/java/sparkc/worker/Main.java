@@ -1,16 +1,20 @@
 package sparkc.worker;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import sparkc.shared.Causes;
 import sparkc.shared.Failures;
 import sparkc.shared.Logs;
-import sparkc.shared.TimeClasses;
 
-/** The JVM of an executor (roles/executor/jvm/process.h). Each worker is a thread. */
+/**
+ * The JVM of an executor (roles/executor/jvm/process.h). Each worker is a thread. In local mode
+ * they run in the application's JVM.
+ */
 public final class Main {
   private static final int GRACE_MS = 10_000; // for a function that its executor has given up
   private static final int STUCK_STATUS = 70;
@@ -18,10 +22,12 @@ public final class Main {
   /** The workers that run a job which their executor still wants. */
   private static final Set<Thread> BUSY = ConcurrentHashMap.newKeySet();
 
+  private static volatile boolean isApplication;
+
   private Main() {}
 
   private static Thread start(String name, Runnable work) {
-    Thread thread = new Thread(null, work, name, 4 << 20); // the stack of Spark's tasks
+    Thread thread = new Thread(null, work, name, 4 << 20, false); // the stack of Spark's tasks
     thread.setDaemon(true);
     thread.start();
     return thread;
@@ -38,17 +44,21 @@ public final class Main {
 
   /** False if it has failed, after which the executor uses this worker no more. */
   private static boolean run(Channel channel, Fields record) throws IOException {
+    byte[] updates;
     try (Job job = new Job(channel, record)) {
       job.run();
+      updates = job.updates.toByteArray();
     } catch (Channel.Closed closed) {
       return false;
     } catch (Throwable error) { // whatever the function throws
       Thread.interrupted(); // or the channel would close
-      channel.send(Channel.FAILED, Failures.summarize(error));
+      String summary = Failures.summarize(error);
+      String serialized = Causes.serialize(error);
+      channel.send(Channel.FAILED, serialized == null ? summary : summary + '\0' + serialized);
       return false;
     }
     Thread.interrupted();
-    channel.send(Channel.DONE, "");
+    channel.send(Channel.DONE, ByteBuffer.wrap(updates));
     return true;
   }
 
@@ -72,7 +82,11 @@ public final class Main {
   private static void watch(SocketChannel lifeline, Thread worker) {
     awaitEnd(lifeline);
     BUSY.remove(worker);
+    Attempt.interrupt(worker);
     worker.interrupt();
+    if (isApplication) {
+      return;
+    }
     try {
       for (worker.join(GRACE_MS); worker.isAlive(); worker.join(GRACE_MS / 10)) {
         BUSY.remove(worker);
@@ -86,6 +100,29 @@ public final class Main {
     }
   }
 
+  private static void accept(ServerSocketChannel listener) throws IOException {
+    for (int number = 0; ; number++) {
+      SocketChannel socket = listener.accept();
+      SocketChannel lifeline = listener.accept();
+      Thread worker = start("sparkc-worker-" + number, () -> serve(socket));
+      start("sparkc-lifeline-" + number, () -> watch(lifeline, worker));
+    }
+  }
+
+  /** Returns at once. A cancelled function that goes on is left to run, as in Spark. */
+  public static void serveInApplication(ServerSocketChannel listener) {
+    isApplication = true;
+    start(
+        "sparkc-workers",
+        () -> {
+          try (listener) {
+            accept(listener);
+          } catch (IOException error) {
+            throw new UncheckedIOException("No more functions can run.", error);
+          }
+        });
+  }
+
   public static void main(String[] arguments) throws IOException {
     ServerSocketChannel listener = (ServerSocketChannel) System.inheritedChannel();
     SocketChannel tie = listener.accept();
@@ -97,13 +134,7 @@ public final class Main {
         });
     try {
       Logs.configure(Main.class.getClassLoader());
-      TimeClasses.install(Job::usesJava8Times);
-      for (int number = 0; ; number++) {
-        SocketChannel socket = listener.accept();
-        SocketChannel lifeline = listener.accept();
-        Thread worker = start("sparkc-worker-" + number, () -> serve(socket));
-        start("sparkc-lifeline-" + number, () -> watch(lifeline, worker));
-      }
+      accept(listener);
     } catch (IOException | RuntimeException | Error error) {
       error.printStackTrace();
       Runtime.getRuntime().halt(1); // a thread of the user's must not keep it alive

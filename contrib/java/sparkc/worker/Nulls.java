@@ -3,6 +3,8 @@ package sparkc.worker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
+import org.apache.spark.QueryContext;
+import org.apache.spark.SparkRuntimeException;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
 import org.sparkproject.org.apache.arrow.vector.FieldVector;
@@ -19,10 +21,12 @@ final class Nulls {
   private Nulls() {}
 
   static RuntimeException violation(String place) {
-    return new NullPointerException(
-        "[NOT_NULL_ASSERT_VIOLATION] NULL value appeared in non-nullable field: "
-            + place
-            + ". Use a type that can be null, such as Option[Int] or java.lang.Integer.");
+    return new SparkRuntimeException(
+        "NOT_NULL_ASSERT_VIOLATION",
+        new scala.collection.immutable.Map.Map1<>("walkedTypePath", place + ". "),
+        null,
+        new QueryContext[0],
+        "");
   }
 
   /** The check of a list's row, given that of an element. */

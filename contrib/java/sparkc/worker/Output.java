@@ -18,7 +18,7 @@ import org.sparkproject.org.apache.arrow.vector.ipc.message.MessageSerializer;
 import sparkc.shared.Failures;
 
 /** A job's results, in the Arrow types that the executor expects. */
-final class Output implements AutoCloseable {
+public final class Output implements AutoCloseable {
   private static final int BATCH_ROWS = 10_000;
   private static final int BATCH_BYTES = 8 << 20;
   private static final int ROWS_PER_MEASUREMENT = 16;
@@ -30,17 +30,20 @@ final class Output implements AutoCloseable {
   }
 
   /** The position of the row that is being written. */
-  int row;
+  public int row;
 
   private final Channel channel;
   private final ByteBuffer schemaMessage;
   private final VectorSchemaRoot root;
   private final List<FieldVector> varying; // the vectors whose rows may be large
   private final Stream stream = new Stream();
+  private final Runnable beforeBatch;
+  private long batches;
 
-  /** `results` is a stream without rows. */
-  Output(Channel channel, ByteBuffer results) {
+  /** `results` is a stream without rows. `beforeBatch` runs for the first, and ever more rarely. */
+  Output(Channel channel, ByteBuffer results, Runnable beforeBatch) {
     this.channel = channel;
+    this.beforeBatch = beforeBatch;
     schemaMessage = results.slice(0, Input.messageBytes(results));
     root =
         VectorSchemaRoot.create(
@@ -80,7 +83,7 @@ final class Output implements AutoCloseable {
     }
   }
 
-  FieldVector column(int position) {
+  public FieldVector column(int position) {
     return root.getVector(position);
   }
 
@@ -114,6 +117,13 @@ final class Output implements AutoCloseable {
     }
   }
 
+  /** The same for a row that may have megabytes. */
+  public void endLargeRow() {
+    if (++row >= BATCH_ROWS || isLarge()) {
+      flush();
+    }
+  }
+
   void flush() {
     if (row == 0) {
       return;
@@ -128,6 +138,9 @@ final class Output implements AutoCloseable {
       throw new UncheckedIOException(error);
     }
     stream.write(ByteBuffer.allocate(Long.BYTES).putLong(0, END_OF_STREAM));
+    if (Long.bitCount(++batches) == 1) {
+      beforeBatch.run();
+    }
     channel.send(Channel.BATCH, stream.bytes.nioBuffer(0, stream.length));
     root.getFieldVectors().forEach(FieldVector::reset);
     row = 0;

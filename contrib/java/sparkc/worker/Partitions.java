@@ -22,7 +22,7 @@ final class Partitions {
   private Partitions() {}
 
   /** Reads the job's batches as its function asks for objects. */
-  private static final class Objects extends AbstractIterator<Object> {
+  static final class Objects extends AbstractIterator<Object> {
     private final Input input;
     private final Supplier<IntFunction<Object>> binding; // it requires the first batch
     private IntFunction<Object> reader;
@@ -104,7 +104,7 @@ final class Partitions {
     Objects all =
         new Objects(
             job.input, () -> job.values.objectReader(packet.datasetEncoder(), job.input.root()));
-    boolean wantsRows = writer.open(job.task.partitionId(), job.function.number("batch"));
+    boolean wantsRows = writer.open(job.number("partition ID"), job.function.number("batch"));
     try {
       while (wantsRows && all.hasNext()) {
         writer.process(all.next());

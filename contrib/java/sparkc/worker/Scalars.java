@@ -62,7 +62,7 @@ final class Scalars {
   private final ArrowSerializer.Serializer writer;
 
   @SuppressWarnings("unchecked")
-  private Scalars(Job job, Fields record, int firstColumn, FieldVector results) throws Exception {
+  Scalars(Job job, Fields record, List<FieldVector> columns, FieldVector results) throws Exception {
     int count = record.all("keyword").size();
     UdfPacket packet = record.has("payload") ? job.packet(record) : null;
     List<AgnosticEncoder<?>> encoders =
@@ -71,10 +71,10 @@ final class Scalars {
     values = new Object[count];
     for (int i = 0; i < count; i++) {
       AgnosticEncoder<?> encoder = i < encoders.size() ? encoders.get(i) : null;
-      FieldVector vector = job.input.column(firstColumn + i);
+      FieldVector vector = columns.get(i);
       arguments[i] = new Argument(job.values, encoder, vector, record.number("row") != 0);
     }
-    guard = record.has("guarded") ? (BitVector) job.input.column(firstColumn + count) : null;
+    guard = record.has("guarded") ? (BitVector) columns.get(count) : null;
     function =
         packet == null
             ? NamedFunction.load(job, record).callable()
@@ -127,6 +127,17 @@ final class Scalars {
     return function.call(values);
   }
 
+  /** Before the rows of each batch. */
+  void begin() {
+    for (Argument argument : arguments) {
+      argument.begin();
+    }
+  }
+
+  void write(int row, int resultRow) throws Throwable {
+    writer.write(resultRow, compute(row));
+  }
+
   /** The output is empty. */
   private void computeNumbers(int rows) throws Throwable {
     numbers.beginWriting(rows);
@@ -139,9 +150,12 @@ final class Scalars {
   }
 
   private static Scalars[] bind(Job job) throws Exception {
+    List<FieldVector> all = job.input.root().getFieldVectors();
     Scalars[] calls = new Scalars[job.functions.size()];
     for (int i = 0, column = 0; i < calls.length; i++) {
-      calls[i] = new Scalars(job, job.functions.get(i), column, job.output.column(i));
+      calls[i] =
+          new Scalars(
+              job, job.functions.get(i), all.subList(column, all.size()), job.output.column(i));
       column += calls[i].arguments.length + (calls[i].guard == null ? 0 : 1);
     }
     return calls;
@@ -151,7 +165,7 @@ final class Scalars {
   private static void runByRows(Scalars[] calls, int rows, Output output) throws Throwable {
     for (int row = 0; row < rows; row++) {
       for (Scalars call : calls) {
-        call.writer.write(output.row, call.compute(row));
+        call.write(row, output.row);
       }
       output.endRow();
     }
@@ -161,9 +175,7 @@ final class Scalars {
     boolean areNumbers = true;
     for (Scalars call : calls) {
       areNumbers &= call.numbers != null;
-      for (Argument argument : call.arguments) {
-        argument.begin();
-      }
+      call.begin();
     }
     if (areNumbers) {
       for (Scalars call : calls) {

@@ -23,10 +23,10 @@ import org.sparkproject.org.apache.arrow.vector.types.pojo.FieldType;
 import scala.jdk.javaapi.CollectionConverters;
 
 /** Between Arrow's vectors and the user's objects, with the converters of Spark's client. */
-final class Values {
+public final class Values {
   private final String timeZone;
 
-  Values(String timeZone) {
+  public Values(String timeZone) {
     this.timeZone = timeZone;
   }
 
@@ -94,7 +94,7 @@ final class Values {
   }
 
   /** The same from the columns themselves. */
-  IntFunction<Object> objectReader(AgnosticEncoder<?> given, VectorSchemaRoot columns) {
+  public IntFunction<Object> objectReader(AgnosticEncoder<?> given, VectorSchemaRoot columns) {
     if (!takesAllColumns(given)) {
       return reader(given, columns.getVector(0));
     }

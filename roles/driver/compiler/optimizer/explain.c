@@ -1,5 +1,6 @@
 /* Logical plans as text. Attributes are shown with their ids: name#id. */
 #include "roles/driver/compiler/explain.h"
+#include "roles/driver/compiler/python.h"
 #include "stats.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/native/bound.h"
@@ -113,7 +114,9 @@ static void put_repartition(struct text *t, const struct sc_logical_repartition 
 
 static void put_line(struct text *t, const struct sc_logical *n) {
     struct sc_buf *b = &t->b;
-    if (n->op != SC_L_LIMIT) sc_put_c(b, sc_logical_info(n)->name); /* which may be an Offset */
+    if (n->op == SC_L_PYTHON_MAP && sc_is_java_record(n->python_map.record)) sc_put_c(b, "MapInJVM");
+    else if (n->op == SC_L_PYTHON_EVAL && sc_is_java_record(n->python_eval.calls[0]->args[0]->value->s)) sc_put_c(b, "EvalJVM");
+    else if (n->op != SC_L_LIMIT) sc_put_c(b, sc_logical_info(n)->name); /* which may be an Offset */
     switch (n->op) {
     case SC_L_RELATION:
         sc_put_fmt(b, " " SC_STR_FMT, SC_STR_ARG(n->relation.rel->name));

@@ -5,6 +5,7 @@
 #include "roles/driver/compiler/python.h"
 
 #include "guards.h"
+#include "java.h"
 
 enum { PICKLED_ROWS = 100, ARROW_ROWS }; /* families, numbered as PySpark's PythonEvalType */
 
@@ -40,13 +41,24 @@ bool sc_opt_calls_python(const struct sc_expr *e) {
     return find_python(e) != NULL;
 }
 
+static struct sc_error *in_lambda(const struct sc_expr *call) {
+    const char *name = SC_F("`" SC_STR_FMT "`", SC_STR_ARG(call->name));
+    if (!sc_is_java_record(call->args[0]->value->s))
+        return SC_ERR(PYTHON_IN_LAMBDA, {"funcName", name});
+    return SC_ERR(
+        UNSUPPORTED_FEATURE,
+        {"feature", SC_F("the Java or Scala function %.60s in a lambda, other than that of transform, filter, "
+                         "exists or forall over a deterministic array; pass it the whole array or map",
+                         name)});
+}
+
 static struct sc_error *can_take(struct extraction *x, const struct sc_expr *call, bool *ret) {
     struct sc_ids columns = {0};
     *ret = false;
     if (x->is_closed || find_python(call) != call)
         return NULL;
     if (sc_expr_has_free_parameter(call, UINT32_MAX))
-        return SC_ERR(PYTHON_IN_LAMBDA, {"funcName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(call->name))});
+        return in_lambda(call);
     SC_TRY(sc_opt_refs(x->o, call, &columns, NULL));
     bool may_share = !x->calls.n || (call->col > SC_PYTHON_OF_LISTS && call->col == x->calls.v[0]->col);
     *ret = may_share && sc_ids_within(&columns, &x->available);
@@ -197,6 +209,7 @@ static struct sc_error *extract(struct sc_opt *o, const struct sc_logical *n, vo
     if (!sc_logical_any_expr(n, sc_opt_calls_python))
         return NULL;
     SC_TRY(sc_opt_map_exprs(o, n, chain_in, NULL, ret));
+    SC_TRY(sc_opt_map_exprs(o, *ret, sc_opt_lift_java_calls, NULL, ret));
     n = *ret;
     if (n->op == SC_L_FILTER)
         SC_TRY(filter(o, n->children[0], &(struct sc_exprs){n->filter.preds, n->filter.n_preds, 0}, ret));
@@ -207,5 +220,6 @@ static struct sc_error *extract(struct sc_opt *o, const struct sc_logical *n, vo
 }
 
 struct sc_error *sc_opt_extract_python(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {
+    SC_TRY(sc_opt_map_plan(o, in, sc_opt_combine_java_rows, NULL, &in));
     return sc_opt_map_plan(o, in, extract, NULL, ret);
 }

@@ -219,6 +219,8 @@ static struct sc_error *finish(struct upload *u) {
     m->is_crc_successful = u->intact;
     if (!has_prefix(u->name, CACHE_PREFIX))
         u->received.digest = sc_artifact_digest_end(&u->hash);
+    if (has_prefix(u->name, BROADCAST_PREFIX))
+        SC_TRY_ALLOC(m->sparkc_digest = sc_arena_strdup(&r->mem, u->received.digest.text));
     if (u->intact) {
         SC_TRY(make_parent(path));
         pthread_mutex_lock(&r->server->mutex);

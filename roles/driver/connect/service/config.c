@@ -81,6 +81,8 @@ static struct sc_error *find_fact(struct answer *out, struct sc_str key, const c
         return count_cores(out, ret);
     if (sc_str_eqc(key, "spark.sparkc.app.executors") && r->server->options.app)
         return sc_app_list_executors(r->server->options.app, &r->mem, ret);
+    if (sc_str_eqc(key, "spark.sparkc.app.events") && r->server->options.app && r->server->options.serves_one_program)
+        return sc_app_take_events(r->server->options.app, &r->mem, ret);
     return sc_str_eqc(key, "spark.sparkc.app.uiUrl") ? find_web_url(out, ret) : NULL;
 }
 

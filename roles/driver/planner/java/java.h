@@ -1,7 +1,8 @@
 /* Java and Scala functions, for the planner's handlers. Results lie in p->a.
  *
  * The field "java" of a function's record says what its worker does: scalar, aggregate, partitions, groups, reduce,
- * foreach, load or describe. With "row", its one argument is a struct of all columns, from which its encoder makes the
+ * foreach, load or describe; or each, combine or merge, with the function in "inner" (compiler/optimizer/java.h).
+ * With "row", its one argument is a struct of all columns, from which its encoder makes the
  * Dataset's object. */
 #ifndef SC_PLANNER_JAVA_JAVA_H
 #define SC_PLANNER_JAVA_JAVA_H

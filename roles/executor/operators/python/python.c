@@ -8,6 +8,7 @@
 #include <poll.h>
 
 #include "held.h"
+#include "metrics/account/thread.h"
 #include "net/loop/loop.h"
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/conf/java.h"
@@ -98,6 +99,7 @@ static struct sc_error *put_result_schema(const struct python_state *s, struct s
 
 static struct sc_error *acquire_worker(struct python_state *s) {
     char interpreter[PATH_MAX];
+    sc_account_note_language(sc_thread_account(), s->op->is_java ? SC_LANGUAGE_JVM : SC_LANGUAGE_PYTHON);
     if (s->op->is_java)
         return sc_python_acquire_java(pool_of(s), s->job, &s->w->exec->cancel, &s->worker);
     SC_TRY(sc_python_find_interpreter(pool_of(s), s->job, &s->w->exec->cancel, interpreter));
@@ -214,21 +216,29 @@ static struct sc_error *jvm_failure(const struct python_state *s) {
                   {"remedy", remedy});
 }
 
+/* `text` is followed by a NUL. */
+static struct sc_error *exception(const struct python_state *s, struct sc_str text) {
+    const bool is_java = s->op->is_java;
+    const char *morsel = SC_F("%" PRIu64, s->order);
+    struct sc_param params[5] = {{is_java ? "functionName" : "function", s->job->name.p},
+                                 {"host", sc_python_host(pool_of(s))},
+                                 {is_java ? "reason" : "traceback", text.p}};
+    size_t n = 3;
+    yield_to_earlier_errors(s);
+    if (is_java && strlen(text.p) < text.n)
+        params[n++] = (struct sc_param){SC_SERIALIZED_EXCEPTION, text.p + strlen(text.p) + 1};
+    if (!sc_record_number(s->job->record, "once")) /* the scheduler tries again if it is told where */
+        params[n++] = (struct sc_param){"morsel", morsel};
+    return sc_error_new(is_java ? SC_E_JAVA_EXCEPTION : SC_E_PYTHON_EXCEPTION, params, n);
+}
+
 static struct sc_error *failure(struct python_state *s, struct sc_python_frame f) {
     size_t kept = SC_MIN(f.bytes.n, TRACEBACK_BYTES_MAX);
     const char *text = sc_arena_strndup(&s->mem, f.bytes.p + f.bytes.n - kept, kept);
     const char *host = sc_python_host(pool_of(s));
     SC_TRY_ALLOC(text);
-    if (f.kind == SC_PYTHON_FAILED) {
-        yield_to_earlier_errors(s);
-        /* The scheduler tries again if it is told where. */
-        const struct sc_param params[] = {{s->op->is_java ? "functionName" : "function", s->job->name.p},
-                                          {"host", host},
-                                          {s->op->is_java ? "reason" : "traceback", text},
-                                          {"morsel", SC_F("%" PRIu64, s->order)}};
-        return sc_error_new(s->op->is_java ? SC_E_JAVA_EXCEPTION : SC_E_PYTHON_EXCEPTION, params,
-                            SC_COUNTOF(params) - (sc_record_number(s->job->record, "once") != 0));
-    }
+    if (f.kind == SC_PYTHON_FAILED)
+        return exception(s, (struct sc_str){text, kept});
     if (s->op->is_java)
         return jvm_failure(s);
     if (f.kind == SC_PYTHON_UNUSABLE || !kept)
@@ -427,8 +437,7 @@ struct sc_error *sc_python_new(struct sc_exec *x, const struct sc_plan *p, const
     op->is_barrier = sc_record_number(p->python.record, "barrier");
     if (sc_record_number(p->python.record, "also empty"))
         SC_TRY(sc_owned_partitions_find(x, p->children[0], &op->even_if_empty));
-    struct sc_str record = p->python.record, options;
-    op->is_java = sc_record_find(&record, SC_JAVA_OPTIONS, &options);
+    op->is_java = sc_is_java_job(p->python.record);
     op->arguments = (struct sc_schema){in->n - n_passed, in->fields + n_passed};
     if (p->python.skips_repeats) {
         op->nullable_list = in->fields[n_passed];

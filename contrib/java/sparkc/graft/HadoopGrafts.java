@@ -1,0 +1,82 @@
+package sparkc.graft;
+
+import java.io.IOException;
+import java.lang.invoke.MethodHandle;
+import java.net.URI;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.LocalFileSystem;
+import org.apache.hadoop.fs.UnsupportedFileSystemException;
+import org.apache.hadoop.mapred.JobConf;
+import org.apache.spark.rdd.PairRDDFunctions;
+import sparkc.driver.HadoopSettings;
+import sparkc.rdd.Saves;
+import sparkc.storage.EngineFileSystem;
+import sparkc.storage.Storage;
+
+/** Hadoop's files, and the RDDs that are saved to them. */
+public final class HadoopGrafts {
+  private HadoopGrafts() {}
+
+  /** The engine stands in for the connectors that Spark's jars lack, and in a trial for all. */
+  @Replaces(in = FileSystem.class)
+  public static Class<?> getFileSystemClass(
+      MethodHandle original, String scheme, Configuration conf) throws Throwable {
+    if (Storage.isTrial()) {
+      return EngineFileSystem.class;
+    }
+    try {
+      return (Class<?>) original.invokeExact(scheme, conf);
+    } catch (UnsupportedFileSystemException error) {
+      return EngineFileSystem.class;
+    } catch (RuntimeException error) {
+      if (error.getCause() instanceof ClassNotFoundException) {
+        return EngineFileSystem.class;
+      }
+      throw error;
+    }
+  }
+
+  /** Hadoop keeps scratch files there, and its class must be this one. */
+  @Replaces(in = FileSystem.class)
+  public static LocalFileSystem getLocal(MethodHandle original, Configuration conf)
+      throws Throwable {
+    if (!Storage.isTrial()) {
+      return (LocalFileSystem) original.invokeExact(conf);
+    }
+    LocalFileSystem local = new LocalFileSystem();
+    local.initialize(URI.create("file:///"), conf);
+    return local;
+  }
+
+  @Replaces
+  public static void addResourceObject(MethodHandle original, Configuration self, Object resource)
+      throws Throwable {
+    original.invoke(self, resource);
+    if (self instanceof HadoopSettings settings) {
+      settings.publishResources();
+    }
+  }
+
+  @Replaces
+  public static void saveAsHadoopDataset(
+      MethodHandle original, PairRDDFunctions<?, ?> self, JobConf conf) throws Throwable {
+    if (Saves.takes(self, conf)) {
+      Saves.save(self, conf);
+      return;
+    }
+    Saves.checkOther(conf.getOutputFormat().getClass());
+    original.invokeExact(self, conf);
+  }
+
+  @Replaces
+  public static void saveAsNewAPIHadoopDataset(
+      MethodHandle original, PairRDDFunctions<?, ?> self, Configuration conf) throws Throwable {
+    Saves.checkOther(newFormat(conf));
+    original.invokeExact(self, conf);
+  }
+
+  private static Class<?> newFormat(Configuration conf) throws IOException, ClassNotFoundException {
+    return org.apache.hadoop.mapreduce.Job.getInstance(conf).getOutputFormatClass();
+  }
+}
