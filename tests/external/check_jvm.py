@@ -115,7 +115,7 @@ def delta_tables(scratch):
         done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=3 * WAIT_S)
         assert done.returncode == 0 and "fails with" not in done.stdout, done.stdout + done.stderr[-3000:]
         outputs.append(done.stdout)
-    assert outputs[0] == outputs[1] and "conflict: an append" in outputs[0], "\n".join(outputs)
+    assert outputs[0] == outputs[1] and "conflict: the definition" in outputs[0], "\n".join(outputs)
 
 
 def faults(scratch, *steps, options=(), program="Faults", **env):
@@ -136,6 +136,15 @@ def rows_and_accumulators_are_exact_after_kills(scratch):
     assert got["jvm"] == got["executor"] == "(1000,200000,1000,20000100000)", got
     assert got["chain"] == str(60 * 4950), got
     assert len([path for path in scratch.directory.iterdir() if path.name.startswith(("jvm ", "executor "))]) == 4
+
+
+def time_in_the_jvm_is_not_called_pythons(scratch):
+    (logs := scratch.directory / "events").mkdir()
+    options = ["-c", "spark.eventLog.enabled=true", "-c", f"spark.eventLog.dir={logs}"]
+    options += ["-c", "spark.eventLog.compress=false", "--master", "local[2]"]
+    assert faults(scratch, "spread", options=options, program="RddFaults")["spread"] == "1"
+    text = "".join(file.read_text() for file in logs.rglob("*") if file.is_file())
+    assert "jvmWaitTime" in text and "pythonWaitTime" not in text and "slow Python" not in text, text[-3000:]
 
 
 def rdds_spill(scratch):
@@ -331,6 +340,7 @@ CASES = [
     crashes_and_exceptions_are_retried_on_a_cluster,
     rows_and_accumulators_are_exact_after_kills,
     rdds_spill,
+    time_in_the_jvm_is_not_called_pythons,
     sparks_scheduler_and_planner_never_run,
     the_application_goes_on_after_any_failure_of_a_function,
     a_signal_leaves_nothing_behind,

@@ -111,7 +111,8 @@ object Classic {
     show("lambdas")(Seq(
       digest(transform($"xs", x => plus(x, $"id"))), digest(transform($"xs", (x, i) => plus(plus(x, i), lit(1)) * 2)),
       digest(filter($"xs", odd(_))), digest(exists($"xs", odd(_))), digest(forall($"xs", odd(_))),
-      Try(digest(transform($"xs", x => when(x =!= 0, inverse(x))))).getOrElse("refused")))
+      digest(transform($"xs", x => when(x =!= 0, inverse(x)))),
+      digest(when($"id" % 2 === 0, transform($"xs", x => transform($"xs", y => when(x > 0 && y > 0, inverse(x * y))))))))
     val merges = spark.sparkContext.longAccumulator
     val mean = new Aggregator[Long, (Long, Long), Double] {
       def zero = (0L, 0L)

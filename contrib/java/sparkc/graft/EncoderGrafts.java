@@ -3,18 +3,23 @@ package sparkc.graft;
 import java.lang.invoke.MethodHandle;
 import java.util.List;
 import java.util.function.IntFunction;
+import org.apache.spark.connect.proto.CommonInlineUserDefinedFunction;
 import org.apache.spark.connect.proto.DataType;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
 import org.apache.spark.sql.connect.KeyValueGroupedDatasetImpl;
+import org.apache.spark.sql.connect.UdfToProtoUtils$;
 import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers;
 import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers$;
 import org.apache.spark.sql.connect.client.arrow.ArrowSerializer$;
 import org.apache.spark.sql.connect.common.DataTypeProtoConverter$;
+import org.apache.spark.sql.expressions.UserDefinedAggregator;
+import org.apache.spark.sql.expressions.UserDefinedFunction;
 import org.apache.spark.sql.types.UserDefinedType;
 import org.sparkproject.org.apache.arrow.memory.BufferAllocator;
 import org.sparkproject.org.apache.arrow.vector.VectorSchemaRoot;
 import scala.jdk.javaapi.CollectionConverters;
+import sparkc.rdd.Plans;
 import sparkc.worker.Encoders;
 import sparkc.worker.Values;
 
@@ -37,11 +42,34 @@ public final class EncoderGrafts {
   /** For an aggregation after mapValues, the client has put any other value into a Tuple1. */
   @Replaces
   public static Object extractColumnNamesFromEnc(
-      MethodHandle original, KeyValueGroupedDatasetImpl<?, ?, ?, ?> self, AgnosticEncoder<?> encoder, boolean isKey)
+      MethodHandle original,
+      KeyValueGroupedDatasetImpl<?, ?, ?, ?> self,
+      AgnosticEncoder<?> encoder,
+      boolean isKey)
       throws Throwable {
     return encoder.isPrimitive() || encoder instanceof AgnosticEncoders.StructEncoder
         ? original.invoke(self, encoder, isKey)
         : CollectionConverters.asScala(List.of("_1")).toList();
+  }
+
+  /** The engine takes a struct for an Aggregator's arguments, but an Option of a class is one. */
+  @Replaces
+  public static CommonInlineUserDefinedFunction toProto(
+      MethodHandle original,
+      UdfToProtoUtils$ self,
+      UserDefinedFunction function,
+      Object arguments,
+      boolean isDistinct)
+      throws Throwable {
+    var message =
+        (CommonInlineUserDefinedFunction) original.invoke(self, function, arguments, isDistinct);
+    if (!(function instanceof UserDefinedAggregator<?, ?, ?> aggregator
+        && aggregator.inputEncoder() instanceof AgnosticEncoders.OptionEncoder<?> input)) {
+      return message;
+    }
+    var changed = message.toBuilder();
+    changed.getScalarScalaUdfBuilder().setInputTypes(0, Plans.type(input.schema().json()));
+    return changed.build();
   }
 
   /** The engine cannot load a user-defined type, so it is told the type that stores it. */

@@ -30,9 +30,11 @@ final class Blocks {
 
   static final class Block {
     final long token; // Rows
-    private final SizeTrackingVector<Object> objects;
+    private SizeTrackingVector<Object> objects;
     private long bytes;
     private int pins;
+    private boolean
+        isPartial; // the start of a partition that does not fit, until a task has read it
 
     private Block(long token, ClassTag<Object> tag) {
       this.token = token;
@@ -56,8 +58,15 @@ final class Blocks {
     return block;
   }
 
+  private static synchronized void discard(Block block) {
+    usedBytes -= block.bytes;
+    block.bytes = 0;
+    block.objects = null;
+  }
+
   static synchronized void release(List<Block> pins) {
     pins.forEach(block -> block.pins--);
+    pins.stream().filter(block -> block.isPartial).forEach(Blocks::discard);
     pins.clear();
   }
 
@@ -127,11 +136,11 @@ final class Blocks {
   }
 
   private static synchronized void finish(Key key, Block block, boolean fits, List<Block> pins) {
-    Block dropped = fits ? ALL.put(key, block) : block;
+    Block dropped = fits ? ALL.put(key, block) : null;
     usedBytes -= dropped == null ? 0 : dropped.bytes;
-    if (fits) {
-      pin(key, pins);
-    }
+    block.isPartial = !fits;
+    block.pins++;
+    pins.add(block);
     FILLING.remove(key);
     Blocks.class.notifyAll();
   }
@@ -148,16 +157,24 @@ final class Blocks {
       ClassTag<Object> tag,
       Supplier<Iterator<Object>> source,
       List<Block> pins) {
-    Block block = find(key, isExact ? token : null, pins);
-    if (block != null) {
-      return block.iterator();
+    Block known = find(key, isExact ? token : null, pins);
+    if (known != null) {
+      return known.iterator();
     }
-    block = new Block(token, tag);
+    Block block = new Block(token, tag);
     boolean fits = false;
     try {
       Iterator<Object> objects = source.get();
       fits = unroll(key, block, objects);
-      return fits ? block.iterator() : block.iterator().concat(() -> objects);
+      return fits
+          ? block.iterator()
+          : block
+              .iterator()
+              .concat(
+                  () -> {
+                    discard(block);
+                    return objects;
+                  });
     } finally {
       finish(key, block, fits, pins);
     }

@@ -26,7 +26,9 @@ import sparkc.storage.Storage;
 
 /** This JVM's SparkEnv: settings, serializers, and the memory and files for spills. Any thread. */
 public final class Environment {
-  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+  /** Without what Spark's and the program's classes hold. */
+  private static final long HEAP_BYTES =
+      Runtime.getRuntime().maxMemory() - Math.min(Runtime.getRuntime().maxMemory() / 4, 100 << 20);
 
   /** For what tasks sort and aggregate, together. */
   private static final long EXECUTION_BYTES = HEAP_BYTES * 3 / 10;

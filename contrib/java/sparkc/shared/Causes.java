@@ -4,9 +4,12 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
+import java.lang.reflect.Field;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 import org.apache.spark.QueryContext;
@@ -20,6 +23,7 @@ public final class Causes {
   private static final String PARAMETER = "_exception"; // roles/common/conf/java.h
   private static final int TEXT_CHARS_MAX = 8000; // with the summary, below what an executor sends
   private static final int FRAMES_MAX = 64;
+  private static final Pattern CONDITION = Pattern.compile("\\[([A-Z][A-Z0-9_.]*)\\] ");
 
   /** Only the application's own server may make this JVM deserialize. */
   private static volatile boolean isTrusted;
@@ -54,8 +58,28 @@ public final class Causes {
     }
   }
 
+  /**
+   * The client has no template for some conditions, such as Delta's, and then calls them legacy.
+   */
+  private static void restoreCondition(Throwable error) {
+    Matcher named = CONDITION.matcher(String.valueOf(error.getMessage()));
+    if (!(error instanceof SparkThrowable spark)
+        || !String.valueOf(spark.getCondition()).startsWith("_LEGACY_ERROR_TEMP_31")
+        || !named.lookingAt()) {
+      return;
+    }
+    for (Class<?> type = error.getClass(); type != null; type = type.getSuperclass()) {
+      for (Field field : type.getDeclaredFields()) {
+        if (field.getName().equals("errorClass") && field.getType() == Option.class) {
+          Members.put(Members.field(type, field.getName()), error, Option.apply(named.group(1)));
+        }
+      }
+    }
+  }
+
   /** `error` is what Spark's client has made of the server's answer. */
   public static Throwable restore(Throwable error) {
+    restoreCondition(error);
     if (!(error instanceof SparkException spark) || !isTrusted) {
       return error;
     }

@@ -26,14 +26,18 @@ public final class Members {
     }
   }
 
-  /** `pairs` are names and values of fields that the instance's own class declares. */
-  public static <T> T set(T instance, Object... pairs) {
+  static void put(Field field, Object instance, Object value) {
     try {
-      for (int i = 0; i < pairs.length; i += 2) {
-        field(instance.getClass(), (String) pairs[i]).set(instance, pairs[i + 1]);
-      }
+      field.set(instance, value);
     } catch (IllegalAccessException error) {
       throw new IllegalStateException(error);
+    }
+  }
+
+  /** `pairs` are names and values of fields that the instance's own class declares. */
+  public static <T> T set(T instance, Object... pairs) {
+    for (int i = 0; i < pairs.length; i += 2) {
+      put(field(instance.getClass(), (String) pairs[i]), instance, pairs[i + 1]);
     }
     return instance;
   }

@@ -1,5 +1,6 @@
 #include "guards.h"
 
+#include "java.h"
 #include "roles/common/plan/record.h"
 #include "roles/driver/compiler/python.h"
 
@@ -19,8 +20,8 @@ static const struct sc_expr *unary(struct sc_arena *a, enum sc_fn fn, const stru
 }
 
 /* CASE WHEN stop THEN false … ELSE true END */
-static const struct sc_expr *make_guard(const struct walk *w) {
-    const uint32_t n = 2 * (uint32_t)w->stops.n + 1;
+static const struct sc_expr *make_guard(const struct walk *w, uint32_t n_stops) {
+    const uint32_t n = 2 * n_stops + 1;
     const struct sc_expr **args = SC_NEW_N(w->a, const struct sc_expr *, n);
     for (uint32_t i = 0; args && i < n; i++)
         if (!(args[i] = i % 2 == 0 && i + 1 < n ? w->stops.v[i / 2] : sc_expr_bool(w->a, i + 1 == n)))
@@ -31,9 +32,12 @@ static const struct sc_expr *make_guard(const struct walk *w) {
 /* An argument that can fail is not computed for the other rows either. */
 static const struct sc_expr *with_guard(const struct walk *w, const struct sc_expr *call) {
     struct sc_value record = *call->args[0]->value;
-    if (!w->stops.n || !sc_is_java_record(record.s) || call->col == SC_PYTHON_OF_LISTS)
+    uint32_t n_stops = 0;
+    while (n_stops < w->stops.n && !sc_opt_is_tested_by_element(call, w->stops.v[n_stops]))
+        n_stops++;
+    if (!n_stops || !sc_is_java_record(record.s) || call->col == SC_PYTHON_OF_LISTS)
         return call;
-    const struct sc_expr *guard = make_guard(w);
+    const struct sc_expr *guard = make_guard(w, n_stops);
     const struct sc_expr **args = SC_NEW_N(w->a, const struct sc_expr *, (size_t)call->n_args + 1);
     struct sc_expr *copy = SC_NEW(w->a, struct sc_expr);
     struct sc_error *e = sc_record_append(w->a, &record.s, "guarded", SC_STR("1"));

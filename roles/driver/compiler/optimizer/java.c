@@ -106,6 +106,15 @@ static const struct sc_expr *lift_call(void *lifting, const struct sc_expr *call
     return results ? sc_expr_call2(l->a, SC_F_ITEM, call->type, results, l->parameters[1]) : NULL;
 }
 
+bool sc_opt_is_tested_by_element(const struct sc_expr *call, const struct sc_expr *condition) {
+    struct sc_str record = call->args[0]->value->s, work;
+    if (!sc_record_find(&record, SC_JAVA_WORK, &work) || !sc_str_eqc(work, "each"))
+        return false;
+    const struct sc_expr *rows = call->args[1];
+    return rows->kind == SC_X_CALL && rows->fn == SC_F_TRANSFORM &&
+           uses_inner_parameter(condition, rows->args[1]->args[1]->col, UINT32_MAX);
+}
+
 /* exists and forall have no index, so they test what a transform has computed. */
 static const struct sc_expr *with_body(const struct lifting *l, const struct sc_expr *e, const struct sc_expr *body) {
     if (e->fn == SC_F_TRANSFORM || e->fn == SC_F_FILTER) {

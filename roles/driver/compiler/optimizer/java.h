@@ -9,6 +9,10 @@
 struct sc_error *sc_opt_lift_java_calls(struct sc_opt *o, const struct sc_expr *e, void *unused,
                                         const struct sc_expr **ret);
 
+/* Is `call` one for a whole array, and `condition` one inside the lambda that it came from? Each element has then been
+ * tested already. */
+bool sc_opt_is_tested_by_element(const struct sc_expr *call, const struct sc_expr *condition);
+
 /* An Aggregator gets the list of its group's rows. If the projection `n` computes it from an aggregation just below, a
  * call before that reduces the rows that a batch has of one group to a buffer, so that the list is short. It is a
  * sc_opt_node_fn. */

@@ -1,4 +1,6 @@
-import io.delta.exceptions.ConcurrentAppendException
+import java.nio.file.{Files, Paths}
+
+import io.delta.exceptions.MetadataChangedException
 import io.delta.tables.DeltaTable
 import org.apache.spark.sql.functions._
 import org.apache.spark.sql.types._
@@ -30,11 +32,11 @@ object DeltaTables {
       .whenNotMatched().insert(Map("id" -> $"s.id", "kind" -> source("kind")))
       .whenNotMatchedBySource("t.id = 5").update(Map("kind" -> lit("old")))
       .execute()
-    show("changed")((text(merged), text(merged), text(table.toDF), text(table.history(3).select("version", "operation"))))
+    show("changed")((text(merged), text(merged), text(table.toDF.select("*")), text(table.history(3).select("version", "operation"))))
     table.optimize().where("kind = 'a'").executeZOrderBy("id")
     val copy = table.cloneAtVersion(1, s"${args(0)}/copy", true)
     table.restoreToVersion(2)
-    table.vacuum()
+    Console.withOut(System.err)(table.vacuum())
     show("restored")((copy.toDF.count(), table.toDF.count(), DeltaTable.isDeltaTable(spark, path)))
     val numbered = DeltaTable.createOrReplace().tableName("numbered").addColumn("x", "INT")
       .addColumn(DeltaTable.columnBuilder("n").dataType("BIGINT").generatedAlwaysAsIdentity(10, 5).build()).execute()
@@ -42,29 +44,18 @@ object DeltaTables {
     show("identity")(DeltaTable.forName("numbered").toDF)
     spark.range(2).withColumn("p", $"id").write.partitionBy("p").parquet(s"${args(0)}/plain")
     show("converted")(DeltaTable.convertToDelta(spark, s"parquet.`${args(0)}/plain`", "p BIGINT").toDF)
-    show("conflict")(conflict(table, path, args(0)))
+    show("conflict")(conflict(table, path))
     spark.stop()
   }
 
   def condition(action: => Any): String = Try(action).failed.get.asInstanceOf[org.apache.spark.SparkThrowable].getCondition
 
-  /** An append commits while an update reads. */
-  def conflict(table: DeltaTable, path: String, directory: String): String = {
-    val (reads, appended) = (new java.io.File(directory, "reads"), new java.io.File(directory, "appended"))
-    def await(file: java.io.File): Unit = (1 to 6000).find { _ => file.exists || { Thread.sleep(10); false } }
-    val spark = table.toDF.sparkSession
-    val other = new Thread(() => {
-      await(reads)
-      spark.sql(s"INSERT INTO delta.`$path` VALUES (20, 'a', 40)")
-      appended.mkdir()
-    })
-    other.start()
-    val slow = udf { (kind: String) =>
-      reads.mkdir()
-      (1 to 6000).find { _ => appended.exists || { Thread.sleep(10); false } }
-      kind + "!"
-    }
-    try { table.update(col("id") === 4, Map("kind" -> slow(col("kind")))); "none" }
-    catch { case _: ConcurrentAppendException => "an append" }
+  /** Another writer makes a column nullable while an update reads. */
+  def conflict(table: DeltaTable, path: String): String = {
+    val next = f"$path/_delta_log/${table.history(1).head().getLong(0) + 1}%020d.json"
+    val definition = Files.readAllLines(Paths.get(f"$path/_delta_log/${0}%020d.json")).asScala.find(_.startsWith("{\"metaData")).get.replace("false", "true")
+    val commits = udf { (kind: String) => Files.writeString(Paths.get(next), definition + "\n"); kind }
+    try { table.update(col("id") === 4, Map("kind" -> commits(col("kind")))); "none" }
+    catch { case _: MetadataChangedException => "the definition" }
   }
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "metrics/events/statement.h"
+#include "metrics/eventlog/feed.h"
 #include "metrics/eventlog/format.h"
 #include "metrics/eventlog/replay.h"
 #include "metrics/eventlog/writer.h"
@@ -584,6 +585,27 @@ static void a_missing_or_compacted_file_is_reported(void **state) {
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void a_feed_that_nobody_reads_drops_its_oldest_lines_and_counts_them(void **state) {
+    (void)state;
+    enum { EVENTS = 1000, BYTES_MAX = 4096 };
+    struct sc_log_feed feed = {.bytes_max = BYTES_MAX};
+    struct sc_buf lines;
+    for (int i = 0; i < EVENTS; i++)
+        sc_log_feed_event(&feed, &(struct sc_event){SC_EV_EXECUTOR_REMOVED, i, .executor = 4, .text = SC_F("n%d", i)});
+    sc_log_feed_take(&feed, EVENTS, &lines);
+    int n_kept = -1; /* the last line is the count */
+    for (size_t i = 0; i < lines.n; i++)
+        n_kept += lines.p[i] == '\n';
+    sc_put_u8(&lines, 0);
+    assert_in_range(lines.n, BYTES_MAX / 3, BYTES_MAX + 256);
+    assert_non_null(strstr((const char *)lines.p, SC_F("\"n%d\"", EVENTS - 1)));
+    assert_non_null(strstr((const char *)lines.p, SC_F("\"count\":%d}", EVENTS - n_kept)));
+    sc_buf_free(&lines);
+    sc_log_feed_take(&feed, EVENTS, &lines);
+    assert_int_equal(lines.n, 0);
+    sc_log_feed_free(&feed);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(every_event_comes_back_with_each_codec_and_layout),
@@ -602,6 +624,7 @@ int main(void) {
         TEST(unknown_events_and_half_surrogates_are_no_problem),
         TEST(lines_that_are_too_deep_wide_or_long_are_skipped),
         TEST(a_missing_or_compacted_file_is_reported),
+        cmocka_unit_test(a_feed_that_nobody_reads_drops_its_oldest_lines_and_counts_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
