@@ -19,6 +19,7 @@ from pathlib import Path
 
 import jvm_conditions
 import jvm_programs
+import pyarrow.fs
 import servers
 from deployment import WAIT, Cluster
 from harness import WAIT_S, until
@@ -45,6 +46,7 @@ def oldest_spark():
 def install():
     old_scala()
     oldest_spark()
+    servers.minio_program()
     servers.delta_pyspark()
     servers.delta_class_path()
     jvm_conditions.table()
@@ -58,15 +60,16 @@ def jar(language, home=jvm_programs.SPARK_HOME):
     return jvm_programs.build(path, [*SOURCES.glob(f"*.{language}")], [jar("library")], home)
 
 
-def run_program(engine, master, name, home=jvm_programs.SPARK_HOME):
-    """Its output and exit status, and its standard error."""
+def run_program(engine, master, name, home=jvm_programs.SPARK_HOME, root=None, more=()):
+    """Its output and exit status, and its standard error. Its files go to `root`, or a temporary directory."""
     application = jar("scala" if (SOURCES / f"{name}.scala").exists() else "java", home)
     options = ["--master", master, "--class", name, "--files", "note.txt", "--driver-java-options", "-Dcolor='a b'"]
     options += ["--conf", "spark.report.owner=me", "--conf", "spark.ui.enabled=false"]
     options += [] if name == "HiveFunctions" else ["--jars", jar("library")]
     with tempfile.TemporaryDirectory(dir=STATE.name) as directory:
         Path(directory, "note.txt").write_text("é")
-        command = [*jvm_programs.SUBMIT[engine], *options, application, directory, jar("library"), "", "--x y"]
+        command = [*jvm_programs.SUBMIT[engine], *options, *more, application, root or directory]
+        command += [jar("library"), "", "--x y"]
         env = jvm_programs.environment(STATE.name, home) | {"LC_ALL": "C.UTF-8", "TZ": "America/Los_Angeles"}
         done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=WAIT_S)
     return f"{done.stdout}exit {done.returncode}\n", done.stderr
@@ -79,8 +82,8 @@ def sparks_output(name):
     return output
 
 
-def compare(name, master, home=jvm_programs.SPARK_HOME):
-    output, errors = run_program("sparkc", master, name, home)
+def compare(name, master, home=jvm_programs.SPARK_HOME, **options):
+    output, errors = run_program("sparkc", master, name, home, **options)
     difference = "".join(difflib.unified_diff(sparks_output(name).splitlines(True), output.splitlines(True), n=0))
     assert not difference, f"on {master}:\n{difference}{errors[-3000:]}"
 
@@ -97,6 +100,18 @@ def program(name):
 def the_oldest_release_of_spark_4(_):
     for name in "Report", "Lambdas", "Typed", "Aggregators", "Streams", "Rdds", "RddFiles", "Classic":
         compare(name, "local[2]", oldest_spark())
+
+
+def files_of_rdds_in_an_object_store(_):
+    with servers.minio() as port:
+        until("MinIO", lambda: servers.responds(f"http://127.0.0.1:{port}/minio/health/cluster"), 0.2)
+        keys = {"access_key": servers.S3_KEY, "secret_key": servers.S3_SECRET, "region": "us-east-1"}
+        address = f"http://127.0.0.1:{port}"
+        pyarrow.fs.S3FileSystem(endpoint_override=address, allow_bucket_creation=True, **keys).create_dir("data")
+        settings = {"endpoint": address, "path.style.access": "true"}
+        settings |= {"access.key": servers.S3_KEY, "secret.key": servers.S3_SECRET}
+        more = [f"--conf=spark.hadoop.fs.s3a.{key}={value}" for key, value in settings.items()]
+        compare("RddFiles", TWO_EXECUTORS, root="s3a://data", more=more)
 
 
 def delta_tables(scratch):
@@ -336,6 +351,7 @@ def the_table_of_conditions_is_current(_):
 CASES = [
     *map(program, PROGRAMS),
     the_oldest_release_of_spark_4,
+    files_of_rdds_in_an_object_store,
     delta_tables,
     crashes_and_exceptions_are_retried_on_a_cluster,
     rows_and_accumulators_are_exact_after_kills,

@@ -22,7 +22,7 @@ object RddFiles {
     val words = sc.parallelize(Seq("é", "", "two words", "x" * 300000), 3)
     words.saveAsTextFile(s"$root/text")
     words.saveAsTextFile(s"$root/gzip", classOf[GzipCodec])
-    show("text")((names("text"), names("gzip"), sc.textFile(s"$root/text", 7).map(_.length).collect(), sc.textFile(s"$root/g*/part-0000[02].gz").count()))
+    show("text")((names("text"), names("gzip"), sc.textFile(s"$root/text", 7).map(_.length).collect().sorted, sc.textFile(s"$root/g*/part-0000[02].gz").count()))
     show("whole")((sc.wholeTextFiles(s"$root/text").map(f => (f._1.takeRight(10), f._2.length)).collect().sorted, sc.binaryFiles(s"$root/text").map(_._2.toArray().length).sum()))
     words.map(word => Point(word.length, 1)).saveAsObjectFile(s"$root/objects")
     words.map(word => (word.take(3), word.length)).saveAsSequenceFile(s"$root/sequence", Some(classOf[GzipCodec]))

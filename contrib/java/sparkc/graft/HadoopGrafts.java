@@ -6,8 +6,11 @@ import java.net.URI;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.LocalFileSystem;
+import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.UnsupportedFileSystemException;
 import org.apache.hadoop.mapred.JobConf;
+import org.apache.hadoop.mapreduce.lib.output.FileOutputCommitterFactory;
+import org.apache.hadoop.mapreduce.lib.output.PathOutputCommitterFactory;
 import org.apache.spark.rdd.PairRDDFunctions;
 import sparkc.driver.HadoopSettings;
 import sparkc.rdd.Saves;
@@ -78,5 +81,14 @@ public final class HadoopGrafts {
 
   private static Class<?> newFormat(Configuration conf) throws IOException, ClassNotFoundException {
     return org.apache.hadoop.mapreduce.Job.getInstance(conf).getOutputFormatClass();
+  }
+
+  /** Hadoop's defaults name the committers of its own clients for object stores. */
+  @Replaces(in = PathOutputCommitterFactory.class)
+  public static PathOutputCommitterFactory getCommitterFactory(
+      MethodHandle original, Path output, Configuration conf) throws Throwable {
+    return output != null && output.getFileSystem(conf) instanceof EngineFileSystem
+        ? new FileOutputCommitterFactory()
+        : (PathOutputCommitterFactory) original.invoke(output, conf);
   }
 }

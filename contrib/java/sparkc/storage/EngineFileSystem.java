@@ -18,6 +18,7 @@ import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.FileAlreadyExistsException;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.FileUtil;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.PathIsNotEmptyDirectoryException;
 import org.apache.hadoop.fs.permission.FsPermission;
@@ -35,6 +36,7 @@ public final class EngineFileSystem extends FileSystem {
   private Map<String, String> settings;
   private URI root;
   private Path workingDirectory;
+  private volatile Boolean isObjectStore; // null until it is needed
 
   /** The file of a task that an object store is to show only at the job's commit. */
   public static final class Upload {
@@ -146,9 +148,39 @@ public final class EngineFileSystem extends FileSystem {
     return new FileStatus(size, entry.isDirectory(), 1, BLOCK_BYTES, timeMs, path);
   }
 
+  private boolean isObjectStore() throws IOException {
+    if (isObjectStore == null) {
+      Storage storage = borrow();
+      try {
+        isObjectStore = storage.isObjectStore(text(workingDirectory));
+      } finally {
+        giveBack(storage);
+      }
+    }
+    return isObjectStore;
+  }
+
+  /** In an object store a directory is a prefix, which some tools mark with an empty object. */
   @Override
   public FileStatus getFileStatus(Path path) throws IOException {
-    return statusOf(Entry.at(ask("status", text(path)), 0), makeQualified(path));
+    FileStatus found = null;
+    try {
+      found = statusOf(Entry.at(ask("status", text(path)), 0), makeQualified(path));
+    } catch (FileNotFoundException error) {
+      if (!isObjectStore()) {
+        throw error;
+      }
+    }
+    if (found != null && (found.getLen() > 0 || found.isDirectory() || !isObjectStore())) {
+      return found;
+    }
+    if (ask("find", text(path), 0, 1).isEmpty()) {
+      if (found != null) {
+        return found;
+      }
+      ask("list", text(path)); // it fails unless the directory has a marker
+    }
+    return new FileStatus(0, true, 1, BLOCK_BYTES, 0, makeQualified(path));
   }
 
   @Override
@@ -270,8 +302,14 @@ public final class EngineFileSystem extends FileSystem {
     if (!exists(from) || exists(target)) {
       return false;
     }
-    ask("move", text(from), text(target));
-    return true;
+    if (!isObjectStore()) {
+      ask("move", text(from), text(target));
+      return true;
+    }
+    boolean isInside = (text(target) + "/").startsWith(text(from) + "/");
+    return !isInside
+        && FileUtil.copy(this, from, this, target, false, getConf())
+        && delete(from, true);
   }
 
   @Override
@@ -282,7 +320,7 @@ public final class EngineFileSystem extends FileSystem {
     if (!isRecursive && getFileStatus(path).isDirectory() && listStatus(path).length > 0) {
       throw new PathIsNotEmptyDirectoryException(path.toString());
     }
-    ask("remove_tree", text(path));
+    ask(getFileStatus(path).isFile() ? "remove_files" : "remove_tree", text(path));
     return true;
   }
 
