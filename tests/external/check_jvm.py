@@ -283,7 +283,7 @@ def the_shell_runs_functions_of_its_own_classes(scratch):
         val factor = 3
         val pairs = spark.range(1000).map(i => Pair(i * factor, library.Words.shout("w" + i % 2)))
         println("total " + pairs.filter(_.word == "W1!").select(sum(udf((n: Long) => n + 1).apply($"n"))).head())
-        println("rdd " + sc.parallelize(1 to 9).map(i => (Pair(i % 2, "k"), i * factor)).reduceByKey(_ + _).values.max())
+        println("rdd " + sc.parallelize(1 to 9).map(i => (Pair(i % 2, ""), i * factor)).reduceByKey(_ + _).values.max())
         println("setting " + spark.conf.get("spark.mine"))
     """
     link = scratch.directory / "spark-shell"
