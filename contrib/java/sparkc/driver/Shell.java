@@ -14,7 +14,6 @@ import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.application.ExtendedCodeClassWrapper$;
 import org.tpolecat.typename.TypeName;
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
@@ -80,7 +79,7 @@ public final class Shell {
   public static void main(String[] arguments) throws IOException, ReflectiveOperationException {
     Launch.prepare();
     System.setProperty(Launch.MAIN_CLASS, Shell.class.getName());
-    SparkSession spark = SparkSession.builder().classic().getOrCreate();
+    SparkSession spark = new SessionBuilder().getOrCreate();
     String banner =
         "sparkc, with Spark's client "
             + spark.sparkContext().version()
@@ -98,9 +97,9 @@ public final class Shell {
                 COLORS_AT,
                 hasTerminal ? Colors.Default() : Colors.BlackWhite(),
                 WRAPPERS_AT,
-                ExtendedCodeClassWrapper$.MODULE$,
+                new FinalCaseClasses(),
                 WRAPPERS_AT + 1,
-                ExtendedCodeClassWrapper$.MODULE$));
+                new FinalCaseClasses()));
     Bind<?> session =
         new Bind<>("spark", spark, new TypeName<>("org.apache.spark.sql.connect.SparkSession"));
     Res<?> end = repl.run(CollectionConverters.asScala(List.<Bind<?>>of(session)).toSeq())._1();
