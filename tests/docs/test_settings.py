@@ -8,6 +8,8 @@ from reference import ROOT, generate, report
 
 # These name keys only to validate a value, which does not make a setting act.
 VALIDATION = re.compile(r"^static [^\n]*\b(check_changeable|check_word|is_\w+_item)\(.*?^}", re.M | re.S)
+# It names the keys that a JAR's own JVM reads. Other applications must still be warned that they are ignored.
+OF_JVM = re.compile(r"^bool sc_conf_acts_in_jvm\([^;\n]*{.*?^}", re.M | re.S)
 # Strings that look like keys: prefixes, a property of Avro schemas, entries stored with the settings of a view,
 # and entries in the summary of an Iceberg snapshot.
 NOT_SETTINGS = re.compile(
@@ -25,7 +27,7 @@ def source_code():
     for directory in "cmd", "include", "metrics", "net", "roles":
         for path in sorted((ROOT / directory).rglob("*")):
             if path.suffix in (".c", ".h", ".def", ".inc") and str(path.relative_to(ROOT)) not in skipped:
-                text = VALIDATION.sub("", path.read_text(encoding="utf-8"))
+                text = OF_JVM.sub("", VALIDATION.sub("", path.read_text(encoding="utf-8")))
                 tokens = rf"/\*.*?\*/|//[^\n]*|('(?:\\.|[^'\\])'|{generate.STRING})"
                 yield re.sub(tokens, lambda m: m[1] or " ", text, flags=re.S)
 
