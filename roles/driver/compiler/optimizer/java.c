@@ -165,7 +165,7 @@ struct combining {
     SC_VEC(struct sc_attr) attrs;
 };
 
-/* The aggregate that collects an Aggregator's rows; NULL if it is no such call, or if its rows must stay whole. */
+/* The aggregate that collects an Aggregator's rows; NULL for another call, or if its rows must stay whole. */
 static const struct sc_expr *rows_of(const struct combining *c, const struct sc_expr *call) {
     if (!is_java_call(call) || call->col != SC_PYTHON_OF_LISTS || call->args[1]->kind != SC_X_COLUMN)
         return NULL;
