@@ -20,7 +20,7 @@ from pyspark.sql import functions as F
 from pyspark.sql import types as T
 from pyspark.sql.connect import proto as pb
 from pyspark.sql.connect.proto.base_pb2_grpc import SparkConnectServiceStub
-from server import connect_server
+from server import connect_server, options
 from support.harness import IS_SANITIZED, WAIT_S, until
 
 ENDLESS = "SELECT max(hash(id)) FROM range(1000000000000000)"
@@ -125,7 +125,9 @@ def artifact(name, data=b"x"):
 
 
 def resident_bytes(server):
-    return int(Path(f"/proc/{server.pid}/statm").read_text().split()[1]) * 4096
+    """Without the pages of the program's files, which the kernel maps and drops as it likes."""
+    resident, of_files = Path(f"/proc/{server.pid}/statm").read_text().split()[1:3]
+    return (int(resident) - int(of_files)) * 4096
 
 
 # ---- results ----
@@ -334,16 +336,22 @@ def test_idle_sessions_expire_with_their_files(tmp_path):
 
 
 @pytest.mark.skipif(IS_SANITIZED, reason="a sanitizer holds freed memory back")
-def test_memory_is_flat_over_many_sessions(server, client):
+def test_memory_is_flat_over_many_sessions():
     def sessions(n):
         for _ in range(n):
-            one = Client(server, client.channel)
+            one = Client(server, channel)
             assert table(one.execute("SELECT 1")[1]).num_rows == 1
             one.stop()
         return resident_bytes(server)
 
-    before = sessions(300)
-    assert sessions(1000) - before < 2 << 20
+    # A new server has no freed memory that could hide a leak. The UI's history must be full before the first figure.
+    history = {f"spark.{key}": 20 for key in ("ui.retainedJobs", "ui.retainedStages", "sql.ui.retainedExecutions")}
+    with (
+        connect_server("--master", "local[1]", *options(history)) as server,
+        grpc.insecure_channel(server.url.removeprefix("sc://")) as channel,
+    ):
+        before = sessions(300)
+        assert sessions(1000) - before < 2 << 20
 
 
 # ---- settings ----
