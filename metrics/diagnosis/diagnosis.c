@@ -14,7 +14,7 @@ enum {
     MIN_STAGE_MS = 100, /* the metrics of shorter stages are mostly noise */
     SKEW_FACTOR = 5,    /* the default of spark.sql.adaptive.skewJoin.skewedPartitionFactor */
     MIN_SKEW_BYTES = 1 << 20,
-    MIN_PYTHON_MS = 1000, /* in less, a worker may only have imported the function's modules */
+    MIN_FUNCTION_MS = 1000, /* in less, a worker may only have imported the function's modules */
     MIN_SPILL_BYTES = 1 << 20,
     MIN_SMALL_FILES = 200,
     SMALL_FILE_BYTES = 256 << 10,
@@ -228,6 +228,11 @@ static void list_functions(const char *operators, struct sc_str prefix, char *re
     }
 }
 
+static bool delays_stage(const struct stage *s, uint64_t function_ns, double all_ns) {
+    return (double)function_ns >= SC_MAX((double)MIN_FUNCTION_MS, MIN_DELAY_SHARE * s->ms) * NS_PER_MS &&
+           (double)function_ns >= MIN_WAIT_SHARE * all_ns;
+}
+
 /* Waits for a CPU are left out, so that a busy machine does not hide the function. */
 static bool has_slow_python(const struct stage *s) {
     const uint64_t *v = s->total;
@@ -235,8 +240,7 @@ static bool has_slow_python(const struct stage *s) {
     const uint64_t ns = v[SC_TM_PYTHON_WAIT_TIME] - start_ns;
     const double all_ns = (double)(thread_ns(v) - v[SC_TM_RUN_QUEUE_TIME] - start_ns);
     char names[160];
-    if ((double)ns < SC_MAX((double)MIN_PYTHON_MS, MIN_DELAY_SHARE * s->ms) * NS_PER_MS ||
-        (double)ns < MIN_WAIT_SHARE * all_ns)
+    if (!delays_stage(s, ns, all_ns))
         return false;
     list_functions(s->operators, SC_STR(SC_PYTHON_OPERATOR), names, sizeof names);
     const bool is_plural = strchr(names, ',') != NULL;
@@ -256,8 +260,7 @@ static bool has_slow_jvm(const struct stage *s) {
     const uint64_t ns = v[SC_TM_JVM_WAIT_TIME];
     const double all_ns = (double)(thread_ns(v) - v[SC_TM_RUN_QUEUE_TIME]);
     char names[160];
-    if ((double)ns < SC_MAX((double)MIN_PYTHON_MS, MIN_DELAY_SHARE * s->ms) * NS_PER_MS ||
-        (double)ns < MIN_WAIT_SHARE * all_ns)
+    if (!delays_stage(s, ns, all_ns))
         return false;
     list_functions(s->operators, SC_STR(SC_JVM_OPERATOR), names, sizeof names);
     return report(s,

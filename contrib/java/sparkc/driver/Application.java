@@ -174,8 +174,7 @@ public final class Application {
       builder.option("authorization", "Bearer " + server.token);
       builder.retryPolicy(List$.MODULE$.<RetryPolicy>empty());
     }
-    builder.interceptor(new Calls(this));
-    Session session = new Session(this, builder.interceptor(batches).build());
+    Session session = new Session(this, builder.interceptor(new Calls(this, batches)).build());
     batches.serve(session);
     synchronized (sessions) {
       sessions.put(session, true);

@@ -14,21 +14,13 @@ import org.apache.spark.connect.proto.PythonUDF;
 import org.apache.spark.connect.proto.StreamingForeachFunction;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.sparkproject.com.google.protobuf.ByteString;
-import org.sparkproject.io.grpc.CallOptions;
-import org.sparkproject.io.grpc.Channel;
-import org.sparkproject.io.grpc.ClientCall;
-import org.sparkproject.io.grpc.ClientInterceptor;
-import org.sparkproject.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
-import org.sparkproject.io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
-import org.sparkproject.io.grpc.Metadata;
-import org.sparkproject.io.grpc.MethodDescriptor;
 
 /**
  * Keeps the function of foreachBatch in this JVM, as classic Spark does, so that it shares the
- * program's objects. Spark's client serializes a ticket in its place. This interceptor redeems that
- * when the query starts, and tells the server that the client will ask for the batches.
+ * program's objects. Spark's client serializes a ticket in its place. This class redeems that when
+ * the query starts, and tells the server that the client will ask for the batches.
  */
-public final class BatchFunctions implements ClientInterceptor {
+public final class BatchFunctions {
   private static final String IN_CLIENT = "sparkc:client"; // streaming/foreach_batch.c
   private static final Map<String, Batches.Sink> KEPT = new ConcurrentHashMap<>();
 
@@ -59,7 +51,7 @@ public final class BatchFunctions implements ClientInterceptor {
     }
   }
 
-  private ExecutePlanRequest rewrite(ExecutePlanRequest request) {
+  ExecutePlanRequest rewrite(ExecutePlanRequest request) {
     StreamingForeachFunction given =
         request.getPlan().getCommand().getWriteStreamOperationStart().getForeachBatch();
     Batches.Sink sink =
@@ -82,40 +74,12 @@ public final class BatchFunctions implements ClientInterceptor {
     return changed.build();
   }
 
-  private void observe(ExecutePlanResponse response) {
+  void observe(ExecutePlanResponse response) {
     if (response.hasWriteStreamOperationStartResult()) {
       Batches batches = starting.remove(response.getOperationId());
       if (batches != null) {
         batches.start(response.getWriteStreamOperationStartResult().getQueryId());
       }
     }
-  }
-
-  @Override
-  public <Q, R> ClientCall<Q, R> interceptCall(
-      MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-    return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
-      @Override
-      public void start(Listener<R> listener, Metadata headers) {
-        super.start(
-            new SimpleForwardingClientCallListener<>(listener) {
-              @Override
-              public void onMessage(R message) {
-                if (message instanceof ExecutePlanResponse response) {
-                  observe(response);
-                }
-                super.onMessage(message);
-              }
-            },
-            headers);
-      }
-
-      @Override
-      @SuppressWarnings("unchecked")
-      public void sendMessage(Q message) {
-        super.sendMessage(
-            message instanceof ExecutePlanRequest request ? (Q) rewrite(request) : message);
-      }
-    };
   }
 }

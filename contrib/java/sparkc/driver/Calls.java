@@ -20,9 +20,11 @@ final class Calls implements ClientInterceptor {
   private static final String UPDATES = "__python_accumulator__"; // service/accumulators.c
 
   private final Application application;
+  private final BatchFunctions batches;
 
-  Calls(Application application) {
+  Calls(Application application, BatchFunctions batches) {
     this.application = application;
+    this.batches = batches;
   }
 
   private static boolean isIterator(StackWalker.StackFrame frame) {
@@ -37,7 +39,7 @@ final class Calls implements ClientInterceptor {
   private ExecutePlanRequest complete(ExecutePlanRequest request) {
     Loader.noteProgramsClasses();
     ExecutePlanRequest.Builder changed =
-        request.toBuilder().addAllTags(application.labels.asTags());
+        batches.rewrite(request).toBuilder().addAllTags(application.labels.asTags());
     if (request.getPlan().hasRoot()
         && StackWalker.getInstance().walk(frames -> frames.anyMatch(Calls::isIterator))) {
       Session.mark(changed.getPlanBuilder().getRootBuilder(), ITERATED);
@@ -45,7 +47,8 @@ final class Calls implements ClientInterceptor {
     return changed.build();
   }
 
-  private static ExecutePlanResponse takeUpdates(ExecutePlanResponse response) {
+  private ExecutePlanResponse receive(ExecutePlanResponse response) {
+    batches.observe(response);
     List<ExecutePlanResponse.ObservedMetrics> metrics = response.getObservedMetricsList();
     if (metrics.isEmpty() || !metrics.get(0).getName().equals(UPDATES)) {
       return response;
@@ -72,7 +75,7 @@ final class Calls implements ClientInterceptor {
               public void onMessage(R message) {
                 request[0] = null;
                 super.onMessage(
-                    message instanceof ExecutePlanResponse own ? (R) takeUpdates(own) : message);
+                    message instanceof ExecutePlanResponse own ? (R) receive(own) : message);
               }
             },
             headers);
