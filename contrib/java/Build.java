@@ -54,6 +54,20 @@ public final class Build {
           "sun.nio.cs",
           "sun.util.calendar");
 
+  /**
+   * With HotSpot's own, compiling the code that only loads classes takes as much CPU time as the
+   * rest of a start. A function that is called for each row still reaches these at once.
+   */
+  private static final List<String> COMPILER_THRESHOLDS =
+      List.of(
+          "-XX:Tier3InvocationThreshold=1000",
+          "-XX:Tier3MinInvocationThreshold=500",
+          "-XX:Tier3CompileThreshold=5000",
+          "-XX:Tier4InvocationThreshold=100000",
+          "-XX:Tier4MinInvocationThreshold=12000",
+          "-XX:Tier4CompileThreshold=300000",
+          "-XX:Tier4BackEdgeThreshold=400000");
+
   private static final String LOG_SETTINGS = "sparkc-log4j2.properties";
   private static final String REFUSALS = "sparkc-refusals.properties";
   private static final Duration UNUSED_MAX = Duration.ofDays(30);
@@ -160,6 +174,8 @@ public final class Build {
     }
     options.add("-Dio.netty.tryReflectionSetAccessible=true");
     options.add("-Dorg.sparkproject.io.netty.tryReflectionSetAccessible=true");
+    options.add("-Dorg.sparkproject.io.netty.jfr.enabled=false");
+    options.addAll(COMPILER_THRESHOLDS);
     options.add("-Darrow.struct.conflict.policy=CONFLICT_APPEND");
     options.add("-Darrow.enable_null_check_for_get=false");
     options.add("-Darrow.enable_unsafe_memory_access=true");

@@ -64,6 +64,9 @@ public final class Application {
     Causes.trustServer(server != null);
     setLogLevel(settings.getOrDefault("spark.log.level", "WARN"));
     url = server == null ? settings.get("spark.remote") : server.awaitAddress();
+    if (server != null) {
+      Warmup.connect(url);
+    }
   }
 
   /** The running one; else a new one, with these settings above those of the command line. */

@@ -1,6 +1,10 @@
 package sparkc.driver;
 
+import java.net.URI;
 import java.util.List;
+import org.sparkproject.io.grpc.ConnectivityState;
+import org.sparkproject.io.grpc.ManagedChannel;
+import org.sparkproject.io.grpc.ManagedChannelBuilder;
 
 /**
  * Sets up the classes that a first query needs, while the program's thread sets up Spark's. They
@@ -53,5 +57,28 @@ final class Warmup {
 
   static void beforeServer() {
     start(LATE);
+  }
+
+  /** The first connection of a JVM loads some 700 classes, which the first query would wait for. */
+  static void connect(String url) {
+    Application.startThread(
+        "sparkc-warmup",
+        () -> {
+          URI address = URI.create(url);
+          ManagedChannel channel =
+              ManagedChannelBuilder.forAddress(address.getHost(), address.getPort())
+                  .usePlaintext()
+                  .build();
+          closeWhenSettled(channel, channel.getState(true));
+        });
+  }
+
+  private static void closeWhenSettled(ManagedChannel channel, ConnectivityState state) {
+    if (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
+      channel.notifyWhenStateChanged(
+          state, () -> closeWhenSettled(channel, channel.getState(false)));
+    } else {
+      channel.shutdownNow();
+    }
   }
 }
