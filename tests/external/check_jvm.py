@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Java and Scala programs (jvm/) under sparkc submit: their output beside Spark's, deploy modes, faults and errors.
 
-usage: check_jvm.py [CASE ...]      (a case, or the name of a program)
+usage: check_jvm.py [NAME ...]      (of a part, a case or a program)
 """
 
 import difflib
@@ -26,8 +26,8 @@ from harness import WAIT_S, until
 from processes import run_tests
 
 SOURCES = Path(__file__).with_name("jvm")
-PROGRAMS = "Report Lambdas Beans HiveFunctions Datasets Scalars Typed Groups Aggregators Streams Errors".split()
-PROGRAMS += ["Rdds", "RddFiles", "Classic"]
+DATASET_PROGRAMS = "Report Lambdas Beans HiveFunctions Datasets Scalars Typed Groups Aggregators Streams Errors".split()
+RDD_PROGRAMS = ["Rdds", "RddFiles", "Classic"]
 TWO_EXECUTORS = "local-cluster[2,1,1024]"
 OLDEST_PYSPARK = "pyspark==4.0.4"
 STATE = tempfile.TemporaryDirectory(prefix="sc-jvm-")
@@ -348,27 +348,34 @@ def the_table_of_conditions_is_current(_):
     assert jvm_conditions.table() == jvm_conditions.TABLE.read_text(), "run tests/external/jvm_conditions.py"
 
 
-CASES = [
-    *map(program, PROGRAMS),
-    the_oldest_release_of_spark_4,
-    files_of_rdds_in_an_object_store,
-    delta_tables,
-    crashes_and_exceptions_are_retried_on_a_cluster,
-    rows_and_accumulators_are_exact_after_kills,
-    rdds_spill,
-    time_in_the_jvm_is_not_called_pythons,
-    sparks_scheduler_and_planner_never_run,
-    the_application_goes_on_after_any_failure_of_a_function,
-    a_signal_leaves_nothing_behind,
-    cluster_deploy_mode_sends_the_jars,
-    files_have_aliases_and_archives_a_warning,
-    a_shared_server_takes_the_jars,
-    what_cannot_start_says_why,
-    the_shell_runs_functions_of_its_own_classes,
-    ctrl_c_in_the_shell_cancels_the_query,
-    python_and_sql_call_classes,
-    the_table_of_conditions_is_current,
-]
+# On two cores, a part takes 10 to 20 minutes.
+PARTS = {
+    "datasets": [*map(program, DATASET_PROGRAMS)],
+    "rdds": [
+        *map(program, RDD_PROGRAMS),
+        files_of_rdds_in_an_object_store,
+        rows_and_accumulators_are_exact_after_kills,
+        rdds_spill,
+        sparks_scheduler_and_planner_never_run,
+    ],
+    "releases": [the_oldest_release_of_spark_4, delta_tables],
+    "applications": [
+        crashes_and_exceptions_are_retried_on_a_cluster,
+        time_in_the_jvm_is_not_called_pythons,
+        the_application_goes_on_after_any_failure_of_a_function,
+        a_signal_leaves_nothing_behind,
+        cluster_deploy_mode_sends_the_jars,
+        files_have_aliases_and_archives_a_warning,
+        a_shared_server_takes_the_jars,
+        what_cannot_start_says_why,
+        the_shell_runs_functions_of_its_own_classes,
+        ctrl_c_in_the_shell_cancels_the_query,
+        python_and_sql_call_classes,
+        the_table_of_conditions_is_current,
+    ],
+}
 
 if __name__ == "__main__":
-    sys.exit(run_tests(*(case for case in CASES if not sys.argv[1:] or case.__name__ in sys.argv)))
+    wanted = set(sys.argv[1:] or PARTS)
+    chosen = [case for part, cases in PARTS.items() for case in cases if wanted & {part, case.__name__}]
+    sys.exit(run_tests(*chosen) if chosen else f"no part or case is called {sys.argv[1]}")
