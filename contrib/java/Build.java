@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,21 +39,7 @@ public final class Build {
           "(scala-(library|reflect)|spark-(common|config|core|network-common|unsafe)|log4j-(api|core)"
               + "|slf4j-api|jackson-(core|databind)|hadoop-client|xbean).*");
 
-  private static final List<String> OPENED_PACKAGES =
-      List.of(
-          "java.io",
-          "java.lang",
-          "java.lang.invoke",
-          "java.lang.reflect",
-          "java.net",
-          "java.nio",
-          "java.util",
-          "java.util.concurrent",
-          "java.util.concurrent.atomic",
-          "jdk.internal.loader",
-          "sun.nio.ch",
-          "sun.nio.cs",
-          "sun.util.calendar");
+  private static final Pattern OPENED = Pattern.compile("--add-opens=(.*)/(.*)=ALL-UNNAMED");
 
   /**
    * With HotSpot's own, compiling the code that only loads classes takes as much CPU time as the
@@ -132,15 +119,20 @@ public final class Build {
         .call();
   }
 
+  private static URLClassLoader loaderOf(List<Path> paths) throws IOException {
+    List<URL> urls = new ArrayList<>();
+    for (Path path : paths) {
+      urls.add(path.toUri().toURL());
+    }
+    return new URLClassLoader(urls.toArray(URL[]::new));
+  }
+
   /** Adds the copies of Spark's classes that sparkc/graft changes. */
   private static boolean graft(Path work, List<Path> libraries)
       throws IOException, ReflectiveOperationException {
     Path classes = work.resolve("classes");
-    List<URL> path = new ArrayList<>(List.of(classes.toUri().toURL()));
-    for (Path library : libraries) {
-      path.add(library.toUri().toURL());
-    }
-    try (URLClassLoader loader = new URLClassLoader(path.toArray(URL[]::new))) {
+    try (URLClassLoader loader =
+        loaderOf(Stream.concat(Stream.of(classes), libraries.stream()).toList())) {
       loader
           .loadClass("sparkc.graft.Grafter")
           .getMethod("run", Path.class, Path.class)
@@ -162,11 +154,36 @@ public final class Build {
         == 0;
   }
 
-  private static void writeOptions(Path file, List<Path> classPath) throws IOException {
-    List<String> options = new ArrayList<>(List.of("-XX:+IgnoreUnrecognizedVMOptions"));
-    for (String name : OPENED_PACKAGES) {
-      options.add("--add-opens=java.base/" + name + "=ALL-UNNAMED");
+  /** Java warns of a package that it does not have. */
+  private static boolean opensKnownPackage(String option) {
+    Matcher parts = OPENED.matcher(option);
+    return parts.matches()
+        && ModuleLayer.boot()
+            .findModule(parts.group(1))
+            .filter(module -> module.getPackages().contains(parts.group(2)))
+            .isPresent();
+  }
+
+  /** What spark-submit opens of the JDK: Spark's classes and the program's may count on it. */
+  private static List<String> sparksOptions(List<Path> libraries)
+      throws IOException, ReflectiveOperationException {
+    try (URLClassLoader loader = loaderOf(libraries)) {
+      Object all =
+          loader
+              .loadClass("org.apache.spark.launcher.JavaModuleOptions")
+              .getMethod("defaultModuleOptions")
+              .invoke(null);
+      return Stream.of(all.toString().split(" "))
+          .filter(option -> opensKnownPackage(option) || option.startsWith("-Djdk."))
+          .toList();
     }
+  }
+
+  private static void writeOptions(Path file, List<Path> classPath, List<String> sparks)
+      throws IOException {
+    List<String> options = new ArrayList<>(List.of("-XX:+IgnoreUnrecognizedVMOptions"));
+    options.addAll(sparks);
+    options.add("--add-opens=java.base/jdk.internal.loader=ALL-UNNAMED"); // driver/Launch.java
     options.add("--enable-native-access=ALL-UNNAMED");
     if (Runtime.version().feature() >= 24) { // Arrow's memory needs it
       options.add("--sun-misc-unsafe-memory-access=allow");
@@ -214,11 +231,12 @@ public final class Build {
     }
     remove(work.resolve("classes"));
     remove(work.resolve("sources"));
+    List<String> sparks = sparksOptions(classPath);
     classPath.add(0, target.resolve("sparkc.jar"));
-    writeOptions(work.resolve("worker.options"), classPath);
-    writeOptions(work.resolve("driver.options"), classPath);
+    writeOptions(work.resolve("worker.options"), classPath, sparks);
+    writeOptions(work.resolve("driver.options"), classPath, sparks);
     classPath.addAll(ofShell);
-    writeOptions(work.resolve("shell.options"), classPath);
+    writeOptions(work.resolve("shell.options"), classPath, sparks);
     try {
       Files.move(work, target, StandardCopyOption.ATOMIC_MOVE);
       removeUnused(target.getParent());

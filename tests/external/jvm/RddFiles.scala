@@ -32,6 +32,14 @@ object RddFiles {
     fails("exists", "FileAlreadyExistsException", "already exists")(words.saveAsTextFile(s"$root/text"))
     fails("missing", "InvalidInputException", "does not exist")(sc.textFile(s"$root/nothing").count())
     show("failed")((Try(words.map(1 / _.length).saveAsTextFile(s"$root/failed")).isFailure, Try(names("failed")).getOrElse(Array())))
+    val local = org.apache.hadoop.fs.FileSystem.getLocal(sc.hadoopConfiguration)
+    val modes = Seq("1750", "0604").map { mode =>
+      val path = new Path(Files.createTempDirectory(Paths.get("."), "mode").toUri)
+      local.setPermission(path, new org.apache.hadoop.fs.permission.FsPermission(mode))
+      val status = local.getFileStatus(path)
+      (status.getPermission.toString, status.getOwner, status.getGroup, status.isDirectory)
+    }
+    show("local status")(modes)
     sc.setCheckpointDir(s"$root/checkpoints")
     val lengths = words.map(_.length)
     lengths.checkpoint()

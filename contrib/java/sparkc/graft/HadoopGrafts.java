@@ -3,11 +3,18 @@ package sparkc.graft;
 import java.io.IOException;
 import java.lang.invoke.MethodHandle;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.security.Principal;
+import java.util.Map;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.LocalFileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.fs.RawLocalFileSystem;
 import org.apache.hadoop.fs.UnsupportedFileSystemException;
+import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.mapred.JobConf;
 import org.apache.hadoop.mapreduce.lib.output.FileOutputCommitterFactory;
 import org.apache.hadoop.mapreduce.lib.output.PathOutputCommitterFactory;
@@ -19,6 +26,8 @@ import sparkc.storage.Storage;
 
 /** Hadoop's files, and the RDDs that are saved to them. */
 public final class HadoopGrafts {
+  private static final int PERMISSION_BITS = 01777; // with the sticky bit
+
   private HadoopGrafts() {}
 
   /** The engine stands in for the connectors that Spark's jars lack, and in a trial for all. */
@@ -50,6 +59,30 @@ public final class HadoopGrafts {
     LocalFileSystem local = new LocalFileSystem();
     local.initialize(URI.create("file:///"), conf);
     return local;
+  }
+
+  /** Without its native library Hadoop runs `ls` for this, which a listing pays for each file. */
+  @Replaces
+  public static FileStatus getFileStatus(MethodHandle original, RawLocalFileSystem self, Path path)
+      throws Throwable {
+    FileStatus plain = (FileStatus) original.invokeExact(self, path);
+    Map<String, Object> more;
+    try {
+      more = Files.readAttributes(self.pathToFile(path).toPath(), "unix:mode,owner,group");
+    } catch (IOException | InvalidPathException error) {
+      return plain; // it has gone meanwhile, or the locale cannot spell its name
+    }
+    return new FileStatus(
+        plain.getLen(),
+        plain.isDirectory(),
+        plain.getReplication(),
+        plain.getBlockSize(),
+        plain.getModificationTime(),
+        plain.getAccessTime(),
+        new FsPermission((int) more.get("mode") & PERMISSION_BITS),
+        ((Principal) more.get("owner")).getName(),
+        ((Principal) more.get("group")).getName(),
+        plain.getPath());
   }
 
   @Replaces
