@@ -69,6 +69,10 @@ static char *mask(char *from, size_t n) {
     return from + n;
 }
 
+static bool is_next_url_of_list(const char *at) {
+    return !strncmp(at, ",http://", strlen(",http://")) || !strncmp(at, ",https://", strlen(",https://"));
+}
+
 /* `at` follows "://". Returns the end of the authority, or of an HTTP URL. A password may have slashes, as AWS's secret
  * keys do, which shows in a "port" that is not a number. */
 static char *redact_url(struct sc_str scheme, char *at) {
@@ -87,7 +91,8 @@ static char *redact_url(struct sc_str scheme, char *at) {
         mask(colon + 1, (size_t)(host - colon - 1));
     if (!sc_str_ieqc(scheme, "http") && !sc_str_ieqc(scheme, "https"))
         return end;
-    end += strcspn(end, URL_ENDS "?");
+    for (end = host ? host : at; !strchr(URL_ENDS "?", *end) && !is_next_url_of_list(end);)
+        end++;
     return *end == '?' ? mask(end + 1, strcspn(end + 1, URL_ENDS "[")) : end;
 }
 
