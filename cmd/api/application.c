@@ -47,6 +47,14 @@ void sc_app_all_options(struct sc_app_flags *f, const struct sc_opt *own, size_t
         ret[conditional[i].id + 1].help = conditional[i].help;
 }
 
+static bool is_for_ivy(struct sc_str option) {
+    static const char *const prefixes[] = {"-Dhttp.", "-Dhttps.", "-DsocksProxy", "-Djavax.net.ssl.", "-Divy."};
+    for (size_t i = 0; i < SC_COUNTOF(prefixes); i++)
+        if (sc_str_starts(option, sc_str_c(prefixes[i])))
+            return true;
+    return false;
+}
+
 /* Spark reads settings and its default time zone from the JVM's system properties, so these change results. */
 static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const char *origin, bool warns) {
     const char *equals = word.n ? memchr(word.p, '=', word.n) : NULL;
@@ -58,8 +66,8 @@ static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const
         /* Without the value, which may be a password. */
         struct sc_str name = equals ? sc_str_sub(word, 0, n) : word;
         if (name.n && warns)
-            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored: the driver is not a JVM.\n", SC_STR_ARG(name),
-                    origin);
+            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored%s: the driver is not a JVM.\n", SC_STR_ARG(name),
+                    origin, is_for_ivy(name) ? " except for downloading packages" : "");
         return NULL;
     }
     if (!sc_conf_get(c, SC_USER_TIME_ZONE))
@@ -104,6 +112,14 @@ static struct sc_error *other_java_options(struct sc_conf *c) {
     for (size_t i = 0; i < SC_COUNTOF(variables); i++)
         SC_TRY(default_java_options(c, getenv(variables[i]), variables[i], false));
     return NULL;
+}
+
+/* For the JVM that downloads packages, which another process may start. */
+static struct sc_error *keep_java_options(struct sc_conf *c, const char *options) {
+    const char *key = "spark.driver.extraJavaOptions", *others = sc_conf_get(c, key);
+    if (others)
+        SC_TRY_ALLOC(options = sc_arena_printf(&c->mem, "%s %s", others, options));
+    return sc_conf_set(c, sc_str_c(key), sc_str_c(options), "--driver-java-options");
 }
 
 /* Only SPARK_LOCAL_DIRS, which cluster managers set, overrides the settings files. */
@@ -190,6 +206,8 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
         {f->total_cores, "spark.cores.max", "--total-executor-cores"},
         {f->num_executors, "spark.executor.instances", "--num-executors"},
         {f->packages, "spark.jars.packages", "--packages"},
+        {f->repositories, "spark.jars.repositories", "--repositories"},
+        {f->excludes, "spark.jars.excludes", "--exclude-packages"},
         {f->jars, "spark.jars", "--jars"},
         {f->runs_jvm ? f->java_options : NULL, "spark.driver.extraJavaOptions", "--driver-java-options"},
         {f->principal, "spark.kerberos.principal", "--principal"},
@@ -207,6 +225,8 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
     if (f->runs_jvm && !sc_conf_runs_jar(c))
         SC_TRY(sc_conf_set(c, SC_STR(SC_MAIN_CLASS), SC_STR(""), "the application"));
     SC_TRY(other_java_options(c));
+    if (f->java_options && !f->runs_jvm)
+        SC_TRY(keep_java_options(c, f->java_options));
     SC_TRY(sc_trial_announce(c, f->trial));
     SC_TRY(check_deploy_mode(f, c));
     return conditional_options(f, c);

@@ -6,6 +6,7 @@
 #include "cmd/cmd.h"
 #include "cmd/interrupt.h"
 #include "cmd/cli/options.h"
+#include "cmd/jvm/packages.h"
 #include "net/loop/loop.h"
 #include "roles/common/conf/ignored.h"
 #include "roles/common/conf/security/protections.h"
@@ -63,10 +64,12 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
     SC_TRY(sc_footer_cache_new(4096, &c->files));
+    SC_TRY(sc_packages_new(&c->conf, &c->packages));
     *ret = (struct sc_session_env){.catalog = c->catalog,
                                    .runner = sc_engine_runner(c->engine),
                                    .storage = sc_engine_storage(c->engine),
                                    .files = c->files,
+                                   .packages = c->packages,
                                    .clock = sc_system_clock(),
                                    .conf = &c->running,
                                    .user = sc_str_c(user ? user : "root"),
@@ -86,6 +89,7 @@ void sc_client_stop(struct sc_client *c, bool failed) {
     if (c->engine)
         sc_trial_print_targets(sc_engine_storage(c->engine));
     sc_file_cache_free(c->files);
+    sc_packages_free(c->packages);
     sc_catalog_free(c->catalog);
     sc_engine_stop(c->engine, failed);
     sc_progress_free(c->progress);

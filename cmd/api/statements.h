@@ -20,6 +20,7 @@ struct sc_client {
     struct sc_engine *engine;
     struct sc_catalog *catalog;
     struct sc_file_cache *files;
+    struct sc_package_resolver *packages;
     struct sc_session *session;
     struct sc_progress *progress; /* NULL: nobody looks */
     size_t lines_before;          /* of the file, before the text that sc_statements_run gets */

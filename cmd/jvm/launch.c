@@ -8,6 +8,8 @@
 #include "cmd/api/hadoop.h"
 #include "cmd/api/program.h"
 #include "cmd/python/launch.h"
+#include "ivy.h"
+#include "roles/common/conf/coordinates.h"
 #include "roles/common/conf/java.h"
 #include "roles/common/conf/packages.h"
 #include "roles/executor/jvm/runtime.h"
@@ -73,21 +75,57 @@ static struct sc_error *localize_list(struct launch *l, const char *key, const c
     return *list ? set(l, key, list) : NULL;
 }
 
+/* ---- packages ---- */
+
+static struct sc_error *add_resolved(struct launch *l, const char *packages) {
+    const char *given = sc_conf_get(l->base.conf, "spark.jars"), *list = given ? given : "", *jars;
+    if (!*packages)
+        return NULL;
+    SC_TRY(sc_ivy_resolve(&l->base.mem, l->base.conf, packages, NULL, &jars));
+    for (const char *end, *jar; (end = strchr(jars, '\n')); jars = end + 1) {
+        SC_TRY_ALLOC(jar = sc_arena_strndup(&l->base.mem, jars, (size_t)(end - jars)));
+        SC_TRY(localize(l, jar, "Ivy's cache", &jar));
+        SC_TRY_ALLOC(list = sc_arena_printf(&l->base.mem, "%s%s%s", list, *list ? "," : "", jar));
+    }
+    SC_TRY(set(l, "spark.jars", list));
+    return set(l, sc_conf_info(SC_K_PACKAGES_RESOLVED)->key, packages);
+}
+
+/* A program may call DriverManager or a KafkaProducer itself, so it gets such clients too. Most leave that to the
+ * engine, and can start without them. */
+static struct sc_error *add_packages(struct launch *l) {
+    const char *given = sc_conf_str(l->base.conf, SC_K_JARS_PACKAGES), *all, *required;
+    SC_TRY_ALLOC(all = sc_coordinates_to_download(&l->base.mem, given, true));
+    SC_TRY_ALLOC(required = sc_coordinates_to_download(&l->base.mem, given, false));
+    struct sc_error *e = add_resolved(l, all);
+    if (!e || e->cls != SC_E_PACKAGE_NOT_RESOLVED || !strcmp(all, required))
+        return e;
+    struct sc_error *without_clients = add_resolved(l, required);
+    const char *reason = sc_error_param(e, SC_STR("reason"));
+    if (!without_clients && reason)
+        fprintf(stderr,
+                "WARN: The application starts without the JDBC drivers and other clients of --packages, which only its "
+                "own code would need: %s\n",
+                reason);
+    sc_error_free(e);
+    return without_clients;
+}
+
 /* ---- the JVM ---- */
 
-static const char *find_python(struct launch *l) {
-    const char *chosen[] = {sc_conf_get(l->base.conf, "spark.pyspark.python"), getenv("PYSPARK_PYTHON")};
+const char *sc_jvm_python(struct sc_arena *a, const struct sc_conf *conf, const char *binary) {
+    const char *chosen[] = {sc_conf_get(conf, "spark.pyspark.python"), getenv("PYSPARK_PYTHON")};
     for (size_t i = 0; i < SC_COUNTOF(chosen); i++)
         if (chosen[i] && *chosen[i])
             return chosen[i];
-    return sc_python_default_interpreter(&l->base.mem, l->base.binary);
+    return binary ? sc_python_default_interpreter(a, binary) : "python3";
 }
 
 static struct sc_error *find_jvm(struct launch *l, const char *role) {
     struct sc_buf options = {0};
     struct sc_jvm_request request = {.host = "the driver's machine",
                                      .home = sc_conf_get(l->base.conf, "spark.home"),
-                                     .python = find_python(l),
+                                     .python = sc_jvm_python(&l->base.mem, l->base.conf, l->base.binary),
                                      .environment = (const char *const *)environ,
                                      .scratch = l->base.scratch.path,
                                      .role = role};
@@ -127,6 +165,7 @@ static struct sc_error *become_jvm(struct launch *l, char **argv) {
     SC_TRY(localize_list(l, "spark.jars", jar));
     SC_TRY(localize_list(l, "spark.files", NULL));
     SC_TRY(find_jvm(l, argv ? "driver" : "shell"));
+    SC_TRY(add_packages(l));
     SC_TRY(sc_user_program_write_settings(&l->base));
     SC_TRY(export_library_path(l));
     SC_TRY(pass_directory(l));

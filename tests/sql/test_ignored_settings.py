@@ -106,12 +106,6 @@ def a_warning_names_what_to_do_instead(directory):
     assert "spark.sparkc.ui.tls.certificateFile" in text and "docs/metastore.md" in text, text
 
 
-def a_library_warns_unless_it_is_built_in(directory):
-    (line,) = warnings(directory, "--jars", "/opt/hadoop-aws-3.4.1.jar,https://me:hunter2@example.com/mine.jar?sig=x/y")
-    assert "The library mine.jar of spark.jars (--jars) serves only Java and Scala" in line, line
-    assert warnings(directory, "--packages", "org.apache.spark:spark-avro_2.13:4.0.0") == []
-
-
 def the_c_api_returns_the_warning(directory):
     library = ctypes.CDLL(str(BUILD / "libsparkc.so"))
     library.sparkc_open.restype = ctypes.c_void_p
@@ -135,7 +129,6 @@ def main():
         defaults_and_harmless_keys_stay_quiet,
         a_misspelling_names_the_intended_key,
         a_warning_names_what_to_do_instead,
-        a_library_warns_unless_it_is_built_in,
         the_c_api_returns_the_warning,
     ):
         with tempfile.TemporaryDirectory() as directory:

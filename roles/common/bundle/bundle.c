@@ -155,12 +155,25 @@ static struct sc_error *pack_list(struct packer *p, const char *list, bool are_a
     return NULL;
 }
 
+/* A file that is not here may be on the driver's machine. The alias keeps it apart from a copy in --files. */
+static struct sc_error *pack_ivy_settings(struct packer *p, const char **value) {
+    const char *path = sc_java_path(sc_str_c(*value)).p;
+    if (p->by_reference || path_after(*value, "local:") || access(path, R_OK)) {
+        *value = path;
+        return NULL;
+    }
+    SC_TRY_ALLOC(path = sc_arena_printf(&p->mem, "%s#sparkc-ivysettings.xml", path));
+    return pack_path(p, path, false, value);
+}
+
 static struct sc_error *pack_setting(struct packer *p, struct sc_str key, const char *value) {
     for (size_t i = 0; i < SC_COUNTOF(file_lists); i++)
         if (sc_str_eqc(key, file_lists[i].key))
             SC_TRY(pack_list(p, value, file_lists[i].is_archive, false, &value));
     if (p->is_jar && sc_str_eqc(key, "spark.jars"))
         SC_TRY(pack_list(p, value, false, true, &value));
+    if (sc_str_eqc(key, "spark.jars.ivySettings"))
+        SC_TRY(pack_ivy_settings(p, &value));
     put_record(p, SETTING, key, sc_str_c(value));
     return NULL;
 }

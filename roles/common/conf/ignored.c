@@ -193,17 +193,6 @@ void sc_conf_warn_ignored(const struct sc_warner *w, struct sc_str key, struct s
     if (!w || warn_of_protection(w, key, value) || sc_conf_only_enables_built_in(key, value) ||
         sc_is_known_catalog_setting(key, value) || sc_is_metastore_key(key))
         return;
-    const struct sc_str library = sc_conf_missing_library(key, value);
-    if (library.n && sc_str_eqc(key, "spark.jars"))
-        sc_warn(w,
-                "The library " SC_STR_FMT " of spark.jars (--jars) serves only Java and Scala functions: its data "
-                "sources and extensions are not loaded.",
-                SC_STR_ARG(library));
-    else if (library.n)
-        sc_warn(w,
-                "The library " SC_STR_FMT " of spark.jars.packages (--packages) is ignored: nothing is downloaded. If "
-                "Java or Scala code needs it, name its file in --jars.",
-                SC_STR_ARG(library));
     size_t prefix = sc_str_starts(key, SC_STR(SC_HADOOP_PREFIX)) ? strlen(SC_HADOOP_PREFIX) : 0;
     if ((prefix || sc_is_file_system_key(key)) && is_known_hadoop_key(sc_str_sub(key, prefix, key.n)))
         return;

@@ -76,25 +76,16 @@ static bool is_jdbc_driver(struct sc_str key, struct sc_str item) {
     return sc_str_starts(name, SC_STR("ojdbc")) || sc_str_starts(name, SC_STR("db2jcc"));
 }
 
-static bool is_built_in_library(struct sc_str key, struct sc_str item) {
+bool sc_is_built_in_jar(struct sc_str item) {
     static const char *const artifacts[] = {"spark-avro", "spark-protobuf", "spark-xml", "spark-connect", "spark-sql-kafka", "spark-token-provider-kafka",
                                             "kafka-clients", "commons-pool2", "graphframes", "spark-hadoop-cloud", "hadoop-aws", "aws-java-sdk", "bundle",
                                             "hadoop-azure", "gcs-connector"};
-    const char *colon = sc_str_eqc(key, "spark.jars") ? NULL : memchr(item.p, ':', item.n);
-    const struct sc_str name = colon ? sc_str_sub(item, (size_t)(colon + 1 - item.p), item.n) : behind(item, '/');
+    item = sc_uri_without_query(item);
+    const struct sc_str name = behind(item, '/');
     for (size_t i = 0; i < SC_COUNTOF(artifacts); i++)
         if (is_artifact(name, sc_str_c(artifacts[i])))
             return true;
-    return sc_conf_only_enables_built_in(key, item);
-}
-
-struct sc_str sc_conf_missing_library(struct sc_str key, struct sc_str value) {
-    while (value.n && (sc_str_eqc(key, "spark.jars") || sc_str_eqc(key, "spark.jars.packages"))) {
-        const struct sc_str item = sc_uri_without_query(next(&value)); /* a query may hold a signature */
-        if (item.n && !is_built_in_library(key, item))
-            return behind(item, '/');
-    }
-    return SC_STR("");
+    return !name.n || sc_conf_only_enables_built_in(SC_STR("spark.jars"), item);
 }
 
 bool sc_conf_only_enables_built_in(struct sc_str key, struct sc_str value) {

@@ -1,5 +1,5 @@
-/* Spark's packages (--packages, --jars). sparkc downloads nothing: naming one of those that it stands in for switches
- * on what Spark has there, and other JARs serve only Java and Scala code. */
+/* Spark's packages (--packages, --jars). Naming one of those that sparkc stands in for switches on what Spark has
+ * there. coordinates.h says which are downloaded. */
 #ifndef SC_CONF_PACKAGES_H
 #define SC_CONF_PACKAGES_H
 
@@ -9,9 +9,7 @@
 bool sc_conf_has_package(const struct sc_conf *c, const char *artifact);
 /* Does the setting name Delta Lake's extension, catalog or packages, Iceberg's extension or packages, or JDBC drivers, and nothing else? Spark needs those; sparkc does not. */
 bool sc_conf_only_enables_built_in(struct sc_str key, struct sc_str value);
-/* If `key` is spark.jars or spark.jars.packages: the name of its first library that sparkc has no counterpart of. Else empty. */
-struct sc_str sc_conf_missing_library(struct sc_str key, struct sc_str value);
 /* Is this item of spark.jars one that sparkc stands in for? Its file then need not exist. */
-static inline bool sc_is_built_in_jar(struct sc_str item) { return !sc_conf_missing_library(SC_STR("spark.jars"), item).n; }
+bool sc_is_built_in_jar(struct sc_str item);
 
 #endif

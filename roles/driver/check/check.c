@@ -1,6 +1,7 @@
 #include "check.h"
 
 #include "base/json_writer.h"
+#include "roles/common/conf/coordinates.h"
 #include "roles/common/conf/ignored.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/formats/names.h"
@@ -117,11 +118,17 @@ static struct sc_error *source(struct request *r) {
     return NULL;
 }
 
+static bool is_built_in_library(struct sc_str key, struct sc_str item) {
+    if (sc_str_eqc(key, "spark.jars") && !sc_is_ivy_uri(item))
+        return sc_is_built_in_jar(item);
+    return (sc_str_eqc(key, "spark.jars") || sc_str_eqc(key, "spark.jars.packages")) &&
+           !sc_coordinate_is_downloaded(item, false);
+}
+
 static struct sc_error *setting(struct request *r) {
     SC_TRY(sc_conf_set(&r->checker->settings, r->args[0], r->args[1], "the project"));
     sc_conf_warn_ignored(&r->warner, r->args[0], r->args[1]);
-    const bool names_jars = sc_str_eqc(r->args[0], "spark.jars") || sc_str_eqc(r->args[0], "spark.jars.packages");
-    if (names_jars && !sc_conf_missing_library(r->args[0], r->args[1]).n) {
+    if (is_built_in_library(r->args[0], r->args[1])) {
         open_item(r->out, "built_in");
         sc_json_close(r->out, '}');
     }

@@ -1,6 +1,8 @@
 /* ADD and LIST of JARs, files and archives. The session keeps their paths; files are for TRANSFORM, and JARs for Java
  * and Scala functions. */
 #include "commands.h"
+#include "roles/common/conf/coordinates.h"
+#include "roles/common/conf/security/redact.h"
 
 #define RESOURCES_MAX 4096u
 
@@ -61,6 +63,8 @@ static struct sc_error *add_jar(struct sc_run *x, struct sc_str path) {
 }
 
 struct sc_error *sc_run_use_jar(struct sc_run *x, struct sc_str *path) {
+    if (sc_is_ivy_uri(*path))
+        return remember(x, SC_RESOURCE_JAR, *path);
     SC_TRY(normalize(x, path));
     struct sc_error *e = check_exists(x, *path);
     if (!e || e->cls != SC_E_PATH_NOT_FOUND)
@@ -80,6 +84,8 @@ static struct sc_error *add_archive(struct sc_run *x, struct sc_str path) {
 }
 
 static struct sc_error *add(struct sc_run *x, unsigned kind, struct sc_str path) {
+    if (kind == SC_RESOURCE_JAR && sc_is_ivy_uri(path)) /* resolved when Java code is needed */
+        return remember(x, kind, path);
     SC_TRY(normalize(x, &path));
     if (kind == SC_RESOURCE_JAR)
         return add_jar(x, path);
@@ -110,7 +116,10 @@ static struct sc_error *list(struct sc_run *x, const struct sc_ast_resources *s)
                                                : sc_str_eq(path, wanted[k]);
         if (!shown)
             continue;
-        SC_TRY(sc_run_location(x, path, &path));
+        if (sc_is_ivy_uri(path))
+            path = sc_redact(x->a, SC_STR("jar"), path);
+        else
+            SC_TRY(sc_run_location(x, path, &path));
         SC_TRY(sc_run_row(x, &path));
     }
     return NULL;

@@ -1,6 +1,7 @@
 #include "java.h"
 
 #include "base/uri.h"
+#include "roles/common/conf/coordinates.h"
 #include "roles/common/conf/java.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/conf/storage.h"
@@ -17,6 +18,7 @@ struct sharing {
     const struct sc_cancel *cancel;
     const struct sc_storage *storage;
     struct sc_buf *record;
+    bool with_drivers;
 };
 
 /* `source` is for the error about a JAR; NULL: it is another file. */
@@ -54,18 +56,57 @@ static struct sc_error *share_list(struct sharing *s, const char *key, const cha
     return NULL;
 }
 
+static struct sc_error *share_resolved(struct sharing *s, const char *packages) {
+    struct sc_package_resolver *resolver = s->session->env.packages;
+    const char *jars = "";
+    if (resolver)
+        SC_TRY(resolver->resolve(resolver, packages, s->cancel, &jars));
+    for (const char *end; (end = strchr(jars, '\n')); jars = end + 1)
+        SC_TRY(share(s, sc_storage_local(), (struct sc_str){jars, (size_t)(end - jars)}, "Ivy's cache"));
+    return NULL;
+}
+
+static struct sc_error *share_packages(struct sharing *s) {
+    const char *given = sc_conf_str(&s->session->conf, SC_K_JARS_PACKAGES);
+    const char *resolved = sc_conf_str(&s->session->conf, SC_K_PACKAGES_RESOLVED);
+    SC_TRY_ALLOC(given = sc_coordinates_to_download(&s->mem, given, s->with_drivers));
+    SC_TRY_ALLOC(resolved = sc_coordinates_to_download(&s->mem, resolved, s->with_drivers));
+    return *given && strcmp(given, resolved) != 0 ? share_resolved(s, given) : NULL;
+}
+
+/* A package that cannot be resolved is forgotten, or it would fail every later function of the session. */
+static struct sc_error *share_added(struct sharing *s, size_t i) {
+    struct sc_resources *added = &s->session->resources;
+    struct sc_str *path = &added->paths[SC_RESOURCE_JAR].v[i];
+    if (!sc_is_ivy_uri(*path))
+        return share(s, s->storage, *path, "ADD JAR or USING JAR");
+    struct sc_error *e = sc_coordinate_is_downloaded(*path, s->with_drivers) ? share_resolved(s, path->p) : NULL;
+    if (e && e->cls == SC_E_PACKAGE_NOT_RESOLVED)
+        memmove(path, path + 1, (--added->paths[SC_RESOURCE_JAR].n - i) * sizeof *path);
+    return e;
+}
+
 static struct sc_error *share_all(struct sharing *s) {
     const struct sc_resources *added = &s->session->resources;
     SC_TRY(sc_storage_with_conf(&s->mem, s->session->env.storage, &s->session->conf, s->cancel, &s->storage));
     SC_TRY(share_list(s, "spark.jars", "spark.jars (--jars)"));
+    SC_TRY(share_packages(s));
     for (size_t i = 0; i < added->paths[SC_RESOURCE_JAR].n; i++)
-        SC_TRY(share(s, s->storage, added->paths[SC_RESOURCE_JAR].v[i], "ADD JAR or USING JAR"));
+        SC_TRY(share_added(s, i));
     return sc_conf_runs_jar(&s->session->conf) ? share_list(s, "spark.files", NULL) : NULL;
 }
 
-struct sc_error *sc_session_put_jars(struct sc_session *s, const struct sc_cancel *cancel, struct sc_buf *record) {
-    struct sharing sharing = {.session = s, .cancel = cancel, .record = record};
+static struct sc_error *put_jars(struct sharing sharing) {
     struct sc_error *e = share_all(&sharing);
     sc_arena_free(&sharing.mem);
     return e;
+}
+
+struct sc_error *sc_session_put_jars(struct sc_session *s, const struct sc_cancel *cancel, struct sc_buf *record) {
+    return put_jars((struct sharing){.session = s, .cancel = cancel, .record = record});
+}
+
+struct sc_error *sc_session_put_jars_and_drivers(struct sc_session *s, const struct sc_cancel *cancel,
+                                                 struct sc_buf *record) {
+    return put_jars((struct sharing){.session = s, .cancel = cancel, .record = record, .with_drivers = true});
 }

@@ -25,6 +25,7 @@ struct sc_session_env {
      * the session. May be NULL. */
     void (*on_effects)(void *effects_arg, const struct sc_effects *effects);
     void *effects_arg;
+    struct sc_package_resolver *packages; /* java.h; NULL: none are downloaded */
 };
 
 struct sc_session; /* made by sc_session_new (dispatch/dispatch.h) */

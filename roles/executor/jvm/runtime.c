@@ -269,7 +269,7 @@ struct sc_error *sc_jvm_command(struct sc_arena *a, const struct sc_jvm_request 
     SC_TRY_ALLOC(directory);
     if (utimensat(AT_FDCWD, directory, NULL, 0)) /* a build removes those that have long been unused */
         SC_TRY(build(l, directory));
-    *ret = (struct sc_jvm_command){.home = l->home};
+    *ret = (struct sc_jvm_command){.home = l->home, .directory = directory};
     SC_TRY(add_word(a, ret, l->java));
     SC_TRY(add_word(a, ret, sc_arena_printf(a, "@%s/%s.options", directory, request->role)));
     SC_TRY(add_tuning(l, ret));

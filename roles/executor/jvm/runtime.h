@@ -23,6 +23,7 @@ struct sc_jvm_request {
 struct sc_jvm_command {
     SC_VEC(const char *) words; /* java and its options; the caller adds the main class, its arguments and a NULL */
     const char *home;           /* of Spark's jars */
+    const char *directory;      /* of the compiled classes; only the user can write there */
 };
 
 /* The result lies in `a`. It blocks for seconds when it compiles. Errors: JAVA_SETUP, with the remedy. */

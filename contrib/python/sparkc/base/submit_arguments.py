@@ -23,12 +23,14 @@ SETTINGS = {
     "--principal": "spark.kerberos.principal",
     "--keytab": "spark.kerberos.keytab",
     "--packages": "spark.jars.packages",
+    "--repositories": "spark.jars.repositories",
+    "--exclude-packages": "spark.jars.excludes",
     "--jars": "spark.jars",
     "--files": "spark.files",
     "--py-files": "spark.submit.pyFiles",
     "--archives": "spark.archives",
 }
-FOR_THE_JVM = ("--driver-class-path", "--driver-library-path", "--repositories", "--exclude-packages", "--driver-cores")
+FOR_THE_JVM = ("--driver-class-path", "--driver-library-path", "--driver-cores")
 WITHOUT_EFFECT = ("pyspark-shell", "--verbose", "-v")
 
 
