@@ -226,7 +226,7 @@ def test_sql_files(sandbox):
     assert brief(check(sandbox)) == [
         "a.sql 1 warning setting",
         "a.sql 5 blocker function",
-        "a.sql 6 warning jar",
+        "a.sql 6 unchecked jar",
         "models/m.sql 3 blocker function",
     ]
 
@@ -292,10 +292,25 @@ def test_commands_settings_and_jvm_code(sandbox):
         "run 7 warning setting",
         "run 9 blocker jar",
         "run 10 blocker submit",
-        "run 12 warning jar",
         "run 12 warning submit",
         "spark-defaults.conf 4 blocker setting",
     ]
+
+
+@pytest.mark.parametrize(
+    ("package", "source", "of_package", "of_source"),
+    [
+        ("org.mongodb.spark:mongo-spark-connector_2.13:10.5.0", "mongodb", "unchecked", "unchecked"),
+        ("org.mongodb.spark:mongo-spark-connector_2.12:10.5.0", "mongodb", "warning", "blocker"),
+        ("org.apache.hudi:hudi-spark4.0-bundle_2.13:1.1.0", "hudi", "warning", "blocker"),
+        ("com.example:spark-avro-registry_2.13:1.0", "hudi", "unchecked", "blocker"),
+    ],
+)
+def test_connectors_in_packages(sandbox, package, source, of_package, of_source):
+    sandbox.write("a.py", f"import pyspark\nspark.read.format('{source}').load()\n")
+    sandbox.write("run.sh", f"spark-submit --packages {package} --repositories file:/r --exclude-packages a:b a.py\n")
+    found = [line for line in brief(check(sandbox)) if not line.endswith(" java")]  # that depends on the machine
+    assert found == [f"a.py 2 {of_source} source", f"run.sh 1 {of_package} jar"]
 
 
 def test_what_java_and_scala_cannot_do(sandbox):
@@ -418,7 +433,7 @@ def test_odd_files(sandbox):
 
 def test_text_shows_no_control_characters_or_passwords(sandbox):
     sandbox.write("a\n\x1b[2J.py", r"spark.read.format('\x1b]0;\u202e')")
-    sandbox.write("b.sh", "spark-submit --jars https://me:hunter2@example.invalid/a.jar a.py")
+    sandbox.write("b.sh", "spark-submit --jars https://me:hunter2@example.invalid/a_2.12.jar a.py")
     result = sandbox.run(SPARKC, "check", ".")
     lines = result.stdout.split("\n")
     assert result.returncode == 1 and all(line.isprintable() for line in lines) and "hunter2" not in result.stdout

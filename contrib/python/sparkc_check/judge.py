@@ -13,7 +13,7 @@ from .project import HOLE, Project, Severity, Use
 
 RUN_IT = "Run this part under `sparkc submit` or `pytest --sparkc`."
 OTHER_SOURCE = "Use a built-in format (docs/data-sources.md), or write a Python data source."
-NO_JAR = "Remove it if sparkc has the feature built in, as it has Kafka and S3. Functions in it need no change."
+CONNECTOR = "Name its connector in --packages or --jars, or use a built-in format (docs/data-sources.md)."
 CATALOG_PREFIX = "spark.sql.catalog."
 CATALOG_KIND = re.compile(re.escape(CATALOG_PREFIX) + r"([^.]+)\.(type|catalog-impl)")
 CATALOG_CLASSES = (
@@ -29,6 +29,7 @@ class Judge:
         self._project, self._engine = project, project.engine
         self._later: list[Use] = []
         self._catalogs: set[str] = set()
+        self._has_libraries = False  # JARs that may have data sources
 
     def run(self) -> None:
         """Settings come first, for they change the grammar. What SQL names comes last, for SQL also defines."""
@@ -36,7 +37,7 @@ class Judge:
         project.data_sources |= {name.lower() for name in project.source_classes.values()}
         if project.registered_classes - project.source_classes.keys():
             project.data_sources.add(HOLE)
-        for use in sorted(dict.fromkeys(project.uses), key=lambda use: use.kind != "setting"):
+        for use in sorted(dict.fromkeys(project.uses), key=lambda use: use.kind not in ("setting", "required_jar")):
             getattr(self, use.kind)(use, *use.words)
         for use in self._later:
             getattr(self, use.kind)(use, *use.words)
@@ -139,8 +140,7 @@ class Judge:
             self._add(use, "unchecked" if self._catalogs else "blocker", "catalog", message, remedy)
 
     def jar(self, use: Use, path: str) -> None:
-        message = f"{path} serves only Java and Scala functions: its data sources and extensions are not loaded."
-        self._add(use, "warning", "jar", message, NO_JAR)
+        self._package(use, "spark.jars", path)
 
     def jar_file(self, use: Use, path: str) -> None:
         if not self._is_built_in("spark.jars", os.path.basename(path)):
@@ -153,6 +153,8 @@ class Judge:
         """It may be relative to the working directory or to the file that names it, or lie elsewhere in the project."""
         java.require_runtime(self._project, use.place)
         path = re.sub(r"^file:(//)?", "", uri)
+        if not self._is_built_in("spark.jars", path) and not libraries.refusal_of_jar(os.path.basename(path)):
+            self._has_libraries = True
         if HOLE in path or re.match(r"[A-Za-z][\w+.-]+:", path) or self._is_built_in("spark.jars", path):
             return
         places = path, os.path.join(os.path.dirname(use.place.path), path)
@@ -175,9 +177,19 @@ class Judge:
                 message = f"The data source {name} is not built in; it may be one that the project registers."
                 self._add(use, "unchecked", "source", message, RUN_IT)
             elif is_unknown:
-                self._add(use, "blocker", "source", f"sparkc has no data source {name}.", OTHER_SOURCE)
+                self._source_in_jar(use, name)
             else:
                 self._relay(use, "source", answer, OTHER_SOURCE)
+
+    def _source_in_jar(self, use: Use, name: str) -> None:
+        is_extension = libraries.PLANNER_EXTENSIONS.search(name)
+        if self._has_libraries and not is_extension:
+            java.require_runtime(self._project, use.place)
+            message = f"The data source {name} is not built in; it may be in one of the project's JARs or packages."
+            self._add(use, "unchecked", "source", message, RUN_IT)
+        else:
+            remedy = OTHER_SOURCE if is_extension else CONNECTOR
+            self._add(use, "blocker", "source", f"sparkc has no data source {name}.", remedy)
 
     def option(self, use: Use, name: str, format_name: str) -> None:
         if HOLE not in name and format_name.lower() not in self._project.data_sources:
@@ -210,15 +222,19 @@ class Judge:
         return any(answer["kind"] == "built_in" for answer in self._engine.ask("setting", key, item))
 
     def _package(self, use: Use, key: str, item: str) -> None:
+        name = os.path.basename(item.partition("?")[0])  # the rest of a URL may have credentials
         if item == HOLE:
+            self._has_libraries = True
             self._add(use, "unchecked", "jar", f"The value of {key} is computed.")
         elif self._is_built_in(key, item):
             return
-        elif key == "spark.jars":
-            self.jar(use, item)
+        elif refusal := libraries.refusal_of_jar(name):
+            self._add(use, "warning", "jar", *refusal)
         else:
-            remedy = "Remove it if sparkc has the feature built in. For Java or Scala code, name its file in --jars."
-            self._add(use, "warning", "jar", f"{item} is not loaded: sparkc downloads no package.", remedy)
+            self._has_libraries = True
+            if name not in self._project.jars:
+                message = f"{name} is not read here. Its connectors and functions run if it is built for Scala 2.13."
+                self._add(use, "unchecked", "jar", message, RUN_IT)
 
     def ml(self, use: Use, name: str) -> None:
         self._relay(use, "ml", self._engine.ask("ml", name), "docs/ml.md lists the classes.")

@@ -22,6 +22,9 @@ WRAPPERS = {
     "sparknlp": "Call a Python library from a pandas_udf.",
     "synapse": "Use pyspark.ml or xgboost.spark.",
 }
+# The names of JARs, packages and formats that rely on rules in Spark's planner.
+PLANNER_EXTENSIONS = re.compile(r"(?i)(?<![a-z])(hudi|sedona|geospark|rapids-4-spark|comet-spark|gluten)(?![a-z])")
+OLD_SCALA = re.compile(r"_(2\.1[012])(?=[-:]|\.jar|$)")
 DBUTILS = (
     "dbutils exists only on Databricks.",
     "Use Hadoop's FileSystem (docs/jvm.md) for files, and arguments or the environment for widgets and secrets.",
@@ -44,6 +47,15 @@ def refusal_of_import(dotted: str) -> tuple[str, str] | None:
     if root not in WRAPPERS or dotted.startswith("awsglue.utils") or (root == "synapse" and ".ml" not in dotted):
         return None
     return f"{root} is a wrapper of JVM code, which sparkc cannot run.", WRAPPERS[root]
+
+
+def refusal_of_jar(name: str) -> tuple[str, str] | None:
+    """`name` is that of a file, or a Maven coordinate."""
+    if PLANNER_EXTENSIONS.search(name):
+        return f"{name} extends Spark's planner, which sparkc does not run.", "Keep the jobs that use it on Spark."
+    if scala := OLD_SCALA.search(name):
+        return f"{name} is built for Scala {scala[1]}, so its code cannot run.", "Use its build for Scala 2.13."
+    return None
 
 
 def is_of_pipelines(names: Sequence[str]) -> bool:
