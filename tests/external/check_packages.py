@@ -11,6 +11,7 @@ import http.server
 import shutil
 import signal
 import socket
+import subprocess
 import sys
 import tempfile
 import threading
@@ -22,6 +23,8 @@ import jvm_programs
 from deployment import WAIT, Cluster
 from harness import WAIT_S
 from processes import run_tests
+from pyspark.errors import PySparkException
+from pyspark.sql import SparkSession
 
 SOURCES = Path(__file__).with_name("packages")
 STATE = tempfile.TemporaryDirectory(prefix="sc-packages-")
@@ -232,6 +235,23 @@ def statements_add_packages(scratch):
     expect_error(sql(scratch, text=f"ADD JAR '{uri}&transitive=false'; {CALL}"), "NoClassDefFoundError: Factor")
 
 
+def sessions_of_a_server_share_a_resolution(scratch):
+    def call(spark):
+        try:
+            spark.udf.registerJavaFunction("f", "Scale", "int")
+            return spark.sql("SELECT f(14)").first()[0]
+        except PySparkException as error:
+            return str(error)
+
+    options = "--host=127.0.0.1", "--port=0", "--packages", RANGED, *FROM_FILES
+    server = scratch.start("connect", *options, env=environment(scratch), stdout=subprocess.PIPE, text=True)
+    builder = SparkSession.builder.remote(server.stdout.readline().strip())
+    with builder.create() as one, builder.create() as other, ThreadPoolExecutor() as pool:
+        assert list(pool.map(call, [one, other])) == [42, 42] and runs_of_ivy(scratch) == 1
+        one.sql("ADD JAR 'ivy://a:b:1'")
+        assert "PACKAGE_NOT_RESOLVED" in str(call(one)) and call(one) == 42
+
+
 def a_jar_has_them_on_its_class_path(scratch):
     options = "--master=local-cluster[1,1,1024]", "--packages", RANGED, *FROM_FILES
     expect(submit(scratch, *options, "--class=Job", jar("Job")))
@@ -278,6 +298,7 @@ CASES = [
     the_wait_for_a_silent_repository_ends,
     processes_share_a_cache,
     statements_add_packages,
+    sessions_of_a_server_share_a_resolution,
     a_jar_has_them_on_its_class_path,
     a_jar_gets_a_jdbc_driver_if_there_is_one,
     the_scala_shell_has_them,
