@@ -10,6 +10,7 @@
 
 #include "roles/driver/planner/native/job.h"
 
+struct sc_ml_bundle; /* bundle.h */
 struct sc_ml_class;
 struct sc_ml_predictor; /* metrics/predictor.h */
 
@@ -47,8 +48,9 @@ struct sc_ml_call {
     const struct sc_ml_params *params;
     /* While saving and loading. */
     const char *path;
-    json_t *metadata; /* the whole line; `save` may add members */
-    uint32_t depth;   /* how many saved objects are around it */
+    json_t *metadata;            /* the whole line; `save` may add members */
+    uint32_t depth;              /* how many saved objects are around it */
+    struct sc_ml_bundle *bundle; /* what `path` lies in; NULL: files */
 };
 
 /* An argument of a method, or its result: exactly one member is set. */

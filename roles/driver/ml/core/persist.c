@@ -1,6 +1,7 @@
 /* A saved object is a directory: its data first, and last `metadata`, without which nobody loads it. */
 #include "persist.h"
 
+#include "bundle.h"
 #include "registry.h"
 #include "roles/driver/commands/io.h"
 #include "roles/driver/session/output_directory.h"
@@ -26,6 +27,8 @@ static struct sc_error *write_files(struct sc_ml_call *c, const char *directory,
     how.target.options = &plain;
     how.target.n_options = sc_format_has(format, SC_FORMAT_LINES);
     SC_TRY(sc_plan_analyze(c->p, rows, &in));
+    if (c->bundle)
+        return sc_ml_bundle_put(c, how.target.location, in.df);
     return sc_session_save(c->p->session, in.df, &how, c->p->cancel);
 }
 
@@ -35,6 +38,8 @@ static struct sc_error *read_files(struct sc_ml_call *c, const char *directory, 
     const struct sc_str path = path_of(p, c->path, directory);
     struct sc_dataframe *df;
     SC_TRY(sc_tree_error(p));
+    if (c->bundle)
+        return sc_ml_bundle_get(c, path, ret);
     SC_TRY(sc_dataframe_new(&df));
     SC_TRY(sc_plan_hold(p, df));
     struct sc_str *copy = SC_NEW(&df->shared.mem, struct sc_str);
@@ -124,6 +129,8 @@ struct sc_error *sc_ml_read_json(struct sc_ml_call *c, const char *directory, js
     const struct sc_value *line;
     json_error_t fault;
     SC_TRY(read_files(c, directory, SC_STR("text"), &in));
+    if (!in.schema->n || in.schema->fields[0].type->id != SC_T_STRING)
+        return sc_ml_corrupt(c, "%s is not text", directory);
     SC_TRY(only_row(c, directory, &in, &line));
     *ret = json_loadb(line->s.p, line->s.n, JSON_ALLOW_NUL, &fault);
     return *ret ? NULL : sc_ml_corrupt(c, "%s is not valid JSON: %s", directory, fault.text);
@@ -144,13 +151,15 @@ static struct sc_error *save_parts(struct sc_ml_call *c, struct sc_ml_object *o)
 }
 
 struct sc_error *sc_ml_save_nested(struct sc_ml_call *c, const char *directory, struct sc_ml_object *o) {
-    struct sc_ml_call inner = {c->p, o->cls, &o->params, path_of(c->p, c->path, directory).p};
+    struct sc_ml_call inner = {c->p, o->cls, &o->params, path_of(c->p, c->path, directory).p, .bundle = c->bundle};
     SC_TRY(sc_tree_error(c->p));
     return save_parts(&inner, o);
 }
 
 struct sc_error *sc_ml_save(struct sc_ml_call *c, struct sc_ml_object *o, bool overwrite) {
     struct sc_df_planner *p = c->p;
+    if (c->bundle)
+        return save_parts(c, o);
     SC_TRY(sc_session_vacate_path(p->session, sc_str_c(c->path), overwrite, p->cancel));
     struct sc_error *e = save_parts(c, o);
     /* A part of a model would be in the way of the next attempt. What exists already is another writer's. */
@@ -185,7 +194,8 @@ struct sc_error *sc_ml_load(struct sc_ml_call *c, struct sc_ml_object **ret) {
 
 struct sc_error *sc_ml_load_nested(struct sc_ml_call *c, const char *directory, const struct sc_ml_class *cls,
                                    struct sc_ml_object **ret) {
-    struct sc_ml_call inner = {c->p, cls, .path = path_of(c->p, c->path, directory).p, .depth = c->depth + 1};
+    struct sc_ml_call inner = {c->p, cls, .path = path_of(c->p, c->path, directory).p, .depth = c->depth + 1,
+                               .bundle = c->bundle};
     SC_TRY(sc_tree_error(c->p));
     if (inner.depth > NESTING_MAX)
         return sc_ml_corrupt(c, "its stages are nested more than %u deep", NESTING_MAX);

@@ -1,5 +1,6 @@
 /* Fetch: a chain of method calls on a model, a summary or the client's helper object. */
 #include "ml.h"
+#include "roles/driver/ml/core/bundle.h"
 #include "roles/driver/ml/metrics/predictor.h"
 #include "roles/driver/session/output_directory.h"
 
@@ -95,6 +96,8 @@ static struct sc_error *common_attribute(struct sc_ml_call *c, struct sc_ml_obje
         *ret = (struct sc_ml_result){.objects = &o->summary, .n_objects = 1};
         return o->summary ? NULL : SC_ERR(ML_SUMMARY_LOST, {"objectName", o->params.uid});
     }
+    if (!strcmp(name, "bundle") && (o->cls->transform || o->cls->predictor))
+        return sc_ml_bundle_of(c, o, ret);
     if (!strcmp(name, "hasSummary"))
         ret->value = sc_ml_bool_value(o->summary != NULL);
     else if (!strcmp(name, "uid") || !strcmp(name, "toString"))
@@ -149,10 +152,15 @@ static struct sc_error *handle_overwrite(struct sc_ml_call *c, struct sc_ml_obje
     return args[1].value.v.i ? sc_session_vacate_path(c->p->session, sc_str_c(c->path), true, r->cancel) : NULL;
 }
 
+static SC_ML_CALLBACK(empty_bundle) {
+    return sc_ml_bundle_of(c, NULL, ret);
+}
+
 static struct sc_error *call_helper(struct sc_request *r, struct invocation *call, struct sc_ml_result *ret) {
     static const struct sc_ml_class helper = {.name = "util.ConnectHelper"};
     static const struct sc_ml_params no_params = {.uid = HELPER_ID};
-    static const struct sc_ml_method own[] = {{"handleOverwrite", "sz", handle_overwrite}, {NULL}};
+    static const struct sc_ml_method own[] = {
+        {"handleOverwrite", "sz", handle_overwrite}, {"emptyBundle", "", empty_bundle}, {NULL}};
     struct sc_ml_call c = {.p = &r->planner, .cls = &helper, .params = &no_params};
     const struct sc_ml_method *method = find_in(own, call->name);
     if (!method)
