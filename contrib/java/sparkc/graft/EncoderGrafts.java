@@ -1,5 +1,6 @@
 package sparkc.graft;
 
+import java.io.ByteArrayInputStream;
 import java.lang.invoke.MethodHandle;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -20,6 +21,7 @@ import org.sparkproject.org.apache.arrow.memory.BufferAllocator;
 import org.sparkproject.org.apache.arrow.vector.VectorSchemaRoot;
 import scala.jdk.javaapi.CollectionConverters;
 import sparkc.rdd.Plans;
+import sparkc.shared.Loader;
 import sparkc.worker.Encoders;
 import sparkc.worker.Values;
 
@@ -70,6 +72,18 @@ public final class EncoderGrafts {
     var changed = message.toBuilder();
     changed.getScalarScalaUdfBuilder().setInputTypes(0, Plans.type(input.schema().json()));
     return changed.build();
+  }
+
+  /** The original rejects a primitive's Class, which the parameters of a model have. */
+  @Replaces
+  public static void checkDeserializable(
+      MethodHandle original, UdfToProtoUtils$ self, byte[] function) throws Throwable {
+    try {
+      Loader.read(
+          new ByteArrayInputStream(function), Thread.currentThread().getContextClassLoader());
+    } catch (RuntimeException | LinkageError error) {
+      original.invoke(self, function); // for its explanation
+    }
   }
 
   /** The engine cannot load a user-defined type, so it is told the type that stores it. */

@@ -26,17 +26,19 @@ public final class Input implements AutoCloseable {
   UnaryOperator<List<Field>> renaming = fields -> fields;
 
   private final Supplier<Channel.Frame> frames;
+  private final String schema; // as Spark's JSON; may be empty
   private VectorSchemaRoot root; // null before the first batch
   private ByteBuffer stream; // of the current batch, whose vectors keep it allocated
   private boolean hasEnded;
 
-  Input(Supplier<Channel.Frame> frames) {
+  Input(Supplier<Channel.Frame> frames, String schema) {
     this.frames = frames;
+    this.schema = schema;
   }
 
   /** `batches` gives null at the end. */
   public static Input of(Supplier<byte[]> batches) {
-    return new Input(() -> Channel.Frame.of(batches.get()));
+    return new Input(() -> Channel.Frame.of(batches.get()), "");
   }
 
   /** Of the message at the start of `bytes`, with its prefix but without its body. */
@@ -57,6 +59,7 @@ public final class Input implements AutoCloseable {
     stream = frame.view();
     if (root == null) {
       List<Field> fields = MessageSerializer.deserializeSchema(message(stream)).getFields();
+      fields = UserTypes.declare(fields, schema);
       root = VectorSchemaRoot.create(new Schema(renaming.apply(fields)), Channel.ALLOCATOR);
     }
     int start = messageBytes(stream);

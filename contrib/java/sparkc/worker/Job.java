@@ -48,7 +48,7 @@ public final class Job implements AutoCloseable {
     TimeClasses.OF_TASK.set(record.number("java 8 times") != 0);
     Environment.locate(files.directory.resolveSibling("jvm-spill"), record.number("remote") != 0);
     values = new Values(record.records("settings").get(0).text("spark.sql.session.timeZone"));
-    input = new Input(channel::receive);
+    input = new Input(channel::receive, record.text("arguments"));
     output = new Output(channel, record.all("results").get(0), this::reportUpdates);
     CURRENT.set(this);
   }

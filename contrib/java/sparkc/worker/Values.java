@@ -12,7 +12,6 @@ import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers;
 import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers$;
 import org.apache.spark.sql.connect.client.arrow.ArrowSerializer;
 import org.apache.spark.sql.connect.client.arrow.ArrowSerializer$;
-import org.apache.spark.sql.util.ArrowUtils;
 import org.sparkproject.org.apache.arrow.vector.BaseVariableWidthVector;
 import org.sparkproject.org.apache.arrow.vector.FieldVector;
 import org.sparkproject.org.apache.arrow.vector.VectorSchemaRoot;
@@ -32,7 +31,7 @@ public final class Values {
 
   /** The classes that a Row has for that type. A lenient one also writes similar classes. */
   static AgnosticEncoder<?> untyped(Field field, boolean isLenient) {
-    return RowEncoder$.MODULE$.encoderForDataType(ArrowUtils.fromArrowField(field), isLenient);
+    return RowEncoder$.MODULE$.encoderForDataType(UserTypes.typeOf(field), isLenient);
   }
 
   /** A DataFrame's encoder has no schema; nor has it inside the pairs of joinWith. */
