@@ -28,6 +28,7 @@ from processes import run_tests
 SOURCES = Path(__file__).with_name("jvm")
 DATASET_PROGRAMS = "Report Lambdas Beans HiveFunctions Datasets Scalars Typed Groups Aggregators Streams Errors".split()
 RDD_PROGRAMS = ["Rdds", "RddFiles", "Classic"]
+ML_PROGRAMS = ["MlFeatures", "MlModels", "MlPipelines"]  # in Ml.scala
 TWO_EXECUTORS = "local-cluster[2,1,1024]"
 OLDEST_PYSPARK = "pyspark==4.0.4"
 STATE = tempfile.TemporaryDirectory(prefix="sc-jvm-")
@@ -62,7 +63,7 @@ def jar(language, home=jvm_programs.SPARK_HOME):
 
 def run_program(engine, master, name, home=jvm_programs.SPARK_HOME, root=None, more=()):
     """Its output and exit status, and its standard error. Its files go to `root`, or a temporary directory."""
-    application = jar("scala" if (SOURCES / f"{name}.scala").exists() else "java", home)
+    application = jar("java" if (SOURCES / f"{name}.java").exists() else "scala", home)
     options = ["--master", master, "--class", name, "--files", "note.txt", "--driver-java-options", "-Dcolor='a b'"]
     options += ["--conf", "spark.report.owner=me", "--conf", "spark.ui.enabled=false"]
     options += [] if name == "HiveFunctions" else ["--jars", jar("library")]
@@ -71,7 +72,8 @@ def run_program(engine, master, name, home=jvm_programs.SPARK_HOME, root=None, m
         command = [*jvm_programs.SUBMIT[engine], *options, *more, application, root or directory]
         command += [jar("library"), "", "--x y"]
         env = jvm_programs.environment(STATE.name, home) | {"LC_ALL": "C.UTF-8", "TZ": "America/Los_Angeles"}
-        done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=WAIT_S)
+        limit = WAIT_S * (5 if name in ML_PROGRAMS else 1)  # Spark takes minutes to train them all
+        done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=limit)
     return f"{done.stdout}exit {done.returncode}\n", done.stderr
 
 
@@ -98,8 +100,15 @@ def program(name):
 
 
 def the_oldest_release_of_spark_4(_):
-    for name in "Report", "Lambdas", "Typed", "Aggregators", "Streams", "Rdds", "RddFiles", "Classic":
+    for name in "Report", "Lambdas", "Typed", "Aggregators", "Streams", "Rdds", "RddFiles", "Classic", *ML_PROGRAMS:
         compare(name, "local[2]", oldest_spark())
+
+
+def each_engine_loads_the_models_of_the_other(scratch):
+    for writer, reader in ("spark", "sparkc"), ("sparkc", "spark"):
+        for engine in writer, reader:
+            output, errors = run_program(engine, "local[2]", "MlPipelines", root=scratch.directory / writer)
+            assert output == sparks_output("MlPipelines"), f"{engine} after {writer}:\n{output}{errors[-3000:]}"
 
 
 def files_of_rdds_in_an_object_store(_):
@@ -358,6 +367,7 @@ PARTS = {
         rdds_spill,
         sparks_scheduler_and_planner_never_run,
     ],
+    "ml": [*map(program, ML_PROGRAMS), each_engine_loads_the_models_of_the_other],
     "releases": [the_oldest_release_of_spark_4, delta_tables],
     "applications": [
         crashes_and_exceptions_are_retried_on_a_cluster,

@@ -7,7 +7,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FUZZ_TARGETS_TOGETHER = 8
 RANDOM_SECONDS = 120
 PARTS = {
-    "jvm": ["datasets", "rdds", "releases", "applications"],
+    "jvm": ["datasets", "rdds", "ml", "releases", "applications"],
     "projects": sorted(path.stem for path in ROOT.glob("tests/external/projects/not_passed_by_spark/*.txt")),
     "pyspark35": ["doctests", "sql", "ml", "programs"],
 }

@@ -320,7 +320,7 @@ def test_what_java_and_scala_cannot_do(sandbox):
                 archive.writestr(path, "\0".join(names))
 
     session = "org/apache/spark/sql/SparkSession"
-    supported = [f"org/apache/spark/{name}" for name in ("rdd/RDD", "graphx/Graph", "ml/linalg/Vector")]
+    supported = [f"org/apache/spark/{name}" for name in ("rdd/RDD", "graphx/Graph", "ml/Pipeline")]
     jar("fine.jar", {"a/A.class": [session, *supported], "b/B.class": ["scala/Serializable"]})
     jar("old.jar", {"a/A$.class": [session, "scala/collection/mutable/WrappedArray"]})
     jar("stream.jar", {"a/A.class": ["org/apache/spark/streaming/StreamingContext"]})

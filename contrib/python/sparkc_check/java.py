@@ -42,12 +42,6 @@ REFUSALS = (
         rb"apGroupsWithState|transformWithState",
     ),
     Refusal(
-        "estimators or transformers of spark.ml",
-        "Use pyspark.ml, or spark.mllib.",
-        r"\borg\.apache\.spark\.ml\.(?!linalg\b)",
-        rb"org/apache/spark/ml/(?!linalg/)",
-    ),
-    Refusal(
         "DStreams",
         "Use Structured Streaming.",
         r"\borg\.apache\.spark\.streaming\.",

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
 import java.lang.invoke.MethodHandle;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.apache.xbean.asm9.ClassReader;
 import org.apache.xbean.asm9.ClassVisitor;
 import org.apache.xbean.asm9.ClassWriter;
@@ -22,6 +26,7 @@ import org.apache.xbean.asm9.Type;
 import org.apache.xbean.asm9.commons.GeneratorAdapter;
 import org.apache.xbean.asm9.commons.Method;
 import sparkc.shared.Failures;
+import sparkc.shared.Invocation;
 
 /** Writes copies of Spark's classes in which some methods call ours, or throw a typed error. */
 public final class Grafter {
@@ -30,6 +35,7 @@ public final class Grafter {
           ContextGrafts.class,
           EncoderGrafts.class,
           HadoopGrafts.class,
+          MlGrafts.class,
           SessionGrafts.class,
           TaskGrafts.class);
   private static final String CONSTRUCTOR = "<init>";
@@ -42,8 +48,20 @@ public final class Grafter {
       return (access & flags) != 0;
     }
 
+    /** Of instances, and with a body. */
+    boolean isPublicMethod() {
+      return has(Opcodes.ACC_PUBLIC)
+          && !has(Opcodes.ACC_STATIC | Opcodes.ACC_ABSTRACT)
+          && !name.equals(CONSTRUCTOR);
+    }
+
     String nameOfOriginal() {
       return name + "$spark";
+    }
+
+    Handle original() {
+      int kind = has(Opcodes.ACC_STATIC) ? Opcodes.H_INVOKESTATIC : Opcodes.H_INVOKESPECIAL;
+      return new Handle(kind, owner, nameOfOriginal(), descriptor, false);
     }
   }
 
@@ -109,9 +127,7 @@ public final class Grafter {
         body.invokeConstructor(OBJECT, Method.getMethod("void <init>()"));
       }
       if (keepsOriginal()) {
-        int kind = isStatic ? Opcodes.H_INVOKESTATIC : Opcodes.H_INVOKESPECIAL;
-        body.push(
-            new Handle(kind, target.owner(), target.nameOfOriginal(), target.descriptor(), false));
+        body.push(target.original());
       }
       if (!isStatic) {
         body.loadThis();
@@ -122,6 +138,62 @@ public final class Grafter {
       if (!result.equals(Type.getReturnType(method))) {
         body.checkCast(result);
       }
+      body.returnValue();
+    }
+
+    @Override
+    public String toString() {
+      return method.getName();
+    }
+  }
+
+  private static final class Interception extends Rule {
+    private final java.lang.reflect.Method method;
+    private final Intercepts how;
+    private final Pattern methods;
+
+    Interception(java.lang.reflect.Method method) {
+      this.method = method;
+      how = method.getAnnotation(Intercepts.class);
+      methods = Pattern.compile(how.methods());
+    }
+
+    List<String> owners() throws IOException {
+      String location = how.beside().getProtectionDomain().getCodeSource().getLocation().toString();
+      String directory = how.beside().getPackageName().replace('.', '/');
+      Pattern files = Pattern.compile(directory + "/(" + how.classes() + ")\\.class");
+      try (ZipFile jar = new ZipFile(Path.of(URI.create(location)).toFile())) {
+        return jar.stream()
+            .map(ZipEntry::getName)
+            .filter(files.asMatchPredicate())
+            .map(file -> file.substring(0, file.lastIndexOf('.')).replace('/', '.'))
+            .toList();
+      }
+    }
+
+    @Override
+    boolean keepsOriginal() {
+      return true;
+    }
+
+    @Override
+    boolean matches(Target target) {
+      return target.isPublicMethod()
+          && methods.matcher(target.name() + target.descriptor()).lookingAt();
+    }
+
+    @Override
+    void write(Target target, GeneratorAdapter body) {
+      Type call = Type.getType(Invocation.class);
+      body.newInstance(call);
+      body.dup();
+      body.push(target.original());
+      body.loadThis();
+      body.push(target.name());
+      body.loadArgArray();
+      body.invokeConstructor(call, Method.getMethod(Invocation.class.getConstructors()[0]));
+      body.invokeStatic(Type.getType(method.getDeclaringClass()), Method.getMethod(method));
+      body.unbox(Type.getReturnType(target.descriptor()));
       body.returnValue();
     }
 
@@ -144,12 +216,7 @@ public final class Grafter {
 
     @Override
     boolean matches(Target target) {
-      if (!member.equals("*")) {
-        return target.name().equals(member);
-      }
-      return target.has(Opcodes.ACC_PUBLIC)
-          && !target.has(Opcodes.ACC_STATIC | Opcodes.ACC_ABSTRACT)
-          && !target.name().equals(CONSTRUCTOR);
+      return member.equals("*") ? target.isPublicMethod() : target.name().equals(member);
     }
 
     @Override
@@ -172,6 +239,7 @@ public final class Grafter {
   private static final class Rewriter extends ClassVisitor {
     private final String owner;
     private final List<Rule> rules;
+    boolean hasChanged;
 
     Rewriter(ClassWriter to, String owner, List<Rule> rules) {
       super(Opcodes.ASM9, to);
@@ -189,6 +257,7 @@ public final class Grafter {
         return method;
       }
       rule.isSatisfied = true;
+      hasChanged = true;
       GeneratorAdapter body = new GeneratorAdapter(method, access, name, descriptor);
       rule.write(target, body);
       body.endMethod();
@@ -208,15 +277,25 @@ public final class Grafter {
       }
       reader = new ClassReader(code);
     }
+    if ((reader.getAccess() & Opcodes.ACC_INTERFACE) != 0
+        && rules.stream().allMatch(Interception.class::isInstance)) {
+      return; // Scala repeats the methods of a trait in its classes
+    }
     ClassWriter writer = new ClassWriter(reader, ClassWriter.COMPUTE_MAXS);
-    reader.accept(new Rewriter(writer, name, rules), 0);
+    Rewriter rewriter = new Rewriter(writer, name, rules);
+    reader.accept(rewriter, 0);
+    if (rewriter.hasChanged) {
+      Path file = classes.resolve(name + ".class");
+      Files.createDirectories(file.getParent());
+      Files.write(file, writer.toByteArray());
+    }
+  }
+
+  private static void checkSatisfied(String type, List<Rule> rules) throws IOException {
     List<Rule> unmatched = rules.stream().filter(rule -> !rule.isSatisfied).toList();
     if (!unmatched.isEmpty()) {
       throw new IOException("In these jars, " + type + " lacks " + unmatched + ".");
     }
-    Path file = classes.resolve(name + ".class");
-    Files.createDirectories(file.getParent());
-    Files.write(file, writer.toByteArray());
   }
 
   /** Build.java calls it, with Spark's jars and the directory `classes` on the class path. */
@@ -227,6 +306,11 @@ public final class Grafter {
         if (method.isAnnotationPresent(Replaces.class)) {
           Replacement rule = new Replacement(method);
           rules.computeIfAbsent(rule.owner(), owner -> new ArrayList<>()).add(rule);
+        } else if (method.isAnnotationPresent(Intercepts.class)) {
+          Interception rule = new Interception(method);
+          for (String each : rule.owners()) {
+            rules.computeIfAbsent(each, owner -> new ArrayList<>()).add(rule);
+          }
         }
       }
     }
@@ -244,6 +328,9 @@ public final class Grafter {
     }
     for (Map.Entry<String, List<Rule>> each : rules.entrySet()) {
       graft(each.getKey(), each.getValue(), classes);
+    }
+    for (Map.Entry<String, List<Rule>> each : rules.entrySet()) {
+      checkSatisfied(each.getKey(), each.getValue());
     }
   }
 }
