@@ -158,12 +158,17 @@ static struct sc_error *filter(struct sc_call *c, struct sc_typed *ret) {
     return sc_expr_is_deterministic(ret->e) ? sc_an_no_grouping(ret) : sc_error_at(SC_ERR(AGG_FILTER_RANDOM, {"filterExpr", sql}), x->at);
 }
 
+/* raise_error is volatile only so that the optimizer leaves it in its place. */
+static bool visit_repeatable(const struct sc_expr *e, void *ctx SC_UNUSED) {
+    return sc_node_is_deterministic(e) || (e->kind == SC_X_CALL && e->fn == SC_F_RAISE_ERROR);
+}
+
 /* What an aggregate of groups reads must be a matter of the row alone. */
 static struct sc_error *check_inputs(const struct sc_call *c) {
     for (uint32_t i = 0; i < c->n + c->n_within; i++) {
         const struct sc_typed *x = i < c->n ? &c->args[i] : &c->within[i - c->n];
         if (sc_an_has_grouping(x->e)) return sc_an_unsupported("grouping() inside an aggregate function", x->at);
-        if (!sc_expr_is_deterministic(x->e)) return sc_error_at(SC_ERR(AGG_RANDOM, {"sqlExpr", sc_an_sql(c->f->an, x->label)}), x->at);
+        if (!sc_expr_walk(x->e, visit_repeatable, NULL)) return sc_error_at(SC_ERR(AGG_RANDOM, {"sqlExpr", sc_an_sql(c->f->an, x->label)}), x->at);
     }
     return sc_an_no_vars(c);
 }
