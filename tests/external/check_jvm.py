@@ -72,8 +72,7 @@ def run_program(engine, master, name, home=jvm_programs.SPARK_HOME, root=None, m
         command = [*jvm_programs.SUBMIT[engine], *options, *more, application, root or directory]
         command += [jar("library"), "", "--x y"]
         env = jvm_programs.environment(STATE.name, home) | {"LC_ALL": "C.UTF-8", "TZ": "America/Los_Angeles"}
-        limit = WAIT_S * (5 if name in ML_PROGRAMS else 1)  # Spark takes minutes to train them all
-        done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=limit)
+        done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=WAIT_S)
     return f"{done.stdout}exit {done.returncode}\n", done.stderr
 
 

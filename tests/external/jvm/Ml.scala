@@ -15,7 +15,7 @@ import org.apache.spark.ml.tuning._
 import org.apache.spark.ml.util._
 import org.apache.spark.sql.{DataFrame, Dataset, Row}
 import org.apache.spark.sql.api.java.UDF1
-import org.apache.spark.sql.functions.{avg, col, udf}
+import org.apache.spark.sql.functions.{avg, col, typedLit, udf}
 import org.apache.spark.sql.streaming.Trigger
 import org.apache.spark.sql.types._
 
@@ -55,7 +55,8 @@ object Ml {
       val model = estimator.fit(data)
       val rows = rounded(added(model))
       assert(model.parent == estimator && model.uid == estimator.uid)
-      assert(Cases.text(rows) == Cases.text(rounded(added(serialized(model)))))
+      val isSerializable = !model.isInstanceOf[ImputerModel] // in Spark 4.0, it is a DataFrame
+      assert(!isSerializable || Cases.text(rows) == Cases.text(rounded(added(serialized(model)))))
       (if (isRandom) "" else rows, members(model))
     }
 }
@@ -112,6 +113,7 @@ object MlFeatures {
     show("summarizer")(data.groupBy("label").agg(Summarizer.metrics("normL2", "count").summary($"features", $"a"), Summarizer.mean($"features")))
     show("functions")(data.limit(2).select(array_to_vector(vector_to_array($"features")), vector_to_array($"features", "float32")))
     show("typed")(data.limit(2).select("label", "features").as[LabeledPoint].map(p => p.copy(features = p.features.toSparse)))
+    show("literal")(data.limit(1).select(typedLit(point)))
     show("rows")(data.limit(2).filter(_.getAs[Vector]("features").size == 3).map(_.getAs[Vector]("features")(0)))
     show("nested")(data.limit(2).selectExpr("array(features)", "map(1, features)").map(r => r.getSeq[Vector](0).head.dot(r.getMap[Int, Vector](1)(1))))
     show("groups")(data.groupByKey(_.getAs[Vector]("features")(2)).mapGroups((_, rows) => rows.map(_.getAs[Vector]("features")(0)).sum))
@@ -219,6 +221,7 @@ object MlPipelines {
     show("pipeline")(added(PipelineModel.load(saved("model")(Pipeline.load(saved("pipeline")(pipeline)).fit(data)))))
     show("own estimator")(added(new Pipeline().setStages(Array(new Mean("mean"))).fit(data)))
     show("subclass")(new LinearRegression { override def toString = "mine" }.setLabelCol("y").fit(data).summary.r2)
+    show("subclass that checks its input")(new KMeans {}.setMaxIter(1).fit(data).summary.k)
     show("one versus rest")(added(OneVsRestModel.load(saved("rest")(new OneVsRest().setClassifier(new NaiveBayes).setLabelCol("c").fit(data)))))
 
     val grid = new ParamGridBuilder().addGrid(logistic.regParam, Array(9, 0.1)).build()

@@ -5,6 +5,7 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.clustering.PowerIterationClustering;
 import org.apache.spark.ml.fpm.PrefixSpan;
+import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.stat.SummaryBuilderImpl;
 import org.apache.spark.ml.util.DefaultParamsReader;
@@ -12,6 +13,7 @@ import org.apache.spark.ml.util.Instrumentation;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.connect.DataFrameReader;
 import org.apache.spark.sql.connect.DataFrameWriter;
+import org.apache.spark.sql.functions$;
 import scala.Function0;
 import scala.collection.immutable.Seq;
 import sparkc.ml.Bundle;
@@ -105,6 +107,14 @@ public final class MlGrafts {
   @Replaces
   public static Column summary(SummaryBuilderImpl self, Column vectors, Column weights) {
     return Functions.summarize(self, vectors, weights);
+  }
+
+  @Replaces
+  public static Object typedlit(MethodHandle original, functions$ self, Object value, Object type)
+      throws Throwable {
+    return value instanceof Vector vector
+        ? Functions.constant(vector)
+        : original.invoke(self, value, type);
   }
 
   // ---- instrumentation ----

@@ -1,5 +1,6 @@
 package sparkc.ml;
 
+import org.apache.spark.SparkBuildInfo;
 import org.apache.spark.ml.Model;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.util.DefaultParamsReader;
@@ -44,7 +45,11 @@ public final class Bundle {
   }
 
   public static Dataset<Row> read(String path) {
-    return CURRENT.get().frame("get", path.substring(ROOT.length()));
+    Dataset<Row> rows = CURRENT.get().frame("get", path.substring(ROOT.length()));
+    // Later releases, and so the engine, have changed the names of these columns.
+    boolean needsOldNames =
+        path.endsWith("/treesMetadata") && SparkBuildInfo.spark_version().startsWith("4.0.");
+    return needsOldNames ? rows.toDF("treeID", "metadata", "weights") : rows;
   }
 
   public static RDD<String> readLines(String path) {

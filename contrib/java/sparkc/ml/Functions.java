@@ -4,9 +4,12 @@ import java.util.Arrays;
 import java.util.List;
 import org.apache.spark.ml.clustering.PowerIterationClustering;
 import org.apache.spark.ml.fpm.PrefixSpan;
+import org.apache.spark.ml.linalg.SQLDataTypes;
+import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.stat.SummaryBuilderImpl;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Column$;
+import org.apache.spark.sql.api.java.UDF0;
 import org.apache.spark.sql.functions;
 import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
@@ -42,6 +45,11 @@ public final class Functions {
         how.getMaxPatternLength(),
         how.getMaxLocalProjDBSize(),
         how.getSequenceCol());
+  }
+
+  /** Spark's client has no literals of user-defined types. */
+  public static Column constant(Vector vector) {
+    return functions.udf((UDF0<Vector>) () -> vector, SQLDataTypes.VectorType()).apply();
   }
 
   @SuppressWarnings("unchecked")
