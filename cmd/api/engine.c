@@ -211,6 +211,9 @@ const struct sc_storage *sc_engine_storage(struct sc_engine *e) {
 struct sc_app *sc_engine_app(struct sc_engine *e) {
     return e->app;
 }
+struct sc_python_pool *sc_engine_workers(struct sc_engine *e) {
+    return e->executor ? sc_executor_workers(e->executor) : NULL;
+}
 struct sc_arena_bank *sc_engine_memory(struct sc_engine *e) {
     return sc_pool_bank(e->statements);
 }

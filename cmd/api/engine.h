@@ -23,6 +23,7 @@ struct sc_error *sc_engine_start(const struct sc_conf *conf, const struct sc_eng
 struct sc_runner *sc_engine_runner(struct sc_engine *e);
 const struct sc_storage *sc_engine_storage(struct sc_engine *e); /* what all views of its sessions are bound from */
 struct sc_app *sc_engine_app(struct sc_engine *e);
+struct sc_python_pool *sc_engine_workers(struct sc_engine *e); /* of the executor in local mode; else NULL */
 /* What statements are compiled in: spark.driver.memory, shared with the executor in local mode. Until sc_engine_stop.
  */
 struct sc_arena_bank *sc_engine_memory(struct sc_engine *e);

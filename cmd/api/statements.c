@@ -5,6 +5,7 @@
 
 #include "cmd/cmd.h"
 #include "cmd/interrupt.h"
+#include "cmd/jvm/connectors.h"
 #include "cmd/cli/options.h"
 #include "cmd/jvm/packages.h"
 #include "net/loop/loop.h"
@@ -75,6 +76,8 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
                                    .user = sc_str_c(user ? user : "root"),
                                    .warner = sc_warnings_sink(c->warnings),
                                    .memory = sc_engine_memory(c->engine)};
+    SC_TRY(sc_connectors_new(c->engine, ret));
+    c->connectors = ret->connectors;
     return NULL;
 }
 
@@ -86,6 +89,7 @@ struct sc_error *sc_client_start(struct sc_client *c, const char *default_name) 
 
 void sc_client_stop(struct sc_client *c, bool failed) {
     sc_session_free(c->session);
+    sc_connectors_free(c->connectors);
     if (c->engine)
         sc_trial_print_targets(sc_engine_storage(c->engine));
     sc_file_cache_free(c->files);

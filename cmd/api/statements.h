@@ -18,6 +18,7 @@ struct sc_client {
     bool uses_python;        /* set before sc_client_start: executors need room for Python workers */
     struct sc_warnings *warnings;
     struct sc_engine *engine;
+    struct sc_connector_host *connectors;
     struct sc_catalog *catalog;
     struct sc_file_cache *files;
     struct sc_package_resolver *packages;

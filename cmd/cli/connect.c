@@ -10,6 +10,7 @@
 #include "cmd/api/statements.h"
 #include "cmd/cmd.h"
 #include "cmd/interrupt.h"
+#include "cmd/jvm/connectors.h"
 #include "net/daemon/systemd.h"
 #include "net/loop/socket.h"
 #include "roles/driver/connect/connect.h"
@@ -111,6 +112,8 @@ static struct sc_error *start(struct server *s) {
     s->options.app = sc_engine_app(s->client.engine);
     s->options.serves_one_program = getenv("SPARKC_SERVES_ITS_PARENT") != NULL;
     SC_TRY(sc_connect_start(&s->options, &s->connect));
+    if (s->options.serves_one_program)
+        sc_connectors_offer_server(s->client.connectors, s->connect);
 
     char address[SC_PEER_CHARS];
     sc_peer_name(address, s->options.listen.host, sc_connect_port(s->connect));

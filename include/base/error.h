@@ -159,7 +159,7 @@ static inline size_t sc_error_message(const struct sc_error *e, char *buf, size_
     return n;
 }
 
-/* Has a user's function thrown it, in a worker? */
-static inline bool sc_is_function_exception(const struct sc_error *e) { return e->cls == SC_E_PYTHON_EXCEPTION || e->cls == SC_E_JAVA_EXCEPTION; }
+/* Has a user's function or a connector thrown it, in a worker? */
+static inline bool sc_is_function_exception(const struct sc_error *e) { return e->cls == SC_E_PYTHON_EXCEPTION || e->cls == SC_E_JAVA_EXCEPTION || e->cls == SC_E_CONNECTOR; }
 
 #endif

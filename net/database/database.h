@@ -180,6 +180,9 @@ struct sc_db {
 };
 
 /* One for each row of backends.def. Arguments are borrowed for the call, unless it says otherwise. */
+/* Has this machine a client for the URL? True for a malformed one, which sc_db_parse_url reports. */
+bool sc_db_has_client(struct sc_str url);
+
 struct sc_db_backend {
     const char *name;                /* also that of its dialect */
     const char *const *subprotocols; /* ends with NULL. NULL: all that no earlier row has */
@@ -189,6 +192,8 @@ struct sc_db_backend {
      * names. Ends with NULL; may be NULL. */
     const char *const *variables;
     size_t size; /* bytes of a connection, which sc_db_connect zeroes and sc_db_close frees */
+
+    bool (*is_installed)(const char *subprotocol); /* NULL: yes */
 
     /* Is it a property of the JDBC driver? The others are ignored, with a warning. NULL: `connect` decides. */
     bool (*has_property)(const char *name);

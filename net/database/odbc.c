@@ -183,7 +183,7 @@ static struct sc_error *commit(struct sc_db *db) {
 
 /* ---- connections ---- */
 
-/* Of several versions, takes the newest. */
+/* Of several versions, takes the newest. *ret is NULL if there is none. */
 static struct sc_error *find_driver(struct sc_odbc *o, const struct sc_odbc_target *target, const char **ret) {
     char name[256] = "";
     SQLCHAR attributes[1024];
@@ -195,10 +195,30 @@ static struct sc_error *find_driver(struct sc_odbc *o, const struct sc_odbc_targ
          direction = SQL_FETCH_NEXT)
         if (strcasestr(name, target->driver) && !strchr(name, '}') && (!*ret || strverscmp(name, *ret) > 0))
             SC_TRY_ALLOC(*ret = sc_arena_strdup(&o->mem, name));
-    if (*ret)
-        return NULL;
-    return sc_db_connection_error(
-        &o->db, SC_F("unixODBC has no driver with '%s' in its name. %s", target->driver, target->remedy));
+    return NULL;
+}
+
+static bool open_environment(struct sc_odbc *o) {
+    return SQL_SUCCEEDED(o->fn.SQLAllocHandle(SQL_HANDLE_ENV, SQL_NULL_HANDLE, &o->environment)) &&
+           SQL_SUCCEEDED(o->fn.SQLSetEnvAttr(o->environment, SQL_ATTR_ODBC_VERSION, sc_odbc_number(SQL_OV_ODBC3), 0));
+}
+
+static bool is_installed(const char *subprotocol) {
+    struct sc_odbc o = {0};
+    struct sc_odbc_target target;
+    const char *driver = NULL;
+    if (!sc_odbc_find_product(subprotocol, &target))
+        return false;
+    if (!target.driver) /* the URL is for ODBC itself */
+        return true;
+    struct sc_error *e = load(&o.fn);
+    if (!e && open_environment(&o))
+        e = find_driver(&o, &target, &driver);
+    if (o.environment)
+        o.fn.SQLFreeHandle(SQL_HANDLE_ENV, o.environment);
+    sc_error_free(e);
+    sc_arena_free(&o.mem);
+    return driver != NULL;
 }
 
 /* sc_db_error hides the passwords among the properties. The path of an SQLite file is not secret. */
@@ -234,12 +254,14 @@ static struct sc_error *set_access_token(struct sc_odbc *o, const char *token) {
 static struct sc_error *log_in(struct sc_odbc *o, const struct sc_odbc_target *target) {
     const char *text = target->attributes, *driver;
     struct diagnostic d;
-    if (!SQL_SUCCEEDED(o->fn.SQLAllocHandle(SQL_HANDLE_ENV, SQL_NULL_HANDLE, &o->environment)) ||
-        !SQL_SUCCEEDED(o->fn.SQLSetEnvAttr(o->environment, SQL_ATTR_ODBC_VERSION, sc_odbc_number(SQL_OV_ODBC3), 0)) ||
-        !SQL_SUCCEEDED(o->fn.SQLAllocHandle(SQL_HANDLE_DBC, o->environment, &o->connection)))
+    if (!open_environment(o) || !SQL_SUCCEEDED(o->fn.SQLAllocHandle(SQL_HANDLE_DBC, o->environment, &o->connection)))
         return sc_db_connection_error(&o->db, "unixODBC cannot allocate a connection");
     if (target->driver) {
         SC_TRY(find_driver(o, target, &driver));
+        if (!driver)
+            return sc_db_connection_error(
+                &o->db, SC_F("unixODBC has no driver with '%s' in its name. %s; or name the JDBC driver in --jars",
+                             target->driver, target->remedy));
         SC_TRY_ALLOC(text = sc_arena_printf(&o->mem, "Driver={%s};%s", driver, text));
     }
     SC_TRY(set_attribute(o, SQL_ATTR_LOGIN_TIMEOUT, target->login_timeout_s ? target->login_timeout_s : LOGIN_TIMEOUT_S,
@@ -327,6 +349,7 @@ const struct sc_db_backend sc_db_odbc = {
     .name = "odbc",
     .has_opaque_url = true,
     .size = sizeof(struct sc_odbc),
+    .is_installed = is_installed,
     .put_literal = sc_db_put_literal,
     .connect = open_connection,
     .close = close_connection,

@@ -289,16 +289,28 @@ static const struct product {
     {"db2", translate_db2, "DB2", "Install IBM's driver for ODBC and CLI, and add it to odbcinst.ini"},
 };
 
+static const struct product *find_product(const char *subprotocol) {
+    for (size_t i = 0; i < SC_COUNTOF(products); i++)
+        if (!strcmp(products[i].subprotocol, subprotocol))
+            return &products[i];
+    return NULL;
+}
+
+bool sc_odbc_find_product(const char *subprotocol, struct sc_odbc_target *ret) {
+    const struct product *p = find_product(subprotocol);
+    if (p)
+        *ret = (struct sc_odbc_target){p->driver, p->remedy};
+    return p != NULL;
+}
+
 struct sc_error *sc_odbc_translate(struct sc_arena *a, const struct sc_db_address *address,
                                    struct sc_odbc_target *ret) {
-    const struct product *p = products, *const end = products + SC_COUNTOF(products);
-    while (p < end && strcmp(p->subprotocol, address->subprotocol) != 0)
-        p++;
-    if (p == end)
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", SC_F("URLs that begin with jdbc:%.40s. Install the database's ODBC driver, and write "
-                                       "jdbc:odbc:DSN or jdbc:odbc:Driver=NAME;KEYWORD=VALUE",
-                                       address->subprotocol)});
+    const struct product *p = find_product(address->subprotocol);
+    if (!p)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("URLs that begin with jdbc:%.40s. Name the database's JDBC "
+                                                            "driver in --jars; or install its ODBC driver, and write "
+                                                            "jdbc:odbc:DSN or jdbc:odbc:Driver=NAME;KEYWORD=VALUE",
+                                                            address->subprotocol)});
     struct translation t = {a, address};
     struct sc_error *e = add_options(&t);
     if (!e)

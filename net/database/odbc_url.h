@@ -14,6 +14,8 @@ struct sc_odbc_target {
     const char *access_token; /* of SQL Server; may be NULL */
 };
 
+/* Sets only `driver` and `remedy`. False for an unknown subprotocol. */
+bool sc_odbc_find_product(const char *subprotocol, struct sc_odbc_target *ret);
 /* Allocates in `a`. Errors: INVALID_ARGUMENT; UNSUPPORTED_FEATURE for an unknown subprotocol or property. */
 struct sc_error *sc_odbc_translate(struct sc_arena *a, const struct sc_db_address *address, struct sc_odbc_target *ret);
 

@@ -145,6 +145,16 @@ struct sc_error *sc_db_parse_url(struct sc_arena *a, struct sc_str url, const st
     return parse_properties(a, url, ret);
 }
 
+bool sc_db_has_client(struct sc_str url) {
+    struct sc_arena a = {0};
+    struct sc_db_address address;
+    sc_error_free(sc_db_parse_url(&a, url, NULL, 0, &address));
+    const struct sc_db_backend *b = address.backend;
+    const bool has = !b || !b->is_installed || b->is_installed(address.subprotocol);
+    sc_arena_free(&a);
+    return has;
+}
+
 const char *sc_db_property(const struct sc_db_address *address, const char *name) {
     for (uint32_t i = address->n_properties; i--;)
         if (!strcasecmp(address->properties[i].name, name))

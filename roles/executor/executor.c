@@ -418,6 +418,7 @@ sc_ms sc_executor_decommission(struct sc_executor *x) {
     return x->driver && x->decommission_ms && sc_msg_send(x->driver, SC_MSG_ExecutorDecommissioning, &m.base) ? x->decommission_ms : 0;
 }
 
+struct sc_python_pool *sc_executor_workers(struct sc_executor *x) { return x->python; }
 uint32_t sc_executor_running(const struct sc_executor *x) {
     struct sc_executor *w = (struct sc_executor *)(uintptr_t)x;
     pthread_mutex_lock(&w->lock);

@@ -51,6 +51,7 @@ void sc_executor_heartbeat(struct sc_executor *x);
  * 0: the application does not decommission executors, or the driver is gone. On the loop's thread. */
 sc_ms sc_executor_decommission(struct sc_executor *x);
 
+struct sc_python_pool *sc_executor_workers(struct sc_executor *x); /* python/pool.h; until sc_executor_free */
 uint32_t sc_executor_running(const struct sc_executor *x); /* tasks; any thread */
 
 #endif

@@ -41,12 +41,11 @@ static struct sc_error *run_with_accumulators(struct task *t, const struct sc_ta
     sc_accumulators_begin(all, spec, &updates);
     struct sc_error *failure = sc_task_run(spec);
     struct sc_error *e = sc_accumulators_end(all, &updates, &t->mem, &bytes);
-    if (failure) {
+    if (!failure || atomic_load(spec->may_have_committed)) /* SC_COMMIT_REPORT_MARK */
+        t->status.accumulator_updates = (ProtobufCBinaryData){bytes.n, (uint8_t *)(uintptr_t)bytes.p};
+    if (failure)
         sc_error_free(e);
-        return failure;
-    }
-    t->status.accumulator_updates = (ProtobufCBinaryData){bytes.n, (uint8_t *)(uintptr_t)bytes.p};
-    return e;
+    return failure ? failure : e;
 }
 
 static struct sc_error *keep_branch(struct task *t, const struct sc_stage **st) {

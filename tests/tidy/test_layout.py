@@ -39,6 +39,7 @@ DRIVER_ORDER = [
     ["query"],
     ["tables/files"],
     ["tables/define", "tables/diverted", "tables/snapshot"],
+    ["tables/hosted"],
     ["commands", "streaming", "tables/*"],
     ["planner", "trial"],
     ["graph", "ml"],

@@ -1,4 +1,4 @@
-"""pushFilters, with the predicates that roles/driver/tables/python/filters.c has encoded."""
+"""pushFilters, with the predicates that roles/driver/tables/hosted/filters.c has encoded."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Python data sources: the jobs of roles/driver/tables/python."""
+"""Python data sources: the jobs of roles/driver/tables/hosted."""
 
 from __future__ import annotations
 

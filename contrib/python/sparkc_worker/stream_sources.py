@@ -1,4 +1,4 @@
-"""Python data sources in streaming queries: the jobs of roles/driver/tables/python/stream_*.c.
+"""Python data sources in streaming queries: the jobs of roles/driver/tables/hosted/stream_*.c.
 
 Each call may run in another worker, so a reader travels with every request and reply, as the pickle of a `_State`.
 """

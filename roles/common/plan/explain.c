@@ -74,14 +74,14 @@ static void put_source(struct text *t, const struct sc_plan *scan) {
     sc_put_fmt(&t->b, " " SC_STR_FMT, SC_STR_ARG(scan->scan.name));
 }
 
-/* If a database evaluates filters, only those count as pushed. Returns the label of the scan's own. */
+/* If a database or a connector evaluates filters, only those count as pushed. Returns the label of the scan's own. */
 static const char *put_external_query(struct text *t, const struct sc_plan *n, const char *before, const char *after) {
     const struct sc_option *query = sc_option_find(n->scan.options, n->scan.n_options, SC_JDBC_SHOWN_QUERY);
     const struct sc_option *filters = sc_option_find(n->scan.options, n->scan.n_options, SC_JDBC_SHOWN_FILTERS);
-    if (!query || !filters)
+    if (!filters)
         return "PushedFilters";
     sc_put_fmt(&t->b, "%sPushedFilters: [" SC_STR_FMT "]%s", before, SC_STR_ARG(filters->value), after);
-    sc_put_fmt(&t->b, "%sExternal engine query: " SC_STR_FMT "%s", before, SC_STR_ARG(query->value), after);
+    if (query) sc_put_fmt(&t->b, "%sExternal engine query: " SC_STR_FMT "%s", before, SC_STR_ARG(query->value), after);
     return "DataFilters";
 }
 

@@ -1,6 +1,8 @@
 /* Serves artifacts to executors. Each is a hard link that outlives the session that brought it. An executor asks for
  * one chunk of a download at a time, so a slow one cannot fill its link's queue. */
 #include <errno.h>
+#include <fcntl.h>
+#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include "private.h"
@@ -104,6 +106,25 @@ void sc_app_unshare(struct sc_app *app, const char *digest) {
         app->shared = (struct sc_map){0};
     }
     pthread_mutex_unlock(&app->shared_lock);
+}
+
+struct sc_error *sc_app_copy_shared(struct sc_app *app, const char *digest, const char *path) {
+    pthread_mutex_lock(&app->shared_lock);
+    const struct shared_file *file = sc_map_get(&app->shared, sc_str_c(digest));
+    const int from = file ? open(file->path, O_RDONLY | O_CLOEXEC) : -1;
+    pthread_mutex_unlock(&app->shared_lock);
+    if (!file)
+        return SC_ERR(PATH_NOT_FOUND, {"path", digest});
+    const int to = from < 0 ? -1 : open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0555);
+    ssize_t n = -1;
+    while (to >= 0 && ((n = sendfile(to, from, NULL, INT32_MAX)) > 0 || (n < 0 && errno == EINTR)))
+        continue;
+    struct sc_error *e = n ? SC_ERR(IO, {"action", "write"}, {"path", path}, {"reason", strerror(errno)}) : NULL;
+    if (from >= 0)
+        close(from);
+    if (to >= 0)
+        close(to);
+    return e;
 }
 
 /* ---- serving ---- */

@@ -20,6 +20,8 @@ struct sc_error *sc_app_share(struct sc_app *app, const char *digest, const char
 /* Offers a copy of a file until the application ends. Each version of it is copied once. Errors: those of storage. */
 struct sc_error *sc_app_share_copy(struct sc_app *app, const struct sc_storage *storage, struct sc_str path,
                                    const struct sc_cancel *cancel, struct sc_artifact_digest *ret);
+/* Creates the file `path` with its content. PATH_NOT_FOUND if it is not shared. */
+struct sc_error *sc_app_copy_shared(struct sc_app *app, const char *digest, const char *path);
 /* The last call also evicts it. */
 void sc_app_unshare(struct sc_app *app, const char *digest);
 /* Executors remove their copy, or their directory of a session, before any later job starts. */
@@ -34,12 +36,14 @@ struct sc_update_collector {
     struct sc_update_collector *next;
     const struct sc_cancel *cancel;
     uint64_t id;
-    const char *run_id;
+    const char *run_id, *write_id;
 };
 
 void sc_app_collect_begin(struct sc_app *app, const struct sc_cancel *cancel, struct sc_update_collector *ret);
 /* Instead the reports of this run of a streaming query (common/plan/stateful.h), whoever has started their jobs. */
 void sc_app_collect_state(struct sc_app *app, const char *run_id, struct sc_update_collector *ret);
+/* Instead the commit messages of this write (common/plan/connector.h), also of a job that has failed. */
+void sc_app_collect_commits(struct sc_app *app, const char *write_id, struct sc_update_collector *ret);
 void sc_app_collect_end(struct sc_app *app, struct sc_update_collector *c);
 
 #endif

@@ -41,6 +41,11 @@ static inline bool sc_is_java_record(struct sc_str function) {
     return sc_record_find(&function, SC_JAVA_WORK, &work);
 }
 
+struct sc_conf;
+enum sc_java_role { SC_JAVA_FUNCTION, SC_JAVA_CONNECTOR_TASK, SC_JAVA_CONNECTOR_DRIVER };
+/* Appends the fields of a job's record from which its JVM is started (physical/python.c). */
+void sc_put_java_settings(struct sc_buf *record, const struct sc_conf *conf, enum sc_java_role role);
+
 struct sc_python_session {
     struct sc_str id;     /* a worker serves only one */
     struct sc_str record; /* what every job needs, such as the session's files */

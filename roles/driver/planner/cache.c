@@ -67,13 +67,18 @@ void sc_plan_cache_remember(struct sc_plan_cache *c, const struct sc_plan_digest
     *oldest = (struct recent){*d, sc_shared_ref(df), ++c->clock};
 }
 
-struct sc_error *sc_plan_find_kept(struct sc_df_planner *p, struct sc_str id, struct sc_dataframe **ret) {
-    struct sc_plan_cache *c = p->cache->home;
+struct sc_dataframe *sc_plan_cache_find(struct sc_plan_cache *c, struct sc_str id) {
+    c = c->home;
     pthread_mutex_lock(&c->lock);
-    *ret = sc_map_get(&c->kept, id);
-    if (*ret)
-        sc_shared_ref(*ret);
+    struct sc_dataframe *df = sc_map_get(&c->kept, id);
+    if (df)
+        sc_shared_ref(df);
     pthread_mutex_unlock(&c->lock);
+    return df;
+}
+
+struct sc_error *sc_plan_find_kept(struct sc_df_planner *p, struct sc_str id, struct sc_dataframe **ret) {
+    *ret = sc_plan_cache_find(p->cache, id);
     return *ret ? sc_hold_add(&p->hold, *ret) : NULL;
 }
 

@@ -29,6 +29,7 @@ void sc_plan_cache_free(struct sc_plan_cache *c); /* NULL is fine */
 void sc_plan_cache_invalidate(struct sc_plan_cache *c);
 /* DataFrames by the ID of a cached_remote_relation. The cache takes a reference of its own. */
 struct sc_error *sc_plan_cache_keep(struct sc_plan_cache *c, struct sc_str id, struct sc_dataframe *df);
+struct sc_dataframe *sc_plan_cache_find(struct sc_plan_cache *c, struct sc_str id); /* a reference, or NULL */
 void sc_plan_cache_remove(struct sc_plan_cache *c, struct sc_str id);
 
 /* ---- planner.c ---- */

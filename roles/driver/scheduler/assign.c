@@ -193,7 +193,7 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
 /* Starts an attempt on executor x; of a task that runs already, a rival. False: memory is short, or `to->repeating`. */
 static bool start_attempt(struct sc_sched *s, sc_ms now, struct round *to, struct job *j, struct stage *st, uint32_t index, uint32_t x, bool express) {
     struct task *t = &st->tasks[index];
-    if (t->may_have_committed) {
+    if (sc_sched_would_repeat_commit(st, t)) {
         to->repeating = j;
         return false;
     }

@@ -1,6 +1,6 @@
 /* What a stage needs at once: several slots for each task, or slots for all its tasks. */
+#include "roles/common/plan/connector.h"
 #include "roles/common/plan/jdbc.h"
-#include "roles/common/plan/record.h"
 #include "roles/common/serde/forms.h"
 #include "state.h"
 
@@ -12,6 +12,10 @@ static void add_needs(const struct sc_plan *p, struct stage *st) {
         return;
     st->cpus = SC_MAX(st->cpus, (uint32_t)sc_record_number(p->python.record, "cpus"));
     st->is_barrier |= sc_record_number(p->python.record, "barrier") != 0;
+    if (st->plan->output != SC_OUT_RESULT || !sc_connector_writes(p->python.record))
+        return;
+    st->commits = true;
+    st->tasks_to_retry = SC_MAX((uint64_t)sc_record_number(p->python.record, SC_CONNECTOR_PARTITIONS), (uint64_t)1);
 }
 
 void sc_sched_find_needs(const struct sc_sched *s, struct stage *st) {

@@ -308,6 +308,12 @@ const struct sc_str *sc_sched_accumulator_updates(struct sc_sched *s, uint32_t j
     return *ret_n ? j->accumulator_updates.v : NULL;
 }
 
+const struct sc_str *sc_sched_updates_before_failure(struct sc_sched *s, uint32_t job, size_t *ret_n) {
+    const struct job *j = sc_sched_find_job(s, job);
+    *ret_n = j && !j->result.parts ? j->accumulator_updates.n : 0;
+    return *ret_n ? j->accumulator_updates.v : NULL;
+}
+
 void sc_sched_abort(struct sc_sched *s, sc_ms now, struct sc_error *why) {
     sc_error_free(s->over);
     s->over = why;

@@ -148,6 +148,7 @@ struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_
 void sc_sched_cancel(struct sc_sched *s, sc_ms now, uint32_t job, struct sc_error *why);
 /* Of a job that has succeeded: what the first finished attempt of each task reported. Valid until sc_sched_release. */
 const struct sc_str *sc_sched_accumulator_updates(struct sc_sched *s, uint32_t job, size_t *ret_n);
+const struct sc_str *sc_sched_updates_before_failure(struct sc_sched *s, uint32_t job, size_t *ret_n); /* the same of any other job */
 /* After done: frees the job, and its output everywhere. */
 void sc_sched_release(struct sc_sched *s, uint32_t job);
 /* A stored part of the result could not be fetched: done is called once more, with a part that was made again or an error. `given`:

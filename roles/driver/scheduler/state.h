@@ -192,6 +192,7 @@ struct stage {
     uint32_t cpus;        /* slots for each task; of a gang, for each thread */
     bool is_barrier;
     bool commits; /* its tasks commit to a database, so none is started while it `may_have_committed` */
+    uint64_t tasks_to_retry; /* with so many, each writes one partition through a connector; 0: never */
     bool lacks_slots;     /* it does not fit on the executors that there are */
     sc_ms lacking_since;
     struct barrier barrier;
@@ -367,6 +368,10 @@ uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, u
 
 /* needs.c */
 void sc_sched_find_needs(const struct sc_sched *s, struct stage *st); /* sets cpus, is_barrier and commits */
+/* Could another attempt write rows twice? Connectors expect Spark's retries of a partition that has not finished. */
+static inline bool sc_sched_would_repeat_commit(const struct stage *st, const struct task *t) {
+    return t->may_have_committed && (t->has_finished || !st->tasks_to_retry || st->n_tasks < st->tasks_to_retry);
+}
 /* Its tasks neither queue up behind others nor run beyond the slots. */
 static inline bool sc_sched_needs_free_slots(const struct stage *st) { return st->is_barrier || st->cpus > 1; }
 static inline uint32_t sc_sched_free_slots(const struct executor *e) { return e->slots - SC_MIN(e->busy, e->slots); }

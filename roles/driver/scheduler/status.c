@@ -169,7 +169,8 @@ static void failed(struct sc_sched *s, sc_ms now, struct job *j, struct stage *s
     t->avoid = executor;
     s->counts.tasks_failed++;
     t->may_have_committed &= !u->committed_nothing;
-    if (t->may_have_committed) {
+    if (sc_sched_would_repeat_commit(st, t)) {
+        sc_error_free(keep_accumulator_updates(j, t, u));
         sc_sched_end(s, now, j, e);
         return;
     }

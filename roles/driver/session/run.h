@@ -45,7 +45,8 @@ struct sc_session {
     uint32_t exclusive;   /* running statements that cannot yield the session (sharing.h) */
     struct sc_resources resources;
     const struct sc_python_session *python;
-    struct sc_hold python_sources; /* registered data sources (tables/python/registry.h) */
+    struct sc_hold python_sources; /* registered data sources (tables/hosted/registry.h) */
+    struct sc_hold connector_links; /* tables/hosted/host.h */
     struct sc_var_scope variables;
     struct sc_var_scope *scope;    /* the innermost: `variables` outside of scripts */
     const struct sc_vars *params;  /* of the text that EXECUTE IMMEDIATE runs */

@@ -33,6 +33,7 @@ struct sc_error *sc_session_create(const struct sc_session_env *env, const struc
 
 void sc_session_free(struct sc_session *s) {
     if (!s) return;
+    sc_hold_release(&s->connector_links);
     sc_table_set_free(&s->temporary);
     sc_table_set_free(&s->path_options);
     sc_function_set_free(&s->functions);

@@ -21,6 +21,7 @@ struct sc_session_env {
     struct sc_str user;
     const struct sc_warner *warner; /* may be NULL */
     struct sc_arena_bank *memory;   /* the driver's, for statements and their results; thread-safe; may be NULL */
+    struct sc_connector_host *connectors; /* tables/hosted/host.h; may be NULL */
     /* Called when a statement ends, also if it has failed, on the thread that ran it: so on several at once. It must not use
      * the session. May be NULL. */
     void (*on_effects)(void *effects_arg, const struct sc_effects *effects);

@@ -49,6 +49,13 @@ bool sc_format_is_files(const struct sc_run *x, struct sc_str format) {
     return sc_provider_of(x->s, format, SC_USE_TABLE)->capabilities & SC_PROVIDER_DIRECTORY;
 }
 
+bool sc_format_is_provided(const struct sc_session *s, struct sc_str format, const struct sc_provider *except) {
+    for (size_t i = 0; i < SC_COUNTOF(providers); i++)
+        if (providers[i] != except && has_format(providers[i], s, format))
+            return true;
+    return false;
+}
+
 bool sc_format_is_reserved(const struct sc_session *s, struct sc_str format) {
     for (const struct missing *m = missing; m < missing + SC_COUNTOF(missing); m++)
         if (sc_str_ieqc(format, m->name))

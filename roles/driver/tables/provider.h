@@ -66,6 +66,7 @@ struct sc_output {
     bool if_not_exists;             /* of that table, or else of the partition `under`: nothing happens if it exists */
     bool is_static;                 /* `under` names one whole partition, which exists afterwards even without rows */
     bool fails_if_replacing;        /* what `replace` selects must have no files */
+    bool is_insert;                 /* into a table or view of another provider than files, which exists */
     bool is_auxiliary;              /* the rows are not the table's, and do not count as written: change data */
     struct sc_publisher *publisher; /* files/write.h; may be NULL */
 };
@@ -121,7 +122,10 @@ enum sc_provider_capability {
     SC_PROVIDER_CREATES_TARGET = 1 << 5,
     SC_PROVIDER_PREDICATES = 1 << 6,     /* it takes those of DataFrameReader.jdbc, as options */
     SC_PROVIDER_REFUSES_LAYOUT = 1 << 7, /* DataFrameWriter.save fails with partitionBy or clusterBy, as in Spark */
+    SC_PROVIDER_JUDGES_SAVES = 1 << 8,   /* it gets every mode of that, and its partitionBy as SC_PARTITION_OPTION */
 };
+
+#define SC_PARTITION_OPTION "__partition_columns" /* Spark's: a JSON array of names */
 
 /* One for each row of roles/common/plan/providers.def. Each group of methods is optional as a whole. */
 struct sc_provider {
@@ -202,6 +206,8 @@ const struct sc_provider *sc_provider_of(const struct sc_session *s, struct sc_s
 bool sc_provider_has(const struct sc_session *s, struct sc_str format, enum sc_provider_capability capability);
 /* Has the provider of its tables SC_PROVIDER_DIRECTORY? */
 bool sc_format_is_files(const struct sc_run *x, struct sc_str format);
+/* Has a provider other than `except` this name, for any use? */
+bool sc_format_is_provided(const struct sc_session *s, struct sc_str format, const struct sc_provider *except);
 bool sc_format_is_reserved(const struct sc_session *s, struct sc_str format);
 /* UNSUPPORTED_FEATURE for a data source that only Spark has. */
 struct sc_error *sc_format_check_implemented(struct sc_str format);

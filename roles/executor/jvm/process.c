@@ -13,9 +13,8 @@
 #include "roles/common/storage/storage.h"
 
 #define SOCKET_NAME "socket"
-#define OWN_JVM_VARIABLE "SPARKC_JVM_DIR" /* our parent is a JVM with a socket in that directory */
-#define SOCKET_BUFFER_BYTES (4 << 20)     /* or what the kernel grants */
-#define CONNECT_TIMEOUT_S 120             /* it waits only while the backlog is full */
+#define SOCKET_BUFFER_BYTES (4 << 20) /* or what the kernel grants */
+#define CONNECT_TIMEOUT_S 120         /* it waits only while the backlog is full */
 #define EXIT_WAIT_MS 2000
 #define EXIT_POLL_MS 2
 
@@ -151,7 +150,7 @@ static int connect_worker(struct sc_jvm *jvm, struct sc_python_worker *w) {
 
 struct sc_error *sc_jvm_connect(struct sc_jvm *jvm, const struct sc_jvm_request *request, bool is_local,
                                 struct sc_python_worker *w) {
-    const char *own = is_local ? getenv(OWN_JVM_VARIABLE) : NULL;
+    const char *own = is_local ? getenv(SC_OWN_JVM_VARIABLE) : NULL;
     struct sc_arena mem = {0};
     pthread_mutex_lock(&jvm->lock);
     struct sc_error *e = own ? attach(jvm, request, own) : reap(jvm, 0) ? start(jvm, &mem, request, is_local) : NULL;

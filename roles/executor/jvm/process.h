@@ -12,6 +12,7 @@
 #include "runtime.h"
 
 #define SC_JVM_END_CHARS 64
+#define SC_OWN_JVM_VARIABLE "SPARKC_JVM_DIR" /* our parent is a JVM with a socket in that directory */
 
 struct sc_jvm;
 

@@ -16,7 +16,7 @@ enum sc_python_frame_kind {
     SC_PYTHON_END,      /* empty */
     SC_PYTHON_DONE,     /* the job's accumulator updates; the worker can take another job */
     SC_PYTHON_FAILED,   /* a traceback; a JVM may add a NUL and the serialized exception, as text */
-    SC_PYTHON_UNUSABLE, /* why this interpreter can run no job */
+    SC_PYTHON_UNUSABLE, /* why this interpreter can run no job; or where a connector hangs */
     SC_PYTHON_UPDATES,  /* the job's accumulator updates so far, in case it is not run to its end */
     SC_PYTHON_FETCH,    /* an artifact's digest; the worker then waits for the next kind */
     SC_PYTHON_FETCHED,  /* to the worker: the path of its copy; empty if the driver does not have it */

@@ -17,6 +17,7 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connect.client.RetryPolicy;
 import org.apache.spark.sql.connect.client.SparkConnectClient;
 import scala.collection.immutable.List$;
+import sparkc.connector.Scope;
 import sparkc.shared.Causes;
 import sparkc.shared.Failures;
 import sparkc.shared.Members;
@@ -42,8 +43,10 @@ public final class Application {
   private final Map<String, String> settings;
   private final Map<String, String> lateSettings = new ConcurrentHashMap<>(); // of all sessions
   private final Map<Session, Boolean> sessions = new WeakHashMap<>();
-  private final Server server; // null with --remote
+  private final Server server; // null with --remote, or if it is attached
   private final String url;
+  private final String token; // null with --remote
+  private final Path directory;
   private final Object contextLock = new Object();
   private volatile Context context;
   private Session first;
@@ -60,13 +63,41 @@ public final class Application {
       throw Failures.unsupported(
           "A trial cannot use a remote server, which would make its changes for real.");
     }
-    server = settings.containsKey("spark.remote") ? null : new Server(given, isLocal());
+    server = settings.containsKey("spark.remote") ? null : new Server(given);
+    token = server == null ? null : server.token;
+    directory = Launch.DIRECTORY;
     Causes.trustServer(server != null);
     setLogLevel(settings.getOrDefault("spark.log.level", "WARN"));
     url = server == null ? settings.get("spark.remote") : server.awaitAddress();
     if (server != null) {
       Warmup.connect(url);
     }
+  }
+
+  private Application(Map<String, String> settings, String url, String token, Path directory) {
+    this.settings = settings;
+    this.url = url;
+    this.token = token;
+    this.directory = directory;
+    server = null;
+    settings.keySet().removeAll(CLIENT_SETTINGS);
+    Causes.trustServer(true);
+  }
+
+  /** For connectors: the running one, or else that of the engine which has started this JVM. */
+  public static Application attach(
+      Map<String, String> settings, String url, String token, Path directory) {
+    if (running == null) { // the lock may be held by a stop, which waits for the connector
+      synchronized (Application.class) {
+        running = running == null ? new Application(settings, url, token, directory) : running;
+      }
+    }
+    return running;
+  }
+
+  /** Its program is in Python or SQL. */
+  public boolean isAttached() {
+    return server == null && token != null;
   }
 
   /** The running one; else a new one, with these settings above those of the command line. */
@@ -131,6 +162,9 @@ public final class Application {
 
   /** Ends all sessions, and the server. A later builder starts another application. */
   public void stop() {
+    if (isAttached() || Scope.guest() != null) {
+      throw Failures.unsupported("A connector cannot stop the application.");
+    }
     synchronized (Application.class) {
       if (running != this) {
         return;
@@ -147,7 +181,7 @@ public final class Application {
 
   /** With --remote, the server is not the application's own, and may be Spark's. */
   public boolean isRemote() {
-    return server == null;
+    return token == null;
   }
 
   private Matcher localMaster() {
@@ -161,24 +195,40 @@ public final class Application {
 
   /** It does not exist yet, and goes with the program. */
   public Path temporaryFile(String name) {
-    return Launch.DIRECTORY.resolve(name);
+    return directory.resolve(name);
   }
 
   // ---- sessions ----
 
-  /** `id` is that of a session that the server has; null: it is a new one. */
-  Session connect(String id) {
-    SparkConnectClient.Builder builder = SparkConnectClient.builder().connectionString(url);
-    if (id != null) {
-      builder.sessionId(id);
-    }
+  private Session open(SparkConnectClient.Builder builder) {
+    builder.connectionString(url);
     BatchFunctions batches = new BatchFunctions();
-    if (server != null) { // it does not come back once it has ended
-      builder.option("authorization", "Bearer " + server.token);
+    if (!isRemote()) { // it does not come back once it has ended
+      builder.option("authorization", "Bearer " + token);
       builder.retryPolicy(List$.MODULE$.<RetryPolicy>empty());
     }
     Session session = new Session(this, builder.interceptor(new Calls(this, batches)).build());
     batches.serve(session);
+    return session;
+  }
+
+  /** The session of a connector's calls. The engine gives it the state of the caller's. */
+  public Session connectGuest(String id, String user) {
+    return open(SparkConnectClient.builder().sessionId(id).userId(user));
+  }
+
+  /** The caller's session lacks what connectors have set, unless it is one of this JVM. */
+  public void prepareGuest(Session guest) {
+    if (isAttached()) {
+      lateSettings.forEach((key, value) -> guest.conf().set(key, value));
+    }
+  }
+
+  /** `id` is that of a session that the server has; null: it is a new one. */
+  Session connect(String id) {
+    Session session =
+        open(
+            id == null ? SparkConnectClient.builder() : SparkConnectClient.builder().sessionId(id));
     synchronized (sessions) {
       sessions.put(session, true);
     }
@@ -186,7 +236,7 @@ public final class Application {
       lateSettings.forEach(session.conf()::set);
       files.sendAll(session);
     }
-    if (id == null && server == null) {
+    if (id == null && isRemote()) {
       apply(session, settings, false);
       for (Path jar : Launch.paths("spark.jars")) {
         session.addArtifact(jar.toUri());
@@ -195,14 +245,19 @@ public final class Application {
     return session;
   }
 
-  /** The first session, which also runs the stages of RDDs. Executors load classes for each one. */
-  public synchronized Session session() {
+  /** It runs the stages of RDDs. Executors load classes for each session. */
+  public Session session() {
+    Session guest = Scope.guest();
+    return guest == null ? firstSession() : guest;
+  }
+
+  private synchronized Session firstSession() {
     return first == null ? first = connect(null) : first;
   }
 
   /** For a builder. */
   synchronized Session newSession() {
-    Session session = isFirstTaken ? connect(null) : session();
+    Session session = isFirstTaken ? connect(null) : firstSession();
     isFirstTaken = true;
     return session;
   }
@@ -297,18 +352,30 @@ public final class Application {
 
   /** A value that the engine has worked out, such as spark.app.id. */
   public String ask(String key) {
-    return session().conf().get(key);
+    return isAttached() && settings.containsKey(key)
+        ? settings.get(key)
+        : session().conf().get(key);
   }
 
   /** A null value unsets it. */
   public void setInAllSessions(String key, String value) {
-    if (value == null) {
-      lateSettings.remove(key);
-      allSessions().forEach(session -> session.conf().unset(key));
-      return;
+    lateSettings.compute(key, (same, old) -> value);
+    Runnable publish = () -> allSessions().forEach(session -> publish(session, key));
+    if (Scope.guest() == null) {
+      publish.run();
+    } else { // one of them waits for this thread
+      publish(Scope.guest(), key);
+      startThread("sparkc-settings", publish);
     }
-    lateSettings.put(key, value);
-    allSessions().forEach(session -> session.conf().set(key, value));
+  }
+
+  private void publish(Session session, String key) {
+    String value = lateSettings.get(key);
+    if (value == null) {
+      session.conf().unset(key);
+    } else {
+      session.conf().set(key, value);
+    }
   }
 
   /** The engine logs only warnings and errors. */

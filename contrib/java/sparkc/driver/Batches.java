@@ -12,7 +12,6 @@ import org.sparkproject.com.google.gson.JsonParser;
 import org.sparkproject.com.google.protobuf.ByteString;
 import scala.Function2;
 import scala.jdk.javaapi.CollectionConverters;
-import scala.runtime.BoxedUnit;
 import sparkc.shared.Failures;
 
 /**
@@ -61,13 +60,7 @@ final class Batches {
 
   @SuppressWarnings("unchecked")
   private void call(Session session, String relation, long batchId) {
-    Dataset<?> batch =
-        session.newDataset(
-            sink.encoder(),
-            builder -> {
-              builder.getCachedRemoteRelationBuilder().setRelationId(relation);
-              return BoxedUnit.UNIT;
-            });
+    Dataset<?> batch = session.kept(relation, sink.encoder());
     ((Function2<Object, Object, ?>) sink.function()).apply(batch, batchId);
   }
 

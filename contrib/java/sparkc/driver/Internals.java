@@ -10,6 +10,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.connect.proto.Plan;
+import org.apache.spark.sql.Row;
+import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
+import org.apache.spark.sql.connect.Dataset;
 import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.internal.SessionState;
@@ -17,6 +20,7 @@ import org.apache.spark.sql.util.ExecutionListenerManager;
 import org.apache.spark.sql.util.QueryExecutionListener;
 import org.apache.spark.util.Utils;
 import scala.jdk.javaapi.CollectionConverters;
+import sparkc.connector.Scope;
 import sparkc.shared.Members;
 
 /**
@@ -44,9 +48,9 @@ public final class Internals {
   private static final class Settings extends SQLConf {
     private final transient Session session;
 
-    Settings(Session session) {
+    Settings(Session session, Map<String, String> values) {
       this.session = session;
-      settings().putAll(CollectionConverters.asJava(session.conf().getAll()));
+      settings().putAll(values);
     }
 
     @Override
@@ -85,7 +89,14 @@ public final class Internals {
   }
 
   public Object conf() {
-    return new Settings(session);
+    return Scope.guest() == session
+        ? Scope.current().conf()
+        : confOf(CollectionConverters.asJava(session.conf().getAll()));
+  }
+
+  /** The result is an SQLConf. That type would load its class with this one. */
+  public Object confOf(Map<String, String> values) {
+    return new Settings(session, values);
   }
 
   /** As in Spark, it has the session's settings under their own names. */
@@ -120,6 +131,12 @@ public final class Internals {
     QueryExecution execution = Members.blank(QueryExecution.class);
     QUERIES.put(execution, new Query(session, plan));
     return execution;
+  }
+
+  public static Dataset<Row> rowsOf(QueryExecution execution) {
+    Query query = QUERIES.get(execution);
+    return new Dataset<>(
+        query.session(), query.plan(), AgnosticEncoders.UnboundRowEncoder$.MODULE$);
   }
 
   public static String explain(QueryExecution execution, String mode) {

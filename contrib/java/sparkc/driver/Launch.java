@@ -21,7 +21,7 @@ import sparkc.worker.Main;
 /** What cmd/jvm/launch.c hands to this JVM. */
 final class Launch {
   static final String BINARY = System.getenv("SPARKC_BINARY");
-  static final Path DIRECTORY = Path.of(System.getenv("SPARKC_LAUNCH_DIR"));
+  static final Path DIRECTORY = Path.of(System.getenv().getOrDefault("SPARKC_LAUNCH_DIR", ""));
   static final String MAIN_CLASS = "spark.sparkc.mainClass";
   private static final String CLASS_PATH = "java.class.path";
   private static final int BACKLOG = 4096;
@@ -63,7 +63,7 @@ final class Launch {
     return loader;
   }
 
-  /** In local mode this JVM is the executor's too. */
+  /** Connectors plan in this JVM, and in local mode it is the executor's too. */
   static synchronized void serveFunctions() throws IOException {
     if (!servesFunctions) {
       ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);

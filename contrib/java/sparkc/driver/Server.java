@@ -34,7 +34,7 @@ final class Server {
   private volatile boolean isEndExpected = true;
 
   /** Returns at once, so that the caller can work while the server starts. */
-  Server(Map<String, String> settings, boolean isLocal) throws IOException {
+  Server(Map<String, String> settings) throws IOException {
     StringBuilder text = new StringBuilder();
     settings.forEach((key, value) -> text.append(escape(key) + "=" + escape(value) + "\n"));
     text.append("spark.connect.authenticate.token=" + token + "\n");
@@ -54,10 +54,8 @@ final class Server {
         .keySet()
         .removeIf(name -> name.matches("NOTIFY_SOCKET|(WATCHDOG|LISTEN)_.*"));
     builder.environment().put("SPARKC_SERVES_ITS_PARENT", "1");
-    if (isLocal) { // roles/executor/jvm/process.c
-      Launch.serveFunctions();
-      builder.environment().put("SPARKC_JVM_DIR", Launch.DIRECTORY.toString());
-    }
+    Launch.serveFunctions(); // roles/executor/jvm/process.c
+    builder.environment().put("SPARKC_JVM_DIR", Launch.DIRECTORY.toString());
     process = builder.start();
     messages = Application.startThread("sparkc-stderr", this::relayMessages);
     output = Application.startThread("sparkc-stdout", this::relayOutput);

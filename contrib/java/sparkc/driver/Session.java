@@ -71,6 +71,16 @@ public final class Session extends SparkSession {
     return new Dataset<>(this, Analysis.keep(this, dataset.plan()), encoder);
   }
 
+  /** The rows that the server keeps under this ID. */
+  public <T> Dataset<T> kept(String id, AgnosticEncoder<T> encoder) {
+    return newDataset(
+        encoder,
+        builder -> {
+          builder.getCachedRemoteRelationBuilder().setRelationId(id);
+          return BoxedUnit.UNIT;
+        });
+  }
+
   @Override
   public Seq<ExecutePlanResponse> execute(Command command) {
     boolean writes =

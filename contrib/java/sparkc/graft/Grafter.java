@@ -32,6 +32,7 @@ import sparkc.shared.Invocation;
 public final class Grafter {
   private static final List<Class<?>> REPLACEMENTS =
       List.of(
+          ConnectorGrafts.class,
           ContextGrafts.class,
           EncoderGrafts.class,
           HadoopGrafts.class,

@@ -29,6 +29,7 @@ import scala.Function1;
 import scala.collection.immutable.Map;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.reflect.api.TypeTags;
+import sparkc.connector.Scope;
 import sparkc.driver.Analysis;
 import sparkc.driver.Internals;
 import sparkc.driver.Session;
@@ -60,6 +61,10 @@ public final class SessionGrafts {
 
   @Replaces
   public static Object get(SQLConf$ self) {
+    Scope connector = Scope.current();
+    if (connector != null) {
+      return connector.conf();
+    }
     var active =
         SparkSession$.MODULE$.getActiveSession().orElse(SparkSession$.MODULE$::getDefaultSession);
     return TaskContext.get() == null

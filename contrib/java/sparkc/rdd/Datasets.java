@@ -1,14 +1,19 @@
 package sparkc.rdd;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.spark.Dependency;
+import org.apache.spark.NarrowDependency;
 import org.apache.spark.Partition;
 import org.apache.spark.TaskContext;
 import org.apache.spark.connect.proto.Plan;
@@ -22,6 +27,7 @@ import org.apache.spark.sql.connect.Dataset;
 import org.sparkproject.org.apache.arrow.vector.BigIntVector;
 import scala.collection.Iterator;
 import scala.collection.immutable.List$;
+import scala.jdk.javaapi.CollectionConverters;
 import scala.runtime.BoxedUnit;
 import sparkc.driver.Session;
 import sparkc.worker.Job;
@@ -166,6 +172,34 @@ public final class Datasets {
     AgnosticEncoder<?> encoder =
         isUntyped ? RowEncoder.encoderFor(dataset.schema()) : dataset.agnosticEncoder();
     return RDDS.computeIfAbsent(dataset, key -> new OfDataset<>(session, dataset.plan(), encoder));
+  }
+
+  /** Can a task compute any of its partitions without rows from the engine? */
+  public static boolean isSelfContained(RDD<?> last) {
+    Set<RDD<?>> seen = new HashSet<>();
+    for (Deque<RDD<?>> pending = new ArrayDeque<>(List.of(last)); !pending.isEmpty(); ) {
+      RDD<?> rdd = pending.pop();
+      if (rdd instanceof OfDataset || rdd.context().persistentRdds().contains(rdd.id())) {
+        return false;
+      }
+      for (Dependency<?> parent : CollectionConverters.asJava(rdd.dependencies())) {
+        if (!(parent instanceof NarrowDependency)) {
+          return false;
+        } else if (seen.add(parent.rdd())) {
+          pending.push(parent.rdd());
+        }
+      }
+    }
+    return true;
+  }
+
+  /** Computes the RDD. The engine keeps its rows while the result is reachable. */
+  public static Relation keep(Session session, RDD<?> rdd, Encoder<?> encoder) {
+    Scheduler scheduler = session.application().context().jobs.scheduler;
+    var how = new Scheduler.Keeping(!scheduler.isLocal, true, false);
+    return scheduler
+        .checkpoint(session, fromRdd(session, rdd, encoder).plan().getRoot(), how)
+        .relation();
   }
 
   /** It runs no function of the program. */

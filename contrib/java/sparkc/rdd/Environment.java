@@ -58,6 +58,13 @@ public final class Environment {
     }
   }
 
+  /** For connectors, which may run before any RDD does. */
+  public static synchronized void useUnlessKnown(Map<String, String> values) {
+    if (settings == null) {
+      use(new Settings(values));
+    }
+  }
+
   /** Null outside a task, unless the program has a SparkContext. */
   public static SparkEnv get() {
     SparkEnv known = env;

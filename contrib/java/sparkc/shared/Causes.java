@@ -22,13 +22,31 @@ import scala.jdk.javaapi.CollectionConverters;
 public final class Causes {
   private static final String PARAMETER = "_exception"; // roles/common/conf/java.h
   private static final int TEXT_CHARS_MAX = 8000; // with the summary, below what an executor sends
+  private static final int KEPT_MAX = 64;
   private static final int FRAMES_MAX = 64;
   private static final Pattern CONDITION = Pattern.compile("\\[([A-Z][A-Z0-9_.]*)\\] ");
 
   /** Only the application's own server may make this JVM deserialize. */
   private static volatile boolean isTrusted;
 
+  /** The latest exceptions of connectors in this JVM, by their tickets. */
+  private static final Map<String, Throwable> KEPT = new java.util.LinkedHashMap<>();
+
   private Causes() {}
+
+  /** Returns what to send in place of the serialized exception. The program gets this very one. */
+  public static synchronized String keep(Throwable error) {
+    String ticket = java.util.UUID.randomUUID().toString();
+    KEPT.put(ticket, error);
+    if (KEPT.size() > KEPT_MAX) { // those of streams and of aborts are never taken
+      KEPT.remove(KEPT.keySet().iterator().next());
+    }
+    return ticket;
+  }
+
+  private static synchronized Throwable take(String ticket) {
+    return KEPT.remove(ticket);
+  }
 
   public static void trustServer(boolean trusts) {
     isTrusted = trusts;
@@ -87,6 +105,10 @@ public final class Causes {
     String text = parameters.remove(PARAMETER);
     if (text == null) {
       return error;
+    }
+    Throwable kept = take(text);
+    if (kept != null) {
+      return kept;
     }
     Throwable cause = deserialize(text);
     if (cause instanceof SparkThrowable typed && Failures.isOfEncoder(typed)) {

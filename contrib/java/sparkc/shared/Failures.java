@@ -37,6 +37,12 @@ public final class Failures {
         "_LEGACY_ERROR_TEMP_3107", Map.of("message", "[UNSUPPORTED_FEATURE] " + message));
   }
 
+  /** Is it from `unsupported`? */
+  public static boolean isRefusal(Throwable error) {
+    return error instanceof SparkUnsupportedOperationException
+        && error.getMessage().startsWith("[UNSUPPORTED_FEATURE]");
+  }
+
   /** Throws it, as Scala would. The result is only for the caller's `throw`. */
   @SuppressWarnings("unchecked")
   public static <E extends Throwable> RuntimeException unchecked(Throwable error) throws E {

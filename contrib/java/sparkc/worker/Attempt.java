@@ -61,7 +61,9 @@ public final class Attempt {
   /** Those of the calling thread's attempt so far. */
   static byte[] currentUpdates() {
     Attempt attempt = RUNNING.get(Thread.currentThread());
-    return attempt == null ? new byte[0] : Accumulators.updates(attempt.context, attempt.tally);
+    return attempt == null || !attempt.job.hasAccumulators
+        ? new byte[0]
+        : Accumulators.updates(attempt.context, attempt.tally);
   }
 
   private void fail(Throwable error) {

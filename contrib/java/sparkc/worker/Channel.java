@@ -20,6 +20,7 @@ final class Channel implements AutoCloseable {
   static final int BATCH = 2;
   static final int DONE = 4;
   static final int FAILED = 5;
+  static final int UNUSABLE = 6;
   static final int UPDATES = 7;
   static final BufferAllocator ALLOCATOR = new RootAllocator();
 
@@ -50,6 +51,9 @@ final class Channel implements AutoCloseable {
     }
   }
 
+  /** It changes with each frame and row. Watchdog may see that late. */
+  long progress;
+
   private final SocketChannel socket;
   private final ByteBuffer header =
       ByteBuffer.allocateDirect(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
@@ -62,6 +66,7 @@ final class Channel implements AutoCloseable {
   /** A function may leave its thread interrupted, which would close the socket. */
   private void transfer(boolean writes, ByteBuffer... parts) {
     boolean wasInterrupted = Thread.interrupted();
+    progress++;
     try {
       while (parts[0].hasRemaining() || parts[parts.length - 1].hasRemaining()) {
         if ((writes ? socket.write(parts) : socket.read(parts)) < 0) {

@@ -1,5 +1,6 @@
 package sparkc.worker;
 
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -7,12 +8,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** A record (roles/common/plan/record.h). Of fields with the same key, the first one counts. */
-final class Fields {
+public final class Fields {
   private final Map<String, List<ByteBuffer>> values = new HashMap<>();
 
-  Fields(ByteBuffer bytes) {
+  public Fields(ByteBuffer bytes) {
     ByteBuffer rest = bytes.slice().order(ByteOrder.LITTLE_ENDIAN);
     while (rest.hasRemaining()) {
       values.computeIfAbsent(decode(part(rest)), key -> new ArrayList<>()).add(part(rest));
@@ -26,49 +28,80 @@ final class Fields {
     return part;
   }
 
-  static String decode(ByteBuffer bytes) {
+  public static String decode(ByteBuffer bytes) {
     return StandardCharsets.UTF_8.decode(bytes.duplicate()).toString();
   }
 
-  /** A record of one field. */
-  static byte[] encode(String key, String value) {
-    byte[] name = key.getBytes(StandardCharsets.UTF_8);
-    byte[] text = value.getBytes(StandardCharsets.UTF_8);
-    return ByteBuffer.allocate(2 * Integer.BYTES + name.length + text.length)
-        .order(ByteOrder.LITTLE_ENDIAN)
-        .putInt(name.length)
-        .put(name)
-        .putInt(text.length)
-        .put(text)
-        .array();
-  }
-
-  List<ByteBuffer> all(String key) {
-    return values.getOrDefault(key, List.of());
-  }
-
-  boolean has(String key) {
-    return values.containsKey(key);
-  }
-
-  byte[] bytes(String key) {
-    ByteBuffer value = all(key).get(0);
+  public static byte[] copy(ByteBuffer value) {
     byte[] copy = new byte[value.remaining()];
     value.get(0, copy);
     return copy;
   }
 
+  /** Writes a record. */
+  public static final class Builder {
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+    public Builder put(String key, byte[] value) {
+      putPart(bytes, key.getBytes(StandardCharsets.UTF_8));
+      putPart(bytes, value);
+      return this;
+    }
+
+    public Builder put(String key, String value) {
+      return put(key, value.getBytes(StandardCharsets.UTF_8));
+    }
+
+    public Builder put(String key, boolean value) {
+      return put(key, value ? "1" : "0");
+    }
+
+    public byte[] toBytes() {
+      return bytes.toByteArray();
+    }
+  }
+
+  /** After its length. */
+  static void putPart(ByteArrayOutputStream to, byte[] part) {
+    to.writeBytes(
+        ByteBuffer.allocate(Integer.BYTES)
+            .order(ByteOrder.LITTLE_ENDIAN)
+            .putInt(part.length)
+            .array());
+    to.writeBytes(part);
+  }
+
+  public Set<String> keys() {
+    return values.keySet();
+  }
+
+  public List<String> texts(String key) {
+    return all(key).stream().map(Fields::decode).toList();
+  }
+
+  public List<ByteBuffer> all(String key) {
+    return values.getOrDefault(key, List.of());
+  }
+
+  public boolean has(String key) {
+    return values.containsKey(key);
+  }
+
+  public byte[] bytes(String key) {
+    return copy(all(key).get(0));
+  }
+
   /** Empty if there is none. */
-  String text(String key) {
+  public String text(String key) {
     return has(key) ? decode(all(key).get(0)) : "";
   }
 
   /** 0 if there is none. */
-  long number(String key) {
+  public long number(String key) {
     return has(key) ? Long.parseLong(text(key)) : 0;
   }
 
-  List<Fields> records(String key) {
+  public List<Fields> records(String key) {
     return all(key).stream().map(Fields::new).toList();
   }
 }

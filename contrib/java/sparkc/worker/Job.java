@@ -13,8 +13,8 @@ import org.apache.spark.util.TaskCompletionListener;
 import org.sparkproject.com.google.gson.JsonObject;
 import org.sparkproject.com.google.gson.JsonParser;
 import scala.collection.Iterator;
-import sparkc.rdd.Environment;
-import sparkc.shared.AddedFiles;
+import sparkc.connector.Scope;
+import sparkc.connector.Tasks;
 import sparkc.shared.Loader;
 import sparkc.shared.TimeClasses;
 
@@ -29,6 +29,8 @@ public final class Job implements AutoCloseable {
   public final Output output;
   final Values values;
   final ByteArrayOutputStream updates = new ByteArrayOutputStream(); // of finished attempts
+  final boolean hasAccumulators; // else the client is not a JVM, and could not read their updates
+  private final Scope scope; // null unless it is a connector's
   private final Channel channel;
   private final Fields record;
 
@@ -41,15 +43,13 @@ public final class Job implements AutoCloseable {
     for (Fields each : functions) {
       files.install(channel, innermost(each).all("artifact"));
     }
-    files.install(channel, record.all("artifact"));
+    files.enter(channel, record);
     loader = files.loader;
-    Thread.currentThread().setContextClassLoader(loader);
-    AddedFiles.setForTask(files.directory.toFile());
-    TimeClasses.OF_TASK.set(record.number("java 8 times") != 0);
-    Environment.locate(files.directory.resolveSibling("jvm-spill"), record.number("remote") != 0);
     values = new Values(record.records("settings").get(0).text("spark.sql.session.timeZone"));
     input = new Input(channel::receive, record.text("arguments"));
     output = new Output(channel, record.all("results").get(0), this::reportUpdates);
+    scope = record.has("connector") ? Scope.ofTask(record.records("connector").get(0)) : null;
+    hasAccumulators = !function.text("java").equals("connector") || scope.isOfJar();
     CURRENT.set(this);
   }
 
@@ -62,7 +62,16 @@ public final class Job implements AutoCloseable {
     return CURRENT.get();
   }
 
-  int number(String key) {
+  public void noteProgress() {
+    channel.progress++;
+  }
+
+  /** Sends it to the driver among the updates of accumulators. */
+  public void report(byte[] update) {
+    Fields.putPart(updates, update);
+  }
+
+  public int number(String key) {
     return (int) record.number(key);
   }
 
@@ -132,6 +141,8 @@ public final class Job implements AutoCloseable {
   void run() throws Throwable {
     if (function.has("payload") && Work.isOne(function.all("payload").get(0))) {
       Work.of(function.all("payload").get(0), loader).run(this);
+    } else if (function.text("java").equals("connector")) {
+      Tasks.run(this, function);
     } else {
       new Attempt(this, number("partition ID"), 0, 0).run(this::call);
     }
@@ -142,6 +153,9 @@ public final class Job implements AutoCloseable {
   @Override
   public void close() {
     CURRENT.remove();
+    if (scope != null) {
+      scope.close();
+    }
     TimeClasses.OF_TASK.remove();
     input.close();
     output.close();

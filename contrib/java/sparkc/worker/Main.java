@@ -7,6 +7,8 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import sparkc.connector.Commits;
+import sparkc.connector.Link;
 import sparkc.shared.Causes;
 import sparkc.shared.Failures;
 import sparkc.shared.Logs;
@@ -26,9 +28,14 @@ public final class Main {
 
   private Main() {}
 
-  private static Thread start(String name, Runnable work) {
+  static Thread newThread(String name, Runnable work) {
     Thread thread = new Thread(null, work, name, 4 << 20, false); // the stack of Spark's tasks
     thread.setDaemon(true);
+    return thread;
+  }
+
+  private static Thread start(String name, Runnable work) {
+    Thread thread = newThread(name, work);
     thread.start();
     return thread;
   }
@@ -42,12 +49,26 @@ public final class Main {
     }
   }
 
-  /** False if it has failed, after which the executor uses this worker no more. */
-  private static boolean run(Channel channel, Fields record) throws IOException {
-    byte[] updates;
+  /** Returns the bytes of its last frame. `link` is null for the job of a task. */
+  private static byte[] work(Channel channel, Fields record, Link link) throws Throwable {
+    if (link != null) {
+      SessionFiles.of(record).enter(channel, record);
+      return link.answer(record);
+    }
     try (Job job = new Job(channel, record)) {
       job.run();
-      updates = job.updates.toByteArray();
+      return job.updates.toByteArray();
+    }
+  }
+
+  /** False if it has failed, after which the executor uses this worker no more. */
+  @SuppressWarnings("try")
+  private static boolean run(Channel channel, Fields record, Link link) throws IOException {
+    long timeoutMs =
+        record.has("connector") ? record.records("connector").get(0).number("timeout ms") : 0;
+    byte[] result;
+    try (Watchdog watchdog = timeoutMs > 0 ? new Watchdog(channel, timeoutMs) : null) {
+      result = work(channel, record, link);
     } catch (Channel.Closed closed) {
       return false;
     } catch (Throwable error) { // whatever the function throws
@@ -58,23 +79,29 @@ public final class Main {
       return false;
     }
     Thread.interrupted();
-    channel.send(Channel.DONE, ByteBuffer.wrap(updates));
+    channel.send(Channel.DONE, ByteBuffer.wrap(result));
     return true;
   }
 
   private static void serve(SocketChannel socket) {
+    Link link = null; // once the driver has taken this worker for the calls of connectors
     try (Channel channel = new Channel(socket)) {
       for (boolean goesOn = true; goesOn; ) {
         Fields record = new Fields(channel.receiveBytes());
+        link = link == null && record.has("guest") ? new Link(record) : link;
         BUSY.add(Thread.currentThread());
         try {
-          goesOn = run(channel, record);
+          goesOn = run(channel, record, link);
         } finally {
           BUSY.remove(Thread.currentThread());
         }
       }
     } catch (IOException | Channel.Closed error) {
       // the executor wants no more
+    } finally {
+      if (link != null) {
+        link.close();
+      }
     }
   }
 
@@ -90,7 +117,7 @@ public final class Main {
     try {
       for (worker.join(GRACE_MS); worker.isAlive(); worker.join(GRACE_MS / 10)) {
         BUSY.remove(worker);
-        if (BUSY.isEmpty()) {
+        if (BUSY.isEmpty() && !Commits.arePending()) {
           System.err.println("WARN: A cancelled Java or Scala function goes on; its JVM ends.");
           Runtime.getRuntime().halt(STUCK_STATUS);
         }

@@ -55,16 +55,20 @@ interface NamedFunction {
     byte[] reply;
     try {
       NamedFunction function = load(job, job.function);
-      byte[] type = Fields.encode("returns", function.returns().json());
-      byte[] flag = Fields.encode("nondeterministic", function.isDeterministic() ? "0" : "1");
-      reply = Arrays.copyOf(type, type.length + flag.length);
-      System.arraycopy(flag, 0, reply, type.length, flag.length);
+      reply =
+          new Fields.Builder()
+              .put("returns", function.returns().json())
+              .put("nondeterministic", !function.isDeterministic())
+              .toBytes();
     } catch (ClassNotFoundException error) {
-      reply = Fields.encode("refusal", "no JAR has it. Name its JAR in USING JAR or --jars.");
+      reply =
+          new Fields.Builder()
+              .put("refusal", "no JAR has it. Name its JAR in USING JAR or --jars.")
+              .toBytes();
     } catch (IllegalArgumentException error) {
-      reply = Fields.encode("refusal", String.valueOf(error.getMessage()));
+      reply = new Fields.Builder().put("refusal", String.valueOf(error.getMessage())).toBytes();
     } catch (Exception | LinkageError error) {
-      reply = Fields.encode("refusal", Failures.summarize(error));
+      reply = new Fields.Builder().put("refusal", Failures.summarize(error)).toBytes();
     }
     ((VarBinaryVector) job.output.column(0)).setSafe(0, reply);
     job.output.endRow();

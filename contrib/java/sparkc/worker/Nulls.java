@@ -17,10 +17,10 @@ import scala.jdk.javaapi.CollectionConverters;
  * Refuses nulls where there can be none, as classic Spark does. The converters of Spark's client
  * would turn them into zeros.
  */
-final class Nulls {
+public final class Nulls {
   private Nulls() {}
 
-  static RuntimeException violation(String place) {
+  public static RuntimeException violation(String place) {
     return new SparkRuntimeException(
         "NOT_NULL_ASSERT_VIOLATION",
         new scala.collection.immutable.Map.Map1<>("walkedTypePath", place + ". "),

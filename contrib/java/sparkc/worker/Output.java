@@ -111,7 +111,8 @@ public final class Output implements AutoCloseable {
   }
 
   /** After all columns of the row are written. */
-  void endRow() {
+  public void endRow() {
+    channel.progress++;
     if (++row >= BATCH_ROWS || (row % ROWS_PER_MEASUREMENT == 0 && isLarge())) {
       flush();
     }

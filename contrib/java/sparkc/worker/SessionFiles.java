@@ -11,7 +11,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import sparkc.rdd.Environment;
+import sparkc.shared.AddedFiles;
 import sparkc.shared.Loader;
+import sparkc.shared.TimeClasses;
 
 /** A session's classes and files, in a directory that the executor removes with the session. */
 final class SessionFiles {
@@ -30,7 +33,7 @@ final class SessionFiles {
 
   static synchronized SessionFiles of(Fields job) throws IOException {
     String directory = job.text("directory");
-    if (!ALL.containsKey(directory)) {
+    if (!ALL.containsKey(directory) || !Files.exists(ALL.get(directory).directory)) {
       for (Iterator<SessionFiles> all = ALL.values().iterator(); all.hasNext(); ) {
         SessionFiles other = all.next();
         if (!Files.exists(other.directory)) {
@@ -41,6 +44,15 @@ final class SessionFiles {
       ALL.put(directory, new SessionFiles(Path.of(directory), job.text("class path")));
     }
     return ALL.get(directory);
+  }
+
+  /** Gives the calling thread the classes, the files and the settings of a job or a call. */
+  void enter(Channel channel, Fields record) throws IOException {
+    install(channel, record.all("artifact"));
+    Thread.currentThread().setContextClassLoader(loader);
+    AddedFiles.setForTask(directory.toFile());
+    TimeClasses.OF_TASK.set(record.number("java 8 times") != 0);
+    Environment.locate(directory.resolveSibling("jvm-spill"), record.number("remote") != 0);
   }
 
   /** Null for a kind that only Python uses. The driver has checked that no name leaves it. */

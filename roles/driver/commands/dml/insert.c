@@ -119,7 +119,7 @@ static struct sc_error *insert_provided(struct sc_run *x, const struct sc_ast_st
     for (uint32_t i = 0; i < in->n_options; i++)
         SC_TRY(sc_options_append(x->a, &t.options, &t.n_options, in->options[i].key, in->options[i].value));
     if (in->overwrite && !sc_table_catalog_has(&t, SC_CATALOG_DESCRIBES)) SC_TRY(sc_run_check_unread(x, &t));
-    SC_TRY(sc_run_write_provided(x, plan, &t, in->overwrite));
+    SC_TRY(sc_run_write_provided(x, plan, &t, in->overwrite, true));
     sc_error_free(sc_run_refresh_table(x, &in->name)); /* it may have been dropped since */
     return NULL;
 }

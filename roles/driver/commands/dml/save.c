@@ -1,9 +1,12 @@
 /* DataFrameWriter: save, saveAsTable and insertInto, as the statements that they amount to. */
+#include "base/buf_arena.h"
+#include "base/json.h"
 #include "base/map.h"
 #include "base/names/name.h"
 #include "base/remote.h"
 #include "base/uuid.h"
 #include "roles/common/formats/names.h"
+#include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
@@ -212,6 +215,18 @@ static struct sc_error *save_to_path(struct sc_run *x, enum sc_save_mode mode, c
     return sc_change_end(x, replace_file(x, &t, plan));
 }
 
+static struct sc_error *add_partition_option(struct sc_arena *a, const struct sc_ast_create *c, struct sc_table *t) {
+    struct sc_buf json = {0};
+    struct sc_str names;
+    for (uint32_t i = 0; i < c->n_partition; i++) {
+        sc_put_u8(&json, i ? ',' : '[');
+        sc_put_json(&json, c->partition[i]->name.parts[0]);
+    }
+    sc_put_u8(&json, ']');
+    SC_TRY(sc_buf_finish(&json, a, &names));
+    return sc_options_append(a, &t->options, &t->n_options, SC_STR(SC_PARTITION_OPTION), names);
+}
+
 static struct sc_error *save_to_provider(struct sc_run *x, enum sc_save_mode mode, const struct sc_ast_create *c) {
     struct sc_table t = {.path = c->location, .format = c->format, .n_options = c->n_options};
     const struct sc_logical *plan;
@@ -219,11 +234,15 @@ static struct sc_error *save_to_provider(struct sc_run *x, enum sc_save_mode mod
     if (mode == SC_SAVE_ERROR_IF_EXISTS && sc_provider_has(x->s, c->format, SC_PROVIDER_APPENDS_BY_DEFAULT))
         mode = SC_SAVE_APPEND;
     const bool needs_new_target = mode != SC_SAVE_APPEND && mode != SC_SAVE_OVERWRITE;
-    if (needs_new_target && !sc_provider_has(x->s, c->format, SC_PROVIDER_CREATES_TARGET))
+    const bool is_judge = sc_provider_has(x->s, c->format, SC_PROVIDER_JUDGES_SAVES);
+    if (needs_new_target && !is_judge && !sc_provider_has(x->s, c->format, SC_PROVIDER_CREATES_TARGET))
         return SC_ERR(DATA_SOURCE_SAVE_MODE, {"source", SC_F(SC_STR_FMT, SC_STR_ARG(c->format))},
                       {"createMode", mode == SC_SAVE_IGNORE ? "Ignore" : "ErrorIfExists"});
     struct sc_ast_create plain = *c; /* generic writers give every format its layout, and Spark passes over it */
-    if ((c->n_partition || c->n_cluster) && !sc_provider_has(x->s, c->format, SC_PROVIDER_REFUSES_LAYOUT)) {
+    if (c->n_partition && is_judge) {
+        plain.n_partition = 0;
+        SC_TRY(add_partition_option(x->a, c, &t));
+    } else if ((c->n_partition || c->n_cluster) && !sc_provider_has(x->s, c->format, SC_PROVIDER_REFUSES_LAYOUT)) {
         plain.n_partition = plain.n_cluster = 0;
         sc_warn(x->s->env.warner, SC_F("%s is ignored: the data source " SC_STR_FMT " has no such layout.",
                                        c->n_partition ? "partitionBy" : "clusterBy", SC_STR_ARG(c->format)));

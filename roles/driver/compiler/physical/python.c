@@ -6,6 +6,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/java.h"
+#include "roles/common/plan/connector.h"
 #include "roles/common/plan/python_state.h"
 #include "roles/common/plan/stateful.h"
 #include "roles/driver/compiler/barrier.h"
@@ -64,13 +65,14 @@ static void put_worker_policy(struct sc_buf *record, const struct sc_compile_env
                              "spark.sql.execution.pyspark.udf.killOnIdleTimeout is true.");
 }
 
-/* In local mode, as in Spark, the functions of a JAR have the options of its driver. */
-static void put_java_settings(struct sc_buf *record, const struct sc_conf *conf) {
+/* In local mode, as in Spark, connectors and the functions of a JAR have the options of the driver. */
+void sc_put_java_settings(struct sc_buf *record, const struct sc_conf *conf, enum sc_java_role role) {
     const struct sc_str master = sc_str_c(sc_conf_str(conf, SC_K_MASTER));
-    const bool is_local = sc_str_eqc(master, "local") || sc_str_starts(master, SC_STR("local["));
+    const bool is_local =
+        role == SC_JAVA_CONNECTOR_DRIVER || sc_str_eqc(master, "local") || sc_str_starts(master, SC_STR("local["));
     const struct sc_str times = sc_str_c(sc_conf_get(conf, "spark.sql.datetime.java8API.enabled"));
     struct sc_buf options = {0};
-    sc_conf_java_options(conf, is_local && sc_conf_runs_jar(conf), &options);
+    sc_conf_java_options(conf, is_local && (role != SC_JAVA_FUNCTION || sc_conf_runs_jar(conf)), &options);
     sc_record_move(record, SC_JAVA_OPTIONS, &options);
     sc_record_put(record, "spark home", sc_str_c(sc_conf_get(conf, "spark.home")));
     sc_record_put(
@@ -102,8 +104,11 @@ static struct sc_error *add_operator(struct sc_planner *p, const struct sc_logic
     put_settings(record, p->env);
     const bool is_java =
         sc_is_java_record(n->op == SC_L_PYTHON_MAP ? n->python_map.record : n->python_eval.calls[0]->args[0]->value->s);
+    const struct sc_str connector = sc_connector_context(n->op == SC_L_PYTHON_MAP ? n->python_map.record : SC_STR(""));
+    if (connector.p)
+        sc_record_put(record, SC_CONNECTOR_CONTEXT, connector);
     if (is_java)
-        put_java_settings(record, conf);
+        sc_put_java_settings(record, conf, connector.p ? SC_JAVA_CONNECTOR_TASK : SC_JAVA_FUNCTION);
     else
         put_worker_policy(record, p->env);
     sc_record_put_number(record, "batch bytes", (int64_t)batch_bytes(conf));
@@ -162,10 +167,12 @@ static struct sc_error *map(struct sc_planner *p, const struct sc_logical *n, do
     SC_TRY(sc_physical_arrange(p, child->out, child->n_out, f));
     if (scatters)
         SC_TRY(sc_physical_scatter(p, child, f));
+    const uint32_t stated = sc_plan_partition_count(f->root);
     /* Functions name their files after the partition ID, so two calls must never have the same. */
     if (!sc_record_number(n->python_map.record, "groups"))
         SC_TRY(sc_physical_whole_partitions(p, child, f));
     sc_record_put(&record, "function", n->python_map.record);
+    sc_record_put_number(&record, SC_CONNECTOR_PARTITIONS, stated || !(p->gang || p->is_pinned) ? stated : UINT32_MAX);
     sc_record_put_number(&record, "once", sc_record_number(n->python_map.record, "once"));
     sc_record_put_number(&record, "also empty", sc_record_number(n->python_map.record, "also empty"));
     f->n_keys = 0;

@@ -5,7 +5,7 @@
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/connect/commands/caching.h"
 #include "roles/driver/connect/commands/commands.h"
-#include "roles/driver/tables/python/registry.h"
+#include "roles/driver/tables/hosted/registry.h"
 #include "roles/driver/planner/profile.h"
 #include "roles/driver/session/recording.h"
 #include "service.h"

@@ -104,6 +104,7 @@ struct sc_error *sc_python_state_refresh(struct sc_connect_session *s) {
         sc_put_bytes(copy, s->artifact_record.p + copy->n, s->artifact_record.n - copy->n);
     s->n_artifact_bytes = copy->n;
     sc_streams_put_batch(s, copy);
+    sc_put_bytes(copy, s->host_record.p, s->host_record.n);
     pthread_mutex_unlock(&s->server->mutex);
     s->python.record = copy->n ? sc_wire_bytes(copy) : SC_STR("");
     return copy->failed ? sc_error_no_memory() : NULL;
@@ -135,5 +136,6 @@ void sc_python_state_free(struct sc_connect_session *s) {
     for (size_t i = 0; i < s->functions.n; i++)
         registered_free(s->functions.v[i]);
     sc_buf_free(&s->python_record);
+    sc_buf_free(&s->host_record);
     sc_arena_free(&s->python_mem);
 }

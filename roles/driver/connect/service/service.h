@@ -91,6 +91,7 @@ struct sc_connect_session {
     struct sc_arena python_mem;
     struct sc_buf python_record; /* the start of artifact_record, and then the fields of a micro-batch */
     size_t n_artifact_bytes;     /* of python_record */
+    struct sc_buf host_record;   /* of a guest: the last fields of python_record */
     SC_VEC(const struct sc_python_function *) functions;
     struct sc_session_models models;
 
@@ -210,6 +211,8 @@ void sc_request_changed_session(struct sc_request *r);
 void sc_connect_expire(struct sc_connect *c, bool all);
 /* A registered copy of r->session, which does not expire. `id` NULL: a new one. It releases the session's lock. */
 struct sc_error *sc_request_fork_session(struct sc_request *r, const char *id, struct sc_connect_session **ret);
+/* Likewise, a session without any state. */
+struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, struct sc_connect_session **ret);
 enum sc_fork_end {
     SC_FORK_CLOSED,
     SC_FORK_UNUSED,     /* likewise, and another may have its ID */

@@ -398,6 +398,23 @@ struct sc_error *sc_request_fork_session(struct sc_request *r, const char *id, s
     return clone_session(r, id, ret);
 }
 
+struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, struct sc_connect_session **ret) {
+    struct sc_connect_session *s;
+    pthread_mutex_lock(&c->mutex);
+    const struct sc_uuid id = sc_connect_new_uuid(c);
+    pthread_mutex_unlock(&c->mutex);
+    SC_TRY(session_new(c, &id, user, &s));
+    pthread_mutex_lock(&c->mutex);
+    struct sc_error *e = add(c, find(c, &id, user), s);
+    s->refs += !e;
+    pthread_mutex_unlock(&c->mutex);
+    if (e)
+        session_free(s);
+    else
+        *ret = s;
+    return e;
+}
+
 void sc_connect_end_fork(struct sc_connect_session *s, enum sc_fork_end end) {
     if (!s)
         return;

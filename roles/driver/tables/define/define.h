@@ -93,7 +93,7 @@ struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t)
 /* Completes t, which has the statement's format, path, options and columns. With a query, the columns are left out. */
 struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
 struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t,
-                                       bool overwrites);
+                                       bool overwrites, bool is_insert);
 
 /* ---- cluster.c ---- */
 

@@ -30,13 +30,14 @@ struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_cr
 }
 
 struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t,
-                                       bool overwrites) {
+                                       bool overwrites, bool is_insert) {
     const struct sc_output to = {
         .format = t->format,
         .options = t->options,
         .n_options = t->n_options,
         .replace = overwrites ? SC_REPLACE_ALL : SC_REPLACE_NOTHING,
         .table = t,
+        .is_insert = is_insert,
     };
     return sc_run_write(x, plan, &to);
 }

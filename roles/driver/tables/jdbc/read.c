@@ -74,7 +74,7 @@ static enum sc_jdbc_comparison comparison_of(const struct sc_jdbc_options *o, co
     return c == SC_JDBC_COMPARES_ALL && !is_default ? SC_JDBC_COMPARES_ACCEPTED : c;
 }
 
-static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
+static struct sc_error *open_natively(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
     struct sc_relation *r = SC_NEW(x->a, struct sc_relation);
     const struct sc_relation *diverted;
     struct sc_jdbc_options o;
@@ -117,6 +117,12 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     SC_TRY_ALLOC(
         (r->name = sc_str_c(sc_arena_printf(x->a, "JDBCRelation(%s) [numPartitions=%u]", shown, partitions))).p);
     return NULL;
+}
+
+static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
+    bool uses_jar = false;
+    SC_TRY(sc_jdbc_uses_jar(x, t, &uses_jar));
+    return (uses_jar ? sc_jdbc_open_in_jar : open_natively)(x, t, ret);
 }
 
 struct sc_error *sc_jdbc_read_state(struct sc_arena *a, const struct sc_relation *r, struct sc_jdbc_state *ret) {

@@ -278,9 +278,13 @@ static struct sc_error *list_input(struct jdbc_write *w) {
 struct sc_error *sc_jdbc_begin_write(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
                                      struct sc_table_write **ret) {
     struct jdbc_write *w = SC_NEW(x->a, struct jdbc_write);
+    bool uses_jar = false;
     SC_TRY_ALLOC(w);
-    *w = (struct jdbc_write){.job = {.plan = rows, .files = &w->rows}, .input = rows, .x = x};
     *ret = &w->job;
+    SC_TRY(sc_jdbc_uses_jar(x, to->table, &uses_jar));
+    if (uses_jar)
+        return sc_jdbc_write_in_jar(x, rows, to);
+    *w = (struct jdbc_write){.job = {.plan = rows, .files = &w->rows}, .input = rows, .x = x};
     /* With the user's options, so that their secrets are hidden in the statement's text. */
     w->rows = (struct sc_write){.format = SC_STR(SC_JDBC_FORMAT), .options = to->options, .n_options = to->n_options};
     SC_TRY(sc_jdbc_parse_options(x, to->options, to->n_options, &w->o));

@@ -161,8 +161,8 @@ static struct sc_error *create_provided(struct sc_run *x, const struct sc_ast_cr
     SC_TRY(sc_run_define_provided(x, c, t));
     if (c->query) {
         SC_TRY(sc_run_analyze_rows(x, c, t, &plan));
-        SC_TRY(sc_run_write_provided(x, plan, t,
-                                     c->or_replace || sc_provider_has(x->s, t->format, SC_PROVIDER_CREATES_TARGET)));
+        SC_TRY(sc_run_write_provided(
+            x, plan, t, c->or_replace || sc_provider_has(x->s, t->format, SC_PROVIDER_CREATES_TARGET), false));
     }
     return sc_run_store(x, t, c->or_replace, c->if_not_exists);
 }

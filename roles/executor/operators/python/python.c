@@ -12,7 +12,7 @@
 #include "net/loop/loop.h"
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/conf/java.h"
-#include "roles/common/plan/record.h"
+#include "roles/common/plan/connector.h"
 #include "roles/executor/jvm/process.h"
 #include "roles/executor/barrier.h"
 #include "roles/executor/operators/operator.h"
@@ -37,6 +37,7 @@ struct python_op {
     bool reuses_workers;
     bool is_barrier;
     bool is_java;
+    bool writes; /* through a connector */
 };
 
 struct python_state {
@@ -54,7 +55,8 @@ struct python_state {
     struct sc_python_worker *worker; /* NULL: none runs */
     uint64_t order;
     bool has_ended_input;
-    sc_ms idle_ms; /* waited since the worker last read or answered */
+    bool may_commit; /* it writes, has all its rows, and has not thrown */
+    sc_ms idle_ms;   /* waited since the worker last read or answered */
     struct sc_ipc_writer *writer;
     struct sc_ipc_reader *reader; /* of the last frame; NULL: it is used up */
     struct sc_buf updates;        /* of accumulators, as last reported */
@@ -66,6 +68,9 @@ static struct sc_python_pool *pool_of(const struct python_state *s) {
 }
 
 static void end_job(struct python_state *s, bool is_done) {
+    if (s->may_commit && s->w->exec->spec->may_have_committed)
+        atomic_store(s->w->exec->spec->may_have_committed, true);
+    s->may_commit = false;
     sc_ipc_reader_free(s->reader);
     sc_ipc_writer_free(s->writer);
     sc_python_release(pool_of(s), s->worker, is_done && s->op->reuses_workers);
@@ -217,19 +222,28 @@ static struct sc_error *jvm_failure(const struct python_state *s) {
 }
 
 /* `text` is followed by a NUL. */
-static struct sc_error *exception(const struct python_state *s, struct sc_str text) {
+static struct sc_error *exception(struct python_state *s, struct sc_str text) {
     const bool is_java = s->op->is_java;
     const char *morsel = SC_F("%" PRIu64, s->order);
     struct sc_param params[5] = {{is_java ? "functionName" : "function", s->job->name.p},
                                  {"host", sc_python_host(pool_of(s))},
                                  {is_java ? "reason" : "traceback", text.p}};
     size_t n = 3;
+    const struct sc_str connector = sc_connector_context(s->job->record);
+    struct sc_str fields = connector, source;
+    if (sc_record_find(&fields, "name", &source)) {
+        params[0] = (struct sc_param){"source", sc_arena_str(&s->mem, source).p};
+        SC_TRY_ALLOC(params[2].value = sc_connector_redact(&s->mem, connector, sc_str_c(text.p)));
+    }
     yield_to_earlier_errors(s);
     if (is_java && strlen(text.p) < text.n)
         params[n++] = (struct sc_param){SC_SERIALIZED_EXCEPTION, text.p + strlen(text.p) + 1};
     if (!sc_record_number(s->job->record, "once")) /* the scheduler tries again if it is told where */
         params[n++] = (struct sc_param){"morsel", morsel};
-    return sc_error_new(is_java ? SC_E_JAVA_EXCEPTION : SC_E_PYTHON_EXCEPTION, params, n);
+    return sc_error_new(connector.p ? SC_E_CONNECTOR
+                        : is_java   ? SC_E_JAVA_EXCEPTION
+                                    : SC_E_PYTHON_EXCEPTION,
+                        params, n);
 }
 
 static struct sc_error *failure(struct python_state *s, struct sc_python_frame f) {
@@ -237,7 +251,8 @@ static struct sc_error *failure(struct python_state *s, struct sc_python_frame f
     const char *text = sc_arena_strndup(&s->mem, f.bytes.p + f.bytes.n - kept, kept);
     const char *host = sc_python_host(pool_of(s));
     SC_TRY_ALLOC(text);
-    if (f.kind == SC_PYTHON_FAILED)
+    s->may_commit &= f.kind != SC_PYTHON_FAILED;
+    if (f.kind == SC_PYTHON_FAILED || (s->op->is_java && f.kind == SC_PYTHON_UNUSABLE))
         return exception(s, (struct sc_str){text, kept});
     if (s->op->is_java)
         return jvm_failure(s);
@@ -395,6 +410,7 @@ static struct sc_error *drain(void *state, uint64_t morsel, bool first, struct s
         sc_python_frame_begin(s->worker, SC_PYTHON_END);
         SC_TRY(sc_python_frame_end(s->worker));
         s->has_ended_input = true;
+        s->may_commit = s->op->writes;
     }
     return next_results(s, out);
 }
@@ -438,6 +454,7 @@ struct sc_error *sc_python_new(struct sc_exec *x, const struct sc_plan *p, const
     if (sc_record_number(p->python.record, "also empty"))
         SC_TRY(sc_owned_partitions_find(x, p->children[0], &op->even_if_empty));
     op->is_java = sc_is_java_job(p->python.record);
+    op->writes = sc_connector_writes(p->python.record);
     op->arguments = (struct sc_schema){in->n - n_passed, in->fields + n_passed};
     if (p->python.skips_repeats) {
         op->nullable_list = in->fields[n_passed];

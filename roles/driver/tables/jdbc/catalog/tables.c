@@ -131,7 +131,7 @@ static struct sc_error *add_options(struct sc_run *x, const struct sc_ast_create
 /* As in Spark, the table exists before its rows do, and a new one is dropped if they cannot be written. */
 static struct sc_error *fill(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                              const struct sc_logical *rows, bool is_new) {
-    struct sc_error *e = sc_run_write_provided(x, rows, t, false);
+    struct sc_error *e = sc_run_write_provided(x, rows, t, false, true);
     struct sc_error *left = e && is_new ? drop_table(x, ns, t, false) : NULL;
     if (left)
         sc_warn(x->s->env.warner, "The unfinished table " SC_STR_FMT " is left in the database; drop it.",

@@ -1,5 +1,6 @@
-/* Predicates as the Filter classes of pyspark.sql.datasource: a column or nested field against constants. */
-#include "python.h"
+/* Predicates as the Filter classes of pyspark.sql.datasource and of Spark: a column or nested field against constants.
+ * Only Spark has And and Or. */
+#include "hosted.h"
 
 static const struct {
     const char *name;
@@ -20,7 +21,7 @@ static const struct {
     {"StringContains", SC_F_CONTAINS},
 };
 
-/* ---- constants: each is one field, whose key is its kind. False: Python has no value that compares alike. ---- */
+/* ---- constants: each is one field, whose key is its kind. False: the worker has no value that compares alike. ---- */
 
 static bool put_value(struct sc_buf *record, const struct sc_type *t, enum sc_phys phys, const struct sc_value *v);
 
@@ -118,11 +119,27 @@ static bool put_filter(struct sc_buf *filter, const struct sc_logical *relation,
     return put_operands(filter, relation, e);
 }
 
-void sc_source_put_filters(struct sc_buf *record, const struct sc_scan_request *request) {
+static bool put_tree(struct sc_buf *filter, const struct sc_logical *relation, const struct sc_expr *e) {
+    const bool is_negated = e->kind == SC_X_CALL && e->fn == SC_F_NOT;
+    const struct sc_expr *inner = is_negated ? e->args[0] : e;
+    bool is_known = true;
+    if (inner->kind != SC_X_CALL || (inner->fn != SC_F_AND && inner->fn != SC_F_OR))
+        return put_filter(filter, relation, e);
+    sc_record_put(filter, "class", inner->fn == SC_F_AND ? SC_STR("And") : SC_STR("Or"));
+    sc_record_put_number(filter, "negated", is_negated);
+    for (uint32_t i = 0; i < inner->n_args && is_known; i++) {
+        struct sc_buf operand = {0};
+        is_known = put_tree(&operand, relation, inner->args[i]);
+        sc_record_move(filter, "operand", &operand);
+    }
+    return is_known;
+}
+
+void sc_source_put_filters(struct sc_buf *record, const struct sc_scan_request *request, bool has_connectives) {
     for (uint32_t i = 0; i < request->n_filters; i++) {
         struct sc_buf filter = {0};
         sc_record_put_number(&filter, "position", i);
-        if (put_filter(&filter, request->relation, request->filters[i]))
+        if ((has_connectives ? put_tree : put_filter)(&filter, request->relation, request->filters[i]))
             sc_record_move(record, "filter", &filter);
         sc_buf_free(&filter);
     }

@@ -1,12 +1,13 @@
-/* A streaming source. Its reader is a pickle that each call of a worker takes and returns
- * (contrib/python/sparkc_worker/stream_sources.py); a batch is then read as any other scan of a Python source. */
-#include "python.h"
+/* A streaming source. Python's reader is a pickle that each call of a worker takes and returns
+ * (contrib/python/sparkc_worker/stream_sources.py). A connector's stays in the driver's JVM, until the query's session
+ * ends. A batch is then read as any other scan. */
+#include "hosted.h"
 #include "roles/common/column/json.h"
 #include "roles/driver/tables/source.h"
 
 #define POLL_MS 200 /* each look for new rows is a job */
 
-struct python_stream {
+struct hosted_stream {
     struct sc_stream_source source;
     const struct sc_source_context *context;
     struct sc_buf state; /* empty before the first call */
@@ -23,19 +24,20 @@ static struct sc_error *describe(struct sc_run *x, struct sc_stream_input *input
         t.columns[i] = (struct sc_table_column){f->name, f->type, f->nullable, f->comment};
     }
     SC_TRY(sc_source_options(x->a, from->options, from->n_options, from->path, &t.options, &t.n_options));
-    SC_TRY(sc_source_open(x, &t, &r));
+    SC_TRY(sc_source_open_for(x, &t, true, &r));
     input->details = r;
     input->relation.name = r->name;
     input->relation.schema = r->schema;
     return NULL;
 }
 
-static void put_reader(struct sc_buf *record, const struct python_stream *s, struct sc_str python) {
+static void put_reader(struct sc_buf *record, const struct hosted_stream *s) {
     static const char *const triggers[] = {
         [SC_TRIGGER_INTERVAL] = "interval", [SC_TRIGGER_ONCE] = "once", [SC_TRIGGER_AVAILABLE_NOW] = "availableNow"};
     const struct sc_relation *r = s->context->input->details;
     struct sc_buf schema = {0};
-    if (s->state.n) {
+    struct sc_str definition = r->provider_state, python;
+    if (s->state.n && sc_record_find(&definition, "python", &python)) {
         sc_record_put(record, "python", python);
         sc_record_put(record, "command", SC_STR(""));
         sc_record_put(record, "state", (struct sc_str){(const char *)s->state.p, s->state.n});
@@ -44,26 +46,27 @@ static void put_reader(struct sc_buf *record, const struct python_stream *s, str
     sc_put_bytes(record, r->provider_state.p, r->provider_state.n);
     sc_schema_json(&schema, &r->schema);
     sc_record_move(record, "schema", &schema);
+    sc_record_put(record, "checkpoint", s->context->directory);
     sc_record_put(record, "trigger", sc_str_c(triggers[s->context->trigger]));
 }
 
-/* *ret is the worker's reply, with the field "python" added. */
-static struct sc_error *call(struct python_stream *s, struct sc_run *x, enum sc_source_job job, struct sc_str start,
+static struct sc_error *call(struct hosted_stream *s, struct sc_run *x, enum sc_source_job job, struct sc_str start,
                              struct sc_str end, struct sc_str *ret) {
     const struct sc_relation *r = s->context->input->details;
     struct sc_buf record = {0};
-    struct sc_str python, state;
-    SC_TRY(sc_source_field(r->provider_state, "python", &python));
-    put_reader(&record, s, python);
+    struct sc_str state;
+    put_reader(&record, s);
     if (start.p)
         sc_record_put(&record, "start", start);
     if (end.p)
         sc_record_put(&record, "end", end);
     SC_TRY(sc_source_call(x, job, r->name, &record, ret));
+    if (sc_is_java_record(r->provider_state))
+        return NULL;
     SC_TRY(sc_source_field(*ret, "state", &state));
     s->state.n = 0;
     sc_put_bytes(&s->state, state.p, state.n);
-    return s->state.failed ? sc_error_no_memory() : sc_record_append(x->a, ret, "python", python);
+    return s->state.failed ? sc_error_no_memory() : NULL;
 }
 
 static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x, struct sc_str start, sc_ms wait_ms,
@@ -71,7 +74,9 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
     struct sc_str reply, latest;
     (void)wait_ms;
     *ret = (struct sc_source_offer){.retry_ms = POLL_MS};
-    SC_TRY(call((struct python_stream *)source, x, SC_SOURCE_OFFER, start, (struct sc_str){0}, &reply));
+    SC_TRY(call((struct hosted_stream *)source, x, SC_SOURCE_OFFER, start, (struct sc_str){0}, &reply));
+    if (!reply.n) /* a connector offers nothing */
+        return NULL;
     SC_TRY(sc_source_field(reply, "end", &ret->end));
     SC_TRY_ALLOC((ret->end = sc_arena_str(x->a, ret->end)).p);
     if (sc_record_find(&reply, "latest", &latest))
@@ -80,20 +85,24 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
 }
 
 static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
-    return sc_source_scan_planned(x, request, request->relation->relation.rel->provider_state, reply);
+    struct sc_str plan;
+    SC_TRY(sc_source_field(request->relation->relation.rel->provider_state, "plan", &plan));
+    return sc_source_scan_planned(x, request, plan, reply);
 }
 
 static struct sc_error *read_batch(struct sc_stream_source *source, struct sc_run *x, struct sc_str start,
                                    struct sc_str end, const struct sc_relation **ret) {
     static const struct sc_provider planned = {.scan = scan};
-    struct python_stream *s = (struct python_stream *)source;
+    struct hosted_stream *s = (struct hosted_stream *)source;
     struct sc_relation *r = SC_NEW(x->a, struct sc_relation);
     SC_TRY_ALLOC(*ret = r);
     *r = *(const struct sc_relation *)s->context->input->details;
     r->provider = &planned;
     r->options = NULL;
     r->n_options = 0;
-    SC_TRY(call(s, x, SC_SOURCE_PLAN_BATCH, start, end, &r->provider_state));
+    struct sc_str plan;
+    SC_TRY(call(s, x, SC_SOURCE_PLAN_BATCH, start, end, &plan));
+    SC_TRY(sc_record_append(x->a, &r->provider_state, "plan", plan));
     return sc_source_identify(x->a, r);
 }
 
@@ -101,27 +110,29 @@ static struct sc_error *commit(struct sc_stream_source *source, struct sc_run *x
     struct sc_str reply;
     if (!end.p)
         return NULL;
-    return call((struct python_stream *)source, x, SC_SOURCE_COMMIT_OFFSET, (struct sc_str){0}, end, &reply);
+    return call((struct hosted_stream *)source, x, SC_SOURCE_COMMIT_OFFSET, (struct sc_str){0}, end, &reply);
 }
 
 static void close_stream(struct sc_stream_source *source) {
-    sc_buf_free(&((struct python_stream *)source)->state);
+    sc_buf_free(&((struct hosted_stream *)source)->state);
     free(source);
 }
 
 static struct sc_error *open_stream(struct sc_run *x, const struct sc_source_context *context,
                                     struct sc_stream_source **ret) {
-    struct python_stream *s = calloc(1, sizeof *s);
+    struct hosted_stream *s = calloc(1, sizeof *s);
+    const bool is_python = !sc_is_java_record(((const struct sc_relation *)context->input->details)->provider_state);
     (void)x;
     SC_TRY_ALLOC(s);
-    s->source = (struct sc_stream_source){.description = "PythonMicroBatchStream",
-                                          .offer = offer,
-                                          .read = read_batch,
-                                          .commit = commit,
-                                          .close = close_stream};
+    s->source =
+        (struct sc_stream_source){.description = is_python ? "PythonMicroBatchStream" : "ConnectorMicroBatchStream",
+                                  .offer = offer,
+                                  .read = read_batch,
+                                  .commit = commit,
+                                  .close = close_stream};
     s->context = context;
     *ret = &s->source;
     return NULL;
 }
 
-const struct sc_source_kind sc_source_python = {.describe = describe, .open = open_stream};
+const struct sc_source_kind sc_source_hosted = {.describe = describe, .open = open_stream};

@@ -1,0 +1,89 @@
+package sparkc.connector;
+
+import java.io.ByteArrayInputStream;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.apache.spark.sql.connector.write.BatchWrite;
+import org.apache.spark.sql.connector.write.DataWriterFactory;
+import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
+import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
+import sparkc.shared.Loader;
+import sparkc.worker.Fields;
+
+/** The writes whose tasks run. They outlast a link, which a cancellation ends. Any thread. */
+public final class Commits {
+  private static final Map<String, BatchWrite> PENDING = new ConcurrentHashMap<>();
+
+  private Commits() {}
+
+  /** One micro-batch of a stream. */
+  record Epoch(StreamingWrite write, long number) implements BatchWrite {
+    @Override
+    public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
+      StreamingDataWriterFactory factory = write.createStreamingWriterFactory(info);
+      long epoch = number;
+      return (partition, task) -> factory.createWriter(partition, task, epoch);
+    }
+
+    @Override
+    public void commit(WriterCommitMessage[] messages) {
+      write.commit(number, messages);
+    }
+
+    @Override
+    public void abort(WriterCommitMessage[] messages) {
+      write.abort(number, messages);
+    }
+  }
+
+  public static boolean arePending() {
+    return !PENDING.isEmpty();
+  }
+
+  static void begin(String id, BatchWrite write) {
+    PENDING.put(id, write);
+  }
+
+  private static BatchWrite known(BatchWrite write) {
+    if (write == null) {
+      throw new IllegalStateException(
+          "The write is no longer known: it has committed after all, or the driver's JVM has ended."
+              + " Check what it has left.");
+    }
+    return write;
+  }
+
+  private static WriterCommitMessage[] messagesIn(Fields request) {
+    ClassLoader classes = Thread.currentThread().getContextClassLoader();
+    return request.all("message").stream()
+        .map(bytes -> Loader.read(new ByteArrayInputStream(Fields.copy(bytes)), classes))
+        .toArray(WriterCommitMessage[]::new);
+  }
+
+  /** After a failure the engine aborts it. */
+  static Fields.Builder commit(Fields request) {
+    BatchWrite write = known(PENDING.get(request.text("write")));
+    WriterCommitMessage[] messages = messagesIn(request);
+    Stream.of(messages).forEach(write::onDataWriterCommit);
+    synchronized (write) {
+      write.commit(messages);
+      PENDING.remove(request.text("write"));
+    }
+    return new Fields.Builder();
+  }
+
+  /** A commit that the engine has given up may still run, and if it succeeds its rows must stay. */
+  static Fields.Builder abort(Fields request) {
+    BatchWrite write = known(PENDING.get(request.text("write")));
+    synchronized (write) {
+      if (PENDING.remove(request.text("write")) == null) {
+        throw new IllegalStateException("The write has committed after all, and is not aborted.");
+      }
+      write.abort(messagesIn(request));
+    }
+    return new Fields.Builder();
+  }
+}
