@@ -97,8 +97,8 @@ ifneq ($(filter lakehouse-merge lakehouse-iceberg_merge,$(SUITE)-$(QUERIES)),)
 BENCH_DATA := $(BUILD)/tpch-$(SCALE)/ready
 endif
 
-# The streaming and graph suites share Spark, its Kafka connector and the broker with `make interop`.
-ifneq ($(filter streaming graph,$(SUITE)),)
+# These suites share Spark, its connectors and their servers with `make interop`.
+ifneq ($(filter streaming graph connectors,$(SUITE)),)
 BENCH_NEEDS = $(BUILD)/spark-venv/ready
 else ifeq ($(SUITE),jvm)
 BENCH_NEEDS = $(BUILD)/spark-venv/ready $(BUILD)/tpch-$(SCALE)/ready
@@ -109,7 +109,7 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python programs ml,$(SUITE)),,$(
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|analyst|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|jvm|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS= BRANCHES= ONLY=rdds
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|analyst|events|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|python|programs|jvm|connectors|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS= BRANCHES= ONLY=rdds
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),s3)
@@ -122,6 +122,8 @@ else ifeq ($(SUITE),jdbc)
 	SC_BUILD=$(abspath $(BUILD)) $(BUILD)/spark-venv/bin/python tests/bench/bench_jdbc.py $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),jvm)
 	SC_BUILD=$(abspath $(BUILD)) $(BUILD)/spark-venv/bin/python tests/bench/bench_jvm.py $(BUILD)/tpch-$(SCALE) $(RUNS) $(ONLY)
+else ifeq ($(SUITE),connectors)
+	SC_BUILD=$(abspath $(BUILD)) $(BUILD)/spark-venv/bin/python tests/bench/bench_connectors.py $(or $(ROWS),1000000) $(RUNS) $(ONLY)
 else ifeq ($(SUITE),streaming)
 	SC_BUILD=$(BUILD) $(BUILD)/spark-venv/bin/python tests/bench/bench_streaming.py $(BIN) $(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),ml)

@@ -8,6 +8,7 @@ import check_clients
 import check_jvm
 import check_versions
 import check_wheel
+import connector_servers
 import databases
 import iceberg_rest
 import kafka_broker
@@ -32,6 +33,7 @@ def clients():
 INSTALLERS = {
     "azure": [servers.azurite_program],
     "clients": [clients],
+    "connectors": [connector_servers.install],
     "delta": [servers.delta_class_path, servers.delta_pyspark],
     "delta_tracking": [servers.delta_class_path, servers.delta_pyspark],
     "gcs": [servers.fake_gcs_program],

@@ -8,6 +8,7 @@ FUZZ_TARGETS_TOGETHER = 8
 RANDOM_SECONDS = 120
 PARTS = {
     "jvm": ["datasets", "rdds", "ml", "releases", "applications"],
+    "connectors": ["interfaces", "faults", "mongodb", "cassandra", "postgresql"],
     "projects": sorted(path.stem for path in ROOT.glob("tests/external/projects/not_passed_by_spark/*.txt")),
     "pyspark35": ["doctests", "sql", "ml", "programs"],
 }
