@@ -96,6 +96,13 @@ def test_variants_of_labels_and_distances(spark):
     assert {v: d[0][1] for v, d in found.items() if d} == nx.shortest_path_length(graph.to_undirected(), first)
 
 
+@pytest.mark.parametrize("edges", [[], [(0, 2), (1, 2), (3, 2)], [(1, 0), (2, 0), (3, 0)]])
+def test_a_vertex_without_predecessors_loses_its_label_in_any_block(spark, edges):
+    graph = graph_of(range(4), edges)
+    found = frame_of(spark, graph).labelPropagation(1, algorithm="graphframes")
+    assert by_id(found, "label") == labels(graph, 1, directed=True)
+
+
 def test_unknown_ends_take_part_only_with_integer_ids(spark):
     vertices = spark.sql("VALUES (2), (3), (4) t(id)")
     edges = spark.sql("VALUES (2, 1), (1, 3), (4, NULL) t(src, dst)")

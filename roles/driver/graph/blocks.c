@@ -84,7 +84,8 @@ static struct sc_error *choose_ranges(struct sc_graph *g, enum sc_graph_directio
     ret->n = 1;
     for (uint32_t v = 0; v < g->n && ret->n < n_blocks; v++) {
         const double degree = degree_of(g, direction, v);
-        if (v && before + degree / 2 > total * (double)ret->n / n_blocks)
+        /* Every range gets edges, and so a block: a round may also change a vertex that has none. */
+        if (before > 0 && degree > 0 && before + degree / 2 > total * (double)ret->n / n_blocks)
             ret->v[ret->n++] = v;
         before += degree;
     }

@@ -22,8 +22,11 @@ struct sc_error *sc_graph_label_propagation(struct sc_graph *g, int64_t iteratio
     struct sc_graph_blocks blocks;
     SC_TRY(sc_graph_check_iterations(g, iterations));
     SC_TRY(prepare(g, is_graphx && g->is_integral, is_graphx ? SC_GRAPH_BOTH : SC_GRAPH_PREDECESSORS, &blocks, &r));
+    bool has_edges = false;
     for (uint32_t v = 0; v < g->n; v++)
-        r.values[v] = v;
+        has_edges |= g->degrees[v] > 0;
+    for (uint32_t v = 0; v < g->n; v++) /* without edges there is no block that would take the labels away */
+        r.values[v] = is_graphx || has_edges ? v : g->n;
     SC_TRY(sc_graph_run_rounds(g, &blocks, r));
     return sc_graph_join_labels(g, r.values, "label", as_id, ret);
 }
