@@ -299,3 +299,11 @@ def test_spilled_partitions_are_read_by_several_threads(tight, tmp_path, how):
     if how.startswith("repartition"):
         keys = [set(f["k"].to_pylist()) for f in files]
         assert sum(map(len, keys)) == len(set.union(*keys))
+
+
+@pytest.mark.parametrize("call", ["min(zero)", "max(zero)", "max(float(zero))"])
+def test_a_sliding_extreme_is_the_first_of_equal_zeros(wide, call):
+    zeros = "SELECT id, if(hash(id) > 0, 0.0D, -0.0D) AS zero FROM range(300)"
+    frame = "OVER (ORDER BY id ROWS BETWEEN 9 PRECEDING AND 2 FOLLOWING)"
+    found, first = rows(wide.sql(f"SELECT {call} {frame} AS a, first(zero) {frame} AS b FROM ({zeros})"))
+    assert found == first and "-0.0, 0.0" in first

@@ -220,3 +220,12 @@ bool sc_agg_value(const struct sc_expr *agg, struct sc_agg_fn *ret) {
                               .merge = first ? merge_first : merge_extreme, .save = save, .finish = finish, .agg = agg};
     return true;
 }
+
+void sc_agg_prefer_row(const struct sc_agg_fn *f, void *state, const struct sc_vec *args, uint32_t row) {
+    struct value *s = state;
+    if ((f->update != update_f32 && f->update != update_f64) || !s->has || s->f != 0 || sc_vec_is_null(args, row)) return;
+    const void *values = sc_vec_values(args);
+    const uint32_t i = sc_vec_index(args, row);
+    const double x = f->update == update_f32 ? (double)((const float *)values)[i] : ((const double *)values)[i];
+    if (x == 0) s->f = x;
+}

@@ -62,6 +62,9 @@ struct sc_agg_fn {
     size_t room; /* bytes that results may take; 0: no bound */
 };
 
+/* For a caller that adds rows in reverse order, after each update. Of 0.0 and -0.0, min and max return the earlier. */
+void sc_agg_prefer_row(const struct sc_agg_fn *f, void *state, const struct sc_vec *args, uint32_t row); /* agg_value.c */
+
 void sc_agg_save_positions(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *cols); /* agg_pick.c */
 
 /* save with memory, as an error. */

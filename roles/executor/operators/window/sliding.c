@@ -108,6 +108,7 @@ static struct sc_error *take_suffixes(struct sc_winfn_state *s, uint64_t from, u
             SC_TRY(sc_win_reader_load(s, r, row - SC_MIN(row - from, block_rows - 1)));
         memcpy(state, state + size, f->state_size);
         SC_TRY(sc_win_add(s, r, &(void *){state}, row, row + 1));
+        sc_agg_prefer_row(f, state, r->args.b.cols, (uint32_t)(row - r->at));
     }
     w->first = from;
     w->pivot = s->agg->to = to;
