@@ -23,8 +23,6 @@ static const struct {
 } conditional[] = {
     {SC_IGNORED_PY_FILES, PYTHON, "spark.submit.pyFiles", "Python only: .py, .zip or .egg files to import from"},
     {SC_IGNORED_CLASS, JVM, SC_MAIN_CLASS, "the main class of a JAR (default: that of its manifest)"},
-    {SC_IGNORED_DRIVER_CLASS_PATH, JVM, "spark.driver.extraClassPath",
-     "Java and Scala only: more of the driver's class path"},
     {SC_IGNORED_DRIVER_LIBRARY_PATH, JVM, "spark.driver.extraLibraryPath",
      "Java and Scala only: directories of the driver's native libraries"},
     {SC_IGNORED_FILES, PYTHON | JVM | CLUSTER_MODE, "spark.files",
@@ -47,14 +45,6 @@ void sc_app_all_options(struct sc_app_flags *f, const struct sc_opt *own, size_t
         ret[conditional[i].id + 1].help = conditional[i].help;
 }
 
-static bool is_for_ivy(struct sc_str option) {
-    static const char *const prefixes[] = {"-Dhttp.", "-Dhttps.", "-DsocksProxy", "-Djavax.net.ssl.", "-Divy."};
-    for (size_t i = 0; i < SC_COUNTOF(prefixes); i++)
-        if (sc_str_starts(option, sc_str_c(prefixes[i])))
-            return true;
-    return false;
-}
-
 /* Spark reads settings and its default time zone from the JVM's system properties, so these change results. */
 static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const char *origin, bool warns) {
     const char *equals = word.n ? memchr(word.p, '=', word.n) : NULL;
@@ -66,8 +56,8 @@ static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const
         /* Without the value, which may be a password. */
         struct sc_str name = equals ? sc_str_sub(word, 0, n) : word;
         if (name.n && warns)
-            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored%s: the driver is not a JVM.\n", SC_STR_ARG(name),
-                    origin, is_for_ivy(name) ? " except for downloading packages" : "");
+            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored except for JARs and packages: the driver is not a JVM.\n", SC_STR_ARG(name),
+                    origin);
         return NULL;
     }
     if (!sc_conf_get(c, SC_USER_TIME_ZONE))
@@ -114,7 +104,7 @@ static struct sc_error *other_java_options(struct sc_conf *c) {
     return NULL;
 }
 
-/* For the JVM that downloads packages, which another process may start. */
+/* For the JVMs of connectors and packages, which another process may start. */
 static struct sc_error *keep_java_options(struct sc_conf *c, const char *options) {
     const char *key = "spark.driver.extraJavaOptions", *others = sc_conf_get(c, key);
     if (others)
@@ -209,6 +199,7 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
         {f->repositories, "spark.jars.repositories", "--repositories"},
         {f->excludes, "spark.jars.excludes", "--exclude-packages"},
         {f->jars, "spark.jars", "--jars"},
+        {f->class_path, "spark.driver.extraClassPath", "--driver-class-path"},
         {f->runs_jvm ? f->java_options : NULL, "spark.driver.extraJavaOptions", "--driver-java-options"},
         {f->principal, "spark.kerberos.principal", "--principal"},
         {f->keytab, "spark.kerberos.keytab", "--keytab"},

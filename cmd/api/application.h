@@ -16,7 +16,7 @@ enum sc_ignored_option {
 
 struct sc_app_flags {
     const char *master, *deploy_mode, *name, *properties, *driver_memory, *executor_memory, *executor_cores,
-        *total_cores, *num_executors, *key_file, *packages, *repositories, *excludes, *jars;
+        *total_cores, *num_executors, *key_file, *packages, *repositories, *excludes, *jars, *class_path;
     const char *java_options, *load_defaults, *principal, *keytab, *trial, *ignored[SC_IGNORED_COUNT];
     struct sc_opt_list conf;
     bool can_deploy;                 /* the command has cluster deploy mode */
@@ -46,13 +46,14 @@ struct sc_app_flags {
          NULL,                                                                                                         \
          "TEXT",                                                                                                       \
          NULL,                                                                                                         \
-         "options of the driver's JVM; without one, only -Dspark.KEY=VALUE, -Duser.timezone=ZONE and the proxies of --packages act",              \
+         "options of a JVM on the driver; the engine takes only -Dspark.KEY=VALUE and -Duser.timezone=ZONE",              \
          &(f).java_options},                                                                                           \
         {"--packages", NULL, "LIST", NULL, "Maven coordinates of packages; those that are not built in are downloaded",       \
          &(f).packages},                                                                                               \
         {"--repositories", NULL, "LIST", NULL, "URLs of more Maven repositories for --packages", &(f).repositories}, \
         {"--exclude-packages", NULL, "LIST", NULL, "dependencies of --packages to leave out, as GROUP:ARTIFACT", &(f).excludes}, \
-        {"--jars", NULL, "LIST", NULL, "JARs for Java and Scala code, or built-in packages by file name", &(f).jars},  \
+        {"--jars", NULL, "LIST", NULL, "JARs of connectors, JDBC drivers and other Java and Scala code", &(f).jars},   \
+        {"--driver-class-path", NULL, "PATH", NULL, "more of the class path of a JVM on the driver", &(f).class_path}, \
         {"--driver-memory", NULL, "SIZE", NULL, "driver memory (default: 1g; in local mode up to 1/4 of RAM)",         \
          &(f).driver_memory},                                                                                          \
         {"--executor-memory", NULL, "SIZE", NULL, "memory per executor (default: 1g)", &(f).executor_memory},          \

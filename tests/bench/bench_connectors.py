@@ -9,6 +9,7 @@ import json
 import statistics
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -17,20 +18,22 @@ import databases
 from connector_servers import SERVERS, submit
 
 DEADLINE_S = 1200
+FIGURES = {"submit to the answer": slice(1), "first query": slice(1, 2), "median of repeats": slice(2, None)}
 
 
 def measure(name, scratch, rows, repeats):
-    """The seconds of each query in sparkc, and those in Spark."""
+    """The seconds until the first answer and those of each query, in sparkc and in Spark."""
     answers = []
 
     def run(engine, *arguments):
         job = HERE / "connector_jobs.py", name, server.port, rows, *arguments
+        submitted = time.monotonic()
         done = submit(engine, "local[2]", server, scratch, *job, deadline_s=DEADLINE_S)
         assert done.returncode == 0, done.stdout[-3000:] + done.stderr[-3000:]
-        seconds, results = zip(*json.loads(done.stdout.splitlines()[-1]), strict=True)
+        starts, ends, results = zip(*json.loads(done.stdout.splitlines()[-1]), strict=True)
         answers.extend(results)
         assert all(result == answers[0] for result in results), (name, engine, results, answers[0])
-        return seconds
+        return [ends[0] - submitted, *(end - start for start, end in zip(starts, ends, strict=True))]
 
     with databases.started(SERVERS[name]) as server:
         server.reset()
@@ -45,7 +48,7 @@ def main(rows, repeats, *names):
     with tempfile.TemporaryDirectory() as directory:
         for name in names or SERVERS:
             times = measure(name, Path(directory), rows, repeats)
-            for label, queries in ("first query", slice(1)), ("median of repeats", slice(1, None)):
+            for label, queries in FIGURES.items():
                 ours, theirs = (statistics.median(seconds[queries]) for seconds in times)
                 print(f"| {name}, {label} | {ours:.2f} | {theirs:.2f} | {ours / theirs:.2f} |", flush=True)
 

@@ -1,4 +1,4 @@
-"""The program of bench_connectors.py. Its last line has the seconds and the answer of each query, as JSON.
+"""The program of bench_connectors.py. Its last line has the start, the end and the answer of each query, as JSON.
 
 usage: connector_jobs.py SERVER PORT ROWS REPEATS [load]
 """
@@ -28,7 +28,7 @@ def query(spark, options):
     start = time.monotonic()
     groups = spark.read.load(**options).groupBy("item")
     rows = groups.agg(F.count("*"), F.sum("price"), F.sum("id"), F.max("shop")).collect()
-    return time.monotonic() - start, sorted(rows)
+    return start, time.monotonic(), sorted(rows)
 
 
 def main(server, port, rows, repeats, load=None):

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """The PySpark programs of connectors/ print the same on two executors of sparkc as on Spark, with the same JARs.
 
-usage: check_connectors.py [mongodb | cassandra | postgresql ...]
+usage: check_connectors.py [interfaces | faults | mongodb | cassandra | postgresql | CASE ...]
 """
 
-import difflib
 import sys
 
 import databases
+from connector_cases import FAULTS, INTERFACES, TWO_EXECUTORS, assert_same
 from connector_servers import PROGRAMS, SERVERS, submit
 from processes import run_tests
 
@@ -19,17 +19,14 @@ def part(name):
             return submit(engine, master, server, scratch.directory, PROGRAMS / f"{name}_job.py", server.port)
 
         with databases.started(SERVERS[name]) as server:
-            theirs = run("spark", "local[2]")
-            assert theirs.returncode == 0, f"on Spark:\n{theirs.stdout}{theirs.stderr[-3000:]}"
-            ours = run("sparkc", "local-cluster[2,1,1024]")
-        lines = theirs.stdout.splitlines(True), ours.stdout.splitlines(True)
-        difference = "".join(difflib.unified_diff(*lines, "Spark", "sparkc", n=0))
-        assert not difference and ours.returncode == 0, f"\n{difference}{ours.stderr[-3000:]}"
+            assert_same(run("spark", "local[2]"), run("sparkc", TWO_EXECUTORS))
 
     case.__name__ = name
     return case
 
 
+PARTS = {"interfaces": INTERFACES, "faults": FAULTS} | {name: [part(name)] for name in SERVERS}
+
 if __name__ == "__main__":
-    names = sys.argv[1:] or SERVERS
-    sys.exit(run_tests(*map(part, names)) if set(names) <= set(SERVERS) else __doc__)
+    names, known = sys.argv[1:] or PARTS, PARTS | {case.__name__: [case] for case in INTERFACES + FAULTS}
+    sys.exit(run_tests(*(case for name in names for case in known[name])) if set(names) <= set(known) else __doc__)

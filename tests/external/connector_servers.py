@@ -13,7 +13,7 @@ from pathlib import Path
 import databases
 import jvm_programs
 from databases import DATABASE
-from servers import WAIT_S, conda_programs, jars, reserved_port, running, until
+from servers import WAIT_S, conda_programs, jars, other_pyspark, reserved_port, running, until
 
 PROGRAMS = Path(__file__).resolve().with_name("connectors")
 # The connector asks for a range of versions of its driver, which would not stay pinned.
@@ -169,7 +169,12 @@ class PostgreSQL(databases.PostgreSQL):
 SERVERS = {"mongodb": MongoDB, "cassandra": Cassandra, "postgresql": PostgreSQL}
 
 
+def oldest_spark():
+    return other_pyspark("pyspark==4.0.4") / "pyspark"
+
+
 def install():
+    oldest_spark()
     mongodb_programs()
     cassandra_jars()
     for kind in SERVERS.values():

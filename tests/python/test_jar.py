@@ -28,17 +28,20 @@ public class Labels {
         var seen = spark.sparkContext().longAccumulator();
         var counts = labels.javaRDD().mapToPair(label -> { seen.add(1); return new scala.Tuple2<>(label, 1); });
         System.out.println(counts.reduceByKey(Integer::sum).sortByKey().values().collect() + " " + seen.sum());
+        String url = "jdbc:derby:memory:db;create=true";
+        spark.range(100).write().jdbc(url, "t", new java.util.Properties());
+        System.out.println(spark.read().jdbc(url, "t", new java.util.Properties()).where("id > 97").collectAsList());
         spark.stop();
     }
 }
 """
 
 
-def test_a_jar_runs_its_main_class_a_function_and_an_rdd(sandbox):
+def test_a_jar_runs_its_main_class_a_function_an_rdd_and_a_connector(sandbox):
     jar = jvm_programs.build(sandbox.directory / "labels.jar", [sandbox.write("Labels.java", SOURCE)])
     variables = {"XDG_CACHE_HOME": str(cache_directory(BUILD)), "JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1"}
     options = "--conf", "spark.driver.maxResultSize=20k", "--class", "Labels"
     done = sandbox.run(SPARKC, "submit", *options, jar, "a long label ", timeout=3 * WAIT_S, **variables)
     assert done.returncode == 0, done.stderr
     labels = "[[a long label 0,1667], [a long label 1,1667], [a long label 2,1666]]"
-    assert done.stdout.splitlines() == [labels, "5000 true", "[1667, 1667, 1666] 5000"]
+    assert done.stdout.splitlines() == [labels, "5000 true", "[1667, 1667, 1666] 5000", "[[98], [99]]"]

@@ -16,7 +16,6 @@ from .project import Place, Project
 CLASS_BYTES_MAX = 4 << 20
 JAR_BYTES_MAX = 1 << 30  # of its classes, unpacked
 LIBRARY_PACKAGES = ("org/apache/spark/", "scala/", "io/delta/", "org/apache/iceberg/")
-DATA_SOURCES = "META-INF/services/org.apache.spark.sql.sources.DataSourceRegister"
 CLIENT_JAR = "jars/connect-repl/spark-connect-client-jvm_2.13-*.jar"
 KNOWN_RELEASE = re.compile(r"4\.[0-3]\.")
 # As in contrib/java/sparkc/shared/Failures.java.
@@ -146,9 +145,6 @@ def read_jar(project: Project, path: str) -> None:
     try:
         with zipfile.ZipFile(path) as jar:
             project.files_read += 1
-            if DATA_SOURCES in jar.namelist():
-                remedy = "Use a built-in format (docs/data-sources.md), or write a Python data source."
-                project.add(place, "warning", "jar", "Its data sources are not loaded.", remedy)
             _read_classes(project, jar, place)
     except (zipfile.BadZipFile, zlib.error, EOFError, NotImplementedError, RuntimeError) as error:
         project.add(place, "unchecked", "file", f"It is not a valid JAR: {error}.")

@@ -136,8 +136,9 @@ class Judge:
         if HOLE not in name and name not in self._catalogs:
             message = f"The checked files do not set `{name}` to be an Iceberg catalog, a Unity Catalog or a database."
             remedy = f"Set spark.sql.catalog.{name}, or name tables as schema.table or by their path."
-            # In a named catalog, it may be the first part of a nested namespace.
-            self._add(use, "unchecked" if self._catalogs else "blocker", "catalog", message, remedy)
+            # In a named catalog, it may be the first part of a nested namespace. A JAR may have a plug-in.
+            is_open = self._catalogs or self._has_libraries
+            self._add(use, "unchecked" if is_open else "blocker", "catalog", message, remedy)
 
     def jar(self, use: Use, path: str) -> None:
         self._package(use, "spark.jars", path)

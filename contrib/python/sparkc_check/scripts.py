@@ -19,9 +19,8 @@ TOKEN = re.compile(
 )
 PART = re.compile(r"""'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)|([^'"\\]+)""", re.DOTALL)
 EXPANSION = re.compile(r"\$\{([^{}]*)\}|\$(\w+|[@*])|\$\([^()]*\)|\{\{[^{}]*\}\}")
-FOR_IVY = ("-Dhttp.", "-Dhttps.", "-DsocksProxy", "-Djavax.net.ssl.", "-Divy.")  # as in cmd/api/application.c
 SETTINGS = {"--packages": "spark.jars.packages", "--jars": "spark.jars"}
-JVM_OPTIONS = ("--class", "--driver-class-path", "--driver-library-path")
+JVM_OPTIONS = ("--class", "--driver-library-path")
 NO_THRIFT = "sparkc has no server for HiveServer2's protocol.", "Use `sparkc connect`, or `sparkc sql` for scripts."
 # The severity, the rule, the message and the remedy. beeline may be meant for Hive itself.
 OTHER_COMMANDS: dict[str, tuple[Severity, str, str, str]] = {
@@ -96,9 +95,8 @@ def _option(project: Project, name: str, value: str, place: Place, runs_jvm: boo
             if key.startswith("-Dspark."):
                 project.use("setting", place, key[2:], setting)
             elif key != HOLE and f"{key}=" not in text and not runs_jvm:
-                limit = " except for downloading packages" if key.startswith(FOR_IVY) else ""
-                message = f"{key} in {name} is ignored{limit}: the driver is not a JVM."
-                project.add(place, "warning", "submit", message, "" if limit else "Remove it.")
+                message = f"{key} in {name} is ignored except for JARs and packages: the driver is not a JVM."
+                project.add(place, "warning", "submit", message, "Remove it if the job has none.")
 
 
 def read_command(project: Project, words: list[Word]) -> None:

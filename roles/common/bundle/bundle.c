@@ -41,6 +41,7 @@ static bool is_file_name(struct sc_str name) {
 
 struct packer {
     bool is_jar; /* the application */
+    bool leaves_jars;
     struct sc_arena mem;
     struct sc_buf *out;
     size_t start, limit;
@@ -148,7 +149,7 @@ static struct sc_error *pack_list(struct packer *p, const char *list, bool are_a
         SC_TRY_ALLOC(uri);
         if (!*uri)
             continue;
-        if (!are_jars || !sc_is_built_in_jar(sc_str_c(uri)) || !access(sc_java_path(sc_str_c(uri)).p, F_OK))
+        if (!are_jars || sc_jar_is_submitted(uri, p->is_jar))
             SC_TRY(pack_path(p, uri, are_archives, &uri));
         SC_TRY_ALLOC(*ret = sc_arena_printf(&p->mem, "%s%s%s", *ret, **ret ? "," : "", uri));
     }
@@ -170,7 +171,7 @@ static struct sc_error *pack_setting(struct packer *p, struct sc_str key, const 
     for (size_t i = 0; i < SC_COUNTOF(file_lists); i++)
         if (sc_str_eqc(key, file_lists[i].key))
             SC_TRY(pack_list(p, value, file_lists[i].is_archive, false, &value));
-    if (p->is_jar && sc_str_eqc(key, "spark.jars"))
+    if (!p->leaves_jars && sc_str_eqc(key, "spark.jars"))
         SC_TRY(pack_list(p, value, false, true, &value));
     if (sc_str_eqc(key, "spark.jars.ivySettings"))
         SC_TRY(pack_ivy_settings(p, &value));
@@ -197,10 +198,23 @@ static struct sc_error *pack(struct packer *p, const struct sc_conf *conf, char 
     return p->out->failed ? sc_error_no_memory() : NULL;
 }
 
+static bool uploads_large_files(const struct sc_conf *conf) {
+    return sc_str_starts(sc_str_c(sc_conf_str(conf, SC_K_MASTER)), SC_STR("k8s://")) &&
+           sc_conf_get(conf, "spark.kubernetes.file.upload.path");
+}
+
 struct sc_error *sc_bundle_pack(const struct sc_conf *conf, char *const *argv, size_t limit_bytes, const char *remedy,
                                 struct sc_buf *ret) {
     struct packer p = {.out = ret, .start = ret->n, .limit = limit_bytes, .remedy = remedy};
     struct sc_error *e = pack(&p, conf, argv);
+    /* PySpark and SQL may never use their JARs, or find them on the driver's machine. Else that reports them. */
+    if (e && !p.is_jar && !(e->cls == SC_E_BUNDLE_TOO_LARGE && uploads_large_files(conf))) {
+        sc_error_free(e);
+        ret->n = p.start;
+        p.sources = (struct sc_map){0};
+        p.leaves_jars = true;
+        e = pack(&p, conf, argv);
+    }
     sc_arena_free(&p.mem);
     return e;
 }

@@ -12,6 +12,19 @@ bool sc_conf_is_named_catalog(const struct sc_conf *c, struct sc_str name) {
     return sc_conf_get(c, SC_F(SC_CATALOG_PREFIX SC_STR_FMT, SC_STR_ARG(name))) != NULL;
 }
 
+bool sc_conf_is_of_catalog_plugin(const struct sc_conf *c, struct sc_str key) {
+    static const char *const built_in[] = {"org.apache.iceberg.", "io.unitycatalog.", "org.apache.spark.sql.delta.",
+                                           SC_JDBC_CATALOG_CLASS};
+    const struct sc_str rest = sc_str_sub(key, strlen(SC_CATALOG_PREFIX), key.n);
+    const char *dot = rest.n ? memchr(rest.p, '.', rest.n) : NULL;
+    const struct sc_str name = sc_str_sub(rest, 0, dot ? (size_t)(dot - rest.p) : rest.n);
+    bool is = sc_str_starts(key, SC_STR(SC_CATALOG_PREFIX)) && sc_conf_is_named_catalog(c, name);
+    for (size_t i = 0; is && i < SC_COUNTOF(built_in); i++)
+        is = !sc_str_starts(sc_str_c(sc_conf_get(c, SC_F(SC_CATALOG_PREFIX SC_STR_FMT, SC_STR_ARG(name)))),
+                            sc_str_c(built_in[i]));
+    return is;
+}
+
 static int by_key(const void *a, const void *b) {
     return sc_str_cmp(((const struct sc_option *)a)->key, ((const struct sc_option *)b)->key);
 }

@@ -16,6 +16,8 @@
 
 /* Is a catalog of this name set? Case matters, and spark_catalog is none of them. */
 bool sc_conf_is_named_catalog(const struct sc_conf *c, struct sc_str name);
+/* Is it the class or an option of a named catalog whose class is of none of the makers above, so that a JAR has it? */
+bool sc_conf_is_of_catalog_plugin(const struct sc_conf *c, struct sc_str key);
 /* The settings whose keys begin with `prefix`, without that, sorted. Copied to `a`, and NUL-terminated. */
 struct sc_error *sc_conf_with_prefix(struct sc_arena *a, const struct sc_conf *c, struct sc_str prefix,
                                      struct sc_option **ret, uint32_t *ret_n);

@@ -1,5 +1,9 @@
 #include "java.h"
 
+#include "catalogs.h"
+#include "coordinates.h"
+#include "packages.h"
+
 #define HEAP_MIB_MIN 256 /* Spark's own classes need that much */
 
 void sc_java_take_option(struct sc_str *text, struct sc_buf *word) {
@@ -19,8 +23,27 @@ void sc_java_take_option(struct sc_str *text, struct sc_buf *word) {
     *text = sc_str_trim(sc_str_sub(*text, i, text->n));
 }
 
-/* Hadoop's keys are for the formats of RDDs, or the program's own. Those of stores and of the engine's formats are the
- * engine's to judge. */
+bool sc_jar_is_counted(struct sc_str item, bool is_package, bool counts_built_in) {
+    if (counts_built_in || !item.n)
+        return item.n > 0;
+    return is_package || sc_is_ivy_uri(item) ? sc_coordinate_is_downloaded(item, false) : !sc_is_built_in_jar(item);
+}
+
+static bool lists_jar(const char *list, const char *separator, bool are_packages, bool counts_built_in) {
+    for (const char *p = list; p && *(p += strspn(p, separator)); p += strcspn(p, separator))
+        if (sc_jar_is_counted(sc_str_trim((struct sc_str){p, strcspn(p, separator)}), are_packages, counts_built_in))
+            return true;
+    return false;
+}
+
+bool sc_conf_names_jars(const struct sc_conf *c, bool counts_built_in) {
+    return sc_conf_runs_jar(c) || lists_jar(sc_conf_str(c, SC_K_JARS), ",", false, counts_built_in) ||
+           lists_jar(sc_conf_str(c, SC_K_JARS_PACKAGES), ",", true, counts_built_in) ||
+           lists_jar(sc_conf_get(c, "spark.driver.extraClassPath"), ":", false, counts_built_in);
+}
+
+/* Hadoop's keys are for connectors and the formats of RDDs, or the program's own. Those of stores and of the engine's
+ * formats are the engine's to judge. */
 bool sc_conf_acts_in_jvm(const struct sc_conf *c, struct sc_str key) {
     static const char *const keys[] = {"spark.jars", "spark.extraListeners", "spark.sql.queryExecutionListeners"};
     static const char *const of_engine[] = {"fs.", "dfs.", "hive.", "parquet.", "orc.", "hadoop.security.", "google."};
@@ -28,9 +51,12 @@ bool sc_conf_acts_in_jvm(const struct sc_conf *c, struct sc_str key) {
     bool acts = sc_str_starts(key, hadoop);
     for (size_t i = 0; acts && i < SC_COUNTOF(of_engine); i++)
         acts = !sc_str_starts(sc_str_sub(key, hadoop.n, key.n), sc_str_c(of_engine[i]));
+    if ((acts || sc_conf_is_of_catalog_plugin(c, key)) && sc_conf_names_jars(c, false))
+        return true;
     for (size_t i = 0; i < SC_COUNTOF(keys); i++)
-        acts |= sc_str_eqc(key, keys[i]);
-    return acts && sc_conf_runs_jar(c);
+        if (sc_str_eqc(key, keys[i]))
+            return sc_conf_runs_jar(c);
+    return false;
 }
 
 static bool halves_executors(const struct sc_conf *c) {

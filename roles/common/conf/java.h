@@ -19,7 +19,11 @@ static inline bool sc_conf_runs_jar(const struct sc_conf *c) {
     return sc_conf_get(c, SC_MAIN_CLASS) != NULL;
 }
 
-/* Is the application a JAR, and the key one that its JVM acts on although the engine does not? */
+/* Does an item of a list of JARs or packages count? `counts_built_in`: so does one that sparkc stands in for. */
+bool sc_jar_is_counted(struct sc_str item, bool is_package, bool counts_built_in);
+/* Is the application a JAR, or do its settings name one that counts? */
+bool sc_conf_names_jars(const struct sc_conf *c, bool counts_built_in);
+/* Does the JVM of an application that is a JAR, or a connector, act on the key although the engine does not? */
 bool sc_conf_acts_in_jvm(const struct sc_conf *c, struct sc_str key);
 
 /* The bytes of an executor's engine, and those of its JVM's heap: each has spark.executor.memory, or half of it where

@@ -1,6 +1,9 @@
 #include "packages.h"
 
+#include <unistd.h>
+
 #include "base/uri.h"
+#include "java.h"
 
 /* spark-avro_2.13:4.2.0, spark-avro-4.2.0.jar, spark-avro */
 static bool is_artifact(struct sc_str s, struct sc_str artifact) {
@@ -97,4 +100,9 @@ bool sc_conf_only_enables_built_in(struct sc_str key, struct sc_str value) {
         has_items |= item.n > 0;
     }
     return has_items;
+}
+
+bool sc_jar_is_submitted(const char *item, bool is_for_jar) {
+    const bool is_built_in = sc_is_built_in_jar(sc_str_c(item)), exists = !access(sc_java_path(sc_str_c(item)).p, F_OK);
+    return is_for_jar ? !is_built_in || exists : exists && (!is_built_in || is_jdbc_driver(SC_STR("spark.jars"), sc_str_c(item)));
 }

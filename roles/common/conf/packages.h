@@ -11,5 +11,8 @@ bool sc_conf_has_package(const struct sc_conf *c, const char *artifact);
 bool sc_conf_only_enables_built_in(struct sc_str key, struct sc_str value);
 /* Is this item of spark.jars one that sparkc stands in for? Its file then need not exist. */
 bool sc_is_built_in_jar(struct sc_str item);
+/* Does the item of spark.jars go with a submission? `is_for_jar`: the application is one, which cannot start without
+ * it. Others may never use theirs, so these need not exist. */
+bool sc_jar_is_submitted(const char *item, bool is_for_jar);
 
 #endif

@@ -1,3 +1,4 @@
+DROP SCHEMA IF EXISTS shop CASCADE;
 DROP SCHEMA public CASCADE;
 CREATE SCHEMA public;
 CREATE TABLE keyed (id int PRIMARY KEY, note text);

@@ -108,4 +108,32 @@ step("drop a table", lambda: sql("DROP TABLE t", "TABLE v"))
 step("stream", lambda: stream(1, 2))
 step("stream from its checkpoint", lambda: stream(3))
 step("streamed rows", lambda: read("streamed"))
+
+CATALOG = "org.apache.spark.sql.execution.datasources.v2.jdbc.JDBCTableCatalog"
+for key, value in {"": CATALOG, **{f".{key}": value for key, value in OPTIONS.items()}}.items():
+    spark.conf.set(f"spark.sql.catalog.db{key}", value)
+for statement in (
+    "CREATE NAMESPACE db.shop",
+    "CREATE NAMESPACE IF NOT EXISTS db.shop",
+    "SHOW NAMESPACES IN db LIKE 'sh*'",
+    "CREATE TABLE db.shop.a (id INT, note VARCHAR(9), code CHAR(3))",
+    "INSERT INTO db.shop.a VALUES (1, 'one', 'x'), (2, NULL, 'yz')",
+    "CREATE TABLE db.shop.b AS SELECT id * 2 AS n FROM db.shop.a",
+    "ALTER TABLE db.shop.b RENAME TO shop.c",
+    "INSERT OVERWRITE db.shop.c SELECT id FROM db.public.orders WHERE item = 'item 1' AND id < 50",
+    "SELECT * FROM db.shop.a JOIN db.shop.c ON id = n WHERE code = 'x'",
+    "SELECT count(*) FROM db.shop.c",
+    "SELECT 1 FROM db.public.orders LIMIT 2",
+    "DROP TABLE db.shop.a",
+    "DROP TABLE IF EXISTS db.shop.a",
+    "SHOW TABLES IN db.shop",
+):
+    step(f"catalog: {statement}", lambda text=statement: [tuple(row) for row in sql(text).collect()])
+step("catalog: create", lambda: notes(1).writeTo("db.shop.d").create())
+step("catalog: saveAsTable", lambda: notes(2).write.saveAsTable("db.shop.d", mode="append"))
+step("catalog: writeTo", lambda: notes(3).select("note", "id").writeTo("db.shop.d").append())
+step("catalog: options", lambda: spark.read.option("fetchsize", 1).table("db.shop.d"))
+step("catalog: missing table", lambda: spark.table("db.shop.a"), "TABLE_OR_VIEW_NOT_FOUND")
+step("catalog: not empty", lambda: sql("DROP NAMESPACE db.shop"), "SCHEMA_NOT_EMPTY")
+step("catalog: cascade", lambda: sql("DROP NAMESPACE db.shop CASCADE", "SHOW NAMESPACES IN db LIKE 'sh*'"))
 steps.finish()

@@ -1,5 +1,6 @@
 package sparkc.connector;
 
+import java.util.Set;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCapability;
@@ -19,7 +20,7 @@ record Instance(Source source, SupportsRead table, BaseRelation relation, Struct
     Instance opened = open(source, declared, known, isStream);
     boolean takesSchema =
         opened.table != null
-            ? ((TableProvider) source.provider).supportsExternalMetadata()
+            ? source.provider instanceof TableProvider tables && tables.supportsExternalMetadata()
             : source.provider instanceof SchemaRelationProvider;
     // The catalog stores the columns of a table, whether or not the user has declared them.
     if (declared != null
@@ -37,7 +38,7 @@ record Instance(Source source, SupportsRead table, BaseRelation relation, Struct
 
   private static Instance open(
       Source source, StructType declared, StructType known, boolean isStream) {
-    Table table = source.table(declared == null ? known : declared, null);
+    Table table = source.table(declared == null ? known : declared, null, Set.of());
     if (table instanceof SupportsRead readable
         && Source.can(
             table, isStream ? TableCapability.MICRO_BATCH_READ : TableCapability.BATCH_READ)) {

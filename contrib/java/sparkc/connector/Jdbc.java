@@ -42,7 +42,7 @@ public final class Jdbc implements RelationProvider, CreatableRelationProvider {
   }
 
   /** DriverManager knows only the JARs with which the JVM has started. */
-  private static String findDriver(String url) {
+  static String findDriver(String url) {
     Throwable broken = null;
     for (String name : Services.names(Driver.class)) {
       try {

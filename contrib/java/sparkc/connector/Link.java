@@ -106,6 +106,7 @@ public final class Link implements AutoCloseable {
       case COMMIT -> Commits.commit(request);
       case ABORT -> Commits.abort(request);
       case FIND_JDBC_TABLE -> Jdbc.findTable(new Source(request, session));
+      case CATALOG -> Catalog.answer(request);
       case READ, WRITE -> throw new IllegalArgumentException("That is the work of a task.");
     };
   }

@@ -45,7 +45,10 @@ public final class Scope implements AutoCloseable {
   }
 
   static Map<String, String> settingsIn(Fields record, String key) {
-    Fields pairs = record.records(key).get(0);
+    return pairsIn(record.records(key).get(0));
+  }
+
+  static Map<String, String> pairsIn(Fields pairs) {
     List<String> keys = pairs.texts("option");
     List<String> values = pairs.texts("value");
     Map<String, String> settings = new HashMap<>();
@@ -74,6 +77,18 @@ public final class Scope implements AutoCloseable {
 
   Map<String, String> settings() {
     return settings;
+  }
+
+  /** Those whose keys go on after `parent` and a dot, without these. */
+  Map<String, String> settingsBelow(String parent) {
+    Map<String, String> below = new HashMap<>();
+    settings.forEach(
+        (key, value) -> {
+          if (key.startsWith(parent + ".") && key.length() > parent.length() + 1) {
+            below.put(key.substring(parent.length() + 1), value);
+          }
+        });
+    return below;
   }
 
   public synchronized SQLConf conf() {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.spark.sql.AnalysisException;
 import org.apache.spark.sql.catalyst.util.CaseInsensitiveMap$;
@@ -14,6 +15,7 @@ import org.apache.spark.sql.connector.catalog.SupportsCatalogOptions;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.catalog.TableProvider;
+import org.apache.spark.sql.connector.catalog.TableWritePrivilege;
 import org.apache.spark.sql.connector.expressions.Expressions;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.errors.QueryExecutionErrors;
@@ -26,6 +28,7 @@ import org.apache.spark.sql.sources.SchemaRelationProvider;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.sparkproject.com.google.gson.JsonParser;
 import scala.jdk.javaapi.CollectionConverters;
 import sparkc.driver.Session;
 import sparkc.shared.Failures;
@@ -44,24 +47,30 @@ final class Source {
 
   Source(Fields request, Session session) {
     this.session = session;
-    name = request.text("name");
-    provider = name.equalsIgnoreCase("jdbc") ? new Jdbc() : find(name);
-    if (provider instanceof SessionConfigSupport configured) {
-      String prefix = "spark.datasource." + configured.keyPrefix() + ".";
-      Scope.current()
-          .settings()
-          .forEach(
-              (key, value) -> {
-                if (key.startsWith(prefix) && !key.equals(prefix)) {
-                  options.put(key.substring(prefix.length()), value);
-                }
-              });
-    }
     List<String> values = request.texts("value");
     int i = 0;
     for (String key : request.texts("option")) {
       options.put(key, values.get(i++));
     }
+    if (request.text("name").equals(Catalog.FORMAT)) {
+      name = String.join(".", namesIn(options.get(Catalog.IDENTIFIER_OPTION)));
+      provider = Catalog.of(options.remove(Catalog.IDENTIFIER_OPTION));
+      return;
+    }
+    name = request.text("name");
+    provider = name.equalsIgnoreCase("jdbc") ? new Jdbc() : find(name);
+    if (provider instanceof SessionConfigSupport configured) {
+      Scope.current()
+          .settingsBelow("spark.datasource." + configured.keyPrefix())
+          .forEach(options::putIfAbsent);
+    }
+  }
+
+  /** Of a JSON array. */
+  static List<String> namesIn(String json) {
+    List<String> names = new ArrayList<>();
+    JsonParser.parseString(json).getAsJsonArray().forEach(name -> names.add(name.getAsString()));
+    return names;
   }
 
   /** Null if the record has none. */
@@ -94,7 +103,7 @@ final class Source {
     return null;
   }
 
-  private static void refusePlanners(String name) {
+  static void refusePlanners(String name) {
     if (OF_PLANNER.stream()
         .anyMatch(known -> (name.toLowerCase(Locale.ROOT) + ".").startsWith(known + "."))) {
       throw Failures.unsupported(
@@ -132,7 +141,9 @@ final class Source {
     }
     if (found instanceof SupportsCatalogOptions) {
       throw Failures.unsupported(
-          "The data source " + name + " requires its catalog plug-in, which sparkc does not load.");
+          "The data source "
+              + name
+              + " takes its tables from a catalog. Name them as catalog.namespace.table.");
     }
     return found;
   }
@@ -144,7 +155,10 @@ final class Source {
   }
 
   /** Null for version 1. The schema may be null, and counts only if the connector takes one. */
-  Table table(StructType schema, List<String> partitionBy) {
+  Table table(StructType schema, List<String> partitionBy, Set<TableWritePrivilege> privileges) {
+    if (provider instanceof Catalog named) {
+      return named.table(privileges);
+    }
     if (!(provider instanceof TableProvider tables)) {
       return null;
     }
@@ -154,13 +168,15 @@ final class Source {
           tables.inferSchema(all), tables.inferPartitioning(all), all.asCaseSensitiveMap());
     }
     Transform[] partitioning =
-        partitionBy == null
-            ? tables.inferPartitioning(all)
-            : partitionBy.stream()
-                .map(QuotingUtils::quoteIfNeeded)
-                .map(Expressions::identity)
-                .toArray(Transform[]::new);
+        partitionBy == null ? tables.inferPartitioning(all) : identities(partitionBy);
     return tables.getTable(schema, partitioning, all.asCaseSensitiveMap());
+  }
+
+  static Transform[] identities(List<String> columns) {
+    return columns.stream()
+        .map(QuotingUtils::quoteIfNeeded)
+        .map(Expressions::identity)
+        .toArray(Transform[]::new);
   }
 
   static boolean can(Table table, TableCapability capability) {

@@ -17,7 +17,8 @@ enum Step {
   PLAN_STREAM_WRITE,
   CHECK_SINK,
   SAVE,
-  FIND_JDBC_TABLE;
+  FIND_JDBC_TABLE,
+  CATALOG;
 
   private static final int FIRST = 1100;
 

@@ -3,6 +3,7 @@ package sparkc.connector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -15,9 +16,11 @@ import org.apache.spark.sql.catalyst.util.QuotingUtils;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.apache.spark.sql.connector.catalog.TableWritePrivilege;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.connector.write.SupportsDynamicOverwrite;
 import org.apache.spark.sql.connector.write.SupportsTruncate;
 import org.apache.spark.sql.connector.write.V1Write;
 import org.apache.spark.sql.connector.write.Write;
@@ -32,7 +35,6 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
-import org.sparkproject.com.google.gson.JsonParser;
 import scala.jdk.javaapi.CollectionConverters;
 import sparkc.worker.Fields;
 
@@ -68,9 +70,7 @@ final class Writing {
     overwrites = request.number("overwrite") != 0;
     partitionBy = new ArrayList<>(request.texts("partition by"));
     if (source.options.containsKey(PARTITION_OPTION)) {
-      JsonParser.parseString(source.options.get(PARTITION_OPTION))
-          .getAsJsonArray()
-          .forEach(name -> partitionBy.add(name.getAsString()));
+      partitionBy.addAll(Source.namesIn(source.options.get(PARTITION_OPTION)));
     }
   }
 
@@ -92,7 +92,11 @@ final class Writing {
 
   /** Null if version 1 has to do. */
   private SupportsWrite table() {
-    Table table = source.table(schema.asNullable(), partitionBy);
+    var privileges =
+        overwrites
+            ? Set.of(TableWritePrivilege.INSERT, TableWritePrivilege.DELETE)
+            : Set.of(TableWritePrivilege.INSERT);
+    Table table = source.table(schema.asNullable(), partitionBy, privileges);
     boolean isAble =
         isStream
             ? Source.can(table, TableCapability.STREAMING_WRITE)
@@ -188,6 +192,13 @@ final class Writing {
     }
   }
 
+  private boolean overwritesDynamically(Table table) {
+    String mode = Scope.current().settings().get("spark.sql.sources.partitionOverwriteMode");
+    return request.number("insert") != 0
+        && table.partitioning().length > 0
+        && "dynamic".equalsIgnoreCase(source.options.getOrDefault("partitionOverwriteMode", mode));
+  }
+
   private Write build(SupportsWrite table, String id) {
     WriteBuilder builder =
         table.newWriteBuilder(
@@ -198,6 +209,14 @@ final class Writing {
     }
     if (!overwrites) {
       return builder.build();
+    }
+    if (overwritesDynamically(table)) {
+      if (!(builder instanceof SupportsDynamicOverwrite dynamic)) {
+        throw source.unable(
+            "overwrite single partitions; set partitionOverwriteMode to static to replace all"
+                + " rows");
+      }
+      return dynamic.overwriteDynamicPartitions().build();
     }
     boolean mayTruncate =
         isStream

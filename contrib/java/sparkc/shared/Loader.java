@@ -11,6 +11,8 @@ import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A session's classes on an executor. As in Spark, those of Spark and its libraries come first. */
@@ -23,6 +25,9 @@ public final class Loader extends URLClassLoader {
 
   /** Tells it from others without keeping it alive. */
   public final long number = NUMBERS.incrementAndGet();
+
+  /** What lives as long as the session, by what it was made of. */
+  public final Map<Object, Object> instances = new ConcurrentHashMap<>();
 
   /** The shell compiles classes into a loader of its own. */
   private static volatile ClassLoader ofProgram;

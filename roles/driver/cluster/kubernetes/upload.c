@@ -75,12 +75,12 @@ static const char *upload_file(struct upload *u, const char *uri) {
     return sc_text_printf(t, "%s%s", target, alias ? alias : "");
 }
 
-static void upload_list(struct upload *u, const char *key, struct sc_conf *layer) {
+static void upload_list(struct upload *u, const char *key, bool is_for_jar, struct sc_conf *layer) {
     struct sc_str rest = sc_str_c(sc_conf_get(u->b->conf, key));
     const char *list = NULL;
     for (struct sc_str uri; sc_text_next(&rest, ',', &uri);) {
         const char *copy = uri.n ? sc_text_copy(&u->b->text, uri) : NULL;
-        if (copy && (strcmp(key, "spark.jars") != 0 || !sc_is_built_in_jar(uri) || !access(copy, F_OK)))
+        if (copy && (strcmp(key, "spark.jars") != 0 || sc_jar_is_submitted(copy, is_for_jar)))
             copy = upload_file(u, copy);
         if (copy)
             list = list ? sc_text_printf(&u->b->text, "%s,%s", list, copy) : copy;
@@ -96,9 +96,8 @@ const char *sc_k8s_upload(struct sc_k8s_builder *b, const struct sc_storage *sto
     if (!u.directory || !is_remote(u.directory))
         sc_k8s_reject(b, SC_K8S_UPLOAD_KEY, "expected a directory on remote storage, such as s3a://BUCKET/PATH");
     for (size_t i = 0; i < SC_COUNTOF(lists); i++)
-        upload_list(&u, lists[i], layer);
-    if (sc_is_jar(application))
-        upload_list(&u, "spark.jars", layer);
+        upload_list(&u, lists[i], false, layer);
+    upload_list(&u, "spark.jars", sc_is_jar(application), layer);
     /* A driver loads shared objects only from local files. */
     return sc_str_ends(sc_str_c(application), SC_STR(".so")) ? application : upload_file(&u, application);
 }

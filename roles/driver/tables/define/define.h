@@ -94,6 +94,10 @@ struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t)
 struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
 struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t,
                                        bool overwrites, bool is_insert);
+/* For CREATE TABLE … AS SELECT in a named catalog. As in Spark, the table exists before its rows do, and a new one is
+ * dropped if they cannot be written. */
+struct sc_error *sc_run_fill_provided(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                      const struct sc_logical *rows, bool is_new);
 
 /* ---- cluster.c ---- */
 

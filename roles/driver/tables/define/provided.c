@@ -2,6 +2,7 @@
  * location, so that no command takes their path for a directory of its own. */
 #include "roles/common/formats/options/options.h"
 #include "define.h"
+#include "roles/driver/session/catalogs.h"
 #include "roles/driver/tables/provider.h"
 
 static struct sc_error *infer_columns(struct sc_run *x, struct sc_table *t) {
@@ -40,4 +41,15 @@ struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical
         .is_insert = is_insert,
     };
     return sc_run_write(x, plan, &to);
+}
+
+struct sc_error *sc_run_fill_provided(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
+                                      const struct sc_logical *rows, bool is_new) {
+    struct sc_error *e = sc_run_write_provided(x, rows, t, false, true);
+    struct sc_error *left = e && is_new ? ns->catalog->ops->drop_table(x, ns, t, false) : NULL;
+    if (left)
+        sc_warn(x->s->env.warner, "The unfinished table " SC_STR_FMT " is left in the database; drop it.",
+                SC_STR_ARG(t->name));
+    sc_error_free(left);
+    return e;
 }

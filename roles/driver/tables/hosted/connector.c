@@ -3,9 +3,7 @@
 
 #include "host.h"
 #include "hosted.h"
-#include "roles/common/conf/coordinates.h"
 #include "roles/common/conf/java.h"
-#include "roles/common/conf/packages.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/proto/artifacts.h"
 #include "roles/driver/cache/materialize.h"
@@ -16,19 +14,6 @@
 #define PARAMETERS_MAX 16
 
 /* ---- JARs ---- */
-
-static bool is_counted(struct sc_str item, bool is_package, bool counts_built_in) {
-    if (counts_built_in || !item.n)
-        return item.n > 0;
-    return is_package || sc_is_ivy_uri(item) ? sc_coordinate_is_downloaded(item, false) : !sc_is_built_in_jar(item);
-}
-
-static bool lists_jar(const char *list, const char *separator, bool are_packages, bool counts_built_in) {
-    for (const char *p = list; p && *(p += strspn(p, separator)); p += strcspn(p, separator))
-        if (is_counted(sc_str_trim((struct sc_str){p, strcspn(p, separator)}), are_packages, counts_built_in))
-            return true;
-    return false;
-}
 
 static bool has_uploaded_classes(const struct sc_session *s) {
     struct sc_str record = s->python ? s->python->record : SC_STR("");
@@ -42,12 +27,9 @@ static bool has_uploaded_classes(const struct sc_session *s) {
 
 bool sc_connector_has_jars(const struct sc_session *s, bool counts_built_in) {
     for (size_t i = 0; i < s->resources.paths[SC_RESOURCE_JAR].n; i++)
-        if (is_counted(s->resources.paths[SC_RESOURCE_JAR].v[i], false, counts_built_in))
+        if (sc_jar_is_counted(s->resources.paths[SC_RESOURCE_JAR].v[i], false, counts_built_in))
             return true;
-    return sc_conf_runs_jar(&s->conf) || has_uploaded_classes(s) ||
-           lists_jar(sc_conf_str(&s->conf, SC_K_JARS), ",", false, counts_built_in) ||
-           lists_jar(sc_conf_str(&s->conf, SC_K_JARS_PACKAGES), ",", true, counts_built_in) ||
-           lists_jar(sc_conf_get(&s->conf, "spark.driver.extraClassPath"), ":", false, counts_built_in);
+    return has_uploaded_classes(s) || sc_conf_names_jars(&s->conf, counts_built_in);
 }
 
 /* ---- the context ---- */

@@ -109,6 +109,8 @@ static bool is_registered(const struct sc_session *s, struct sc_str format) {
 
 /* Only a JVM can tell whether a JAR has the name. */
 static bool may_be_in_jar(const struct sc_session *s, struct sc_str format) {
+    if (sc_str_eqc(format, SC_PLUGIN_FORMAT))
+        return true;
     return format.n && s->env.connectors && !sc_format_find(format) &&
            !sc_format_is_provided(s, format, &sc_provider_connector) && sc_connector_has_jars(s, false);
 }

@@ -11,6 +11,11 @@
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/tables/provider.h"
 
+struct sc_open_catalog; /* session/catalogs.h */
+
+/* Makes it one whose class is a TableCatalog in the session's JARs. That is not loaded yet. */
+void sc_connector_catalog_open(struct sc_open_catalog *catalog);
+
 /* ---- for the provider of JDBC, which passes some URLs on to Spark's own connector ---- */
 
 /* Does the session name any JAR, or with `counts_built_in` false any that sparkc does not stand in for? */
@@ -23,6 +28,8 @@ struct sc_error *sc_source_begin_write(struct sc_run *x, const struct sc_logical
                                        struct sc_table_write **ret);
 
 /* ---- the rest is private to the directory ---- */
+
+#define SC_PLUGIN_FORMAT "catalog plug-in" /* of the tables of catalog.c */
 
 extern const struct sc_source_kind sc_source_hosted;
 sc_sink_open sc_sink_open_hosted;
@@ -43,6 +50,7 @@ enum sc_source_job {
     SC_SOURCE_CHECK_SINK, /* from here on: only of connectors */
     SC_SOURCE_SAVE,
     SC_SOURCE_FIND_JDBC_TABLE,
+    SC_SOURCE_CATALOG,
 };
 
 /* hosted.c */
@@ -85,6 +93,7 @@ struct sc_error *sc_connector_call(struct sc_run *x, struct sc_connector_call *c
 
 struct sc_error *sc_source_open_for(struct sc_run *x, const struct sc_table *t, bool is_stream,
                                     const struct sc_relation **ret);
+struct sc_error *sc_source_declared_schema(struct sc_arena *a, const struct sc_table *t, struct sc_schema *ret);
 struct sc_error *sc_source_parse_schema(struct sc_run *x, struct sc_str reply, struct sc_schema *ret);
 /* As sc_source_scan, with a worker's `plan`: the reader and its partitions. */
 struct sc_error *sc_source_scan_planned(struct sc_run *x, const struct sc_scan_request *request, struct sc_str plan,

@@ -28,7 +28,7 @@ static struct sc_error *check_schema(const struct sc_relation *r) {
     return NULL;
 }
 
-static struct sc_error *declared_schema(struct sc_arena *a, const struct sc_table *t, struct sc_schema *ret) {
+struct sc_error *sc_source_declared_schema(struct sc_arena *a, const struct sc_table *t, struct sc_schema *ret) {
     SC_TRY_ALLOC(ret->fields = SC_NEW_N(a, struct sc_field, t->n_columns));
     for (ret->n = 0; ret->n < t->n_columns; ret->n++) {
         const struct sc_table_column *c = &t->columns[ret->n];
@@ -108,7 +108,7 @@ struct sc_error *sc_source_open_for(struct sc_run *x, const struct sc_table *t, 
     SC_TRY_ALLOC(r->name.p);
     SC_TRY(sc_source_options(x->a, t->options, t->n_options, t->path, &options, &n_options));
     SC_TRY(sc_source_define(x, t->format, options, n_options, &r->provider_state));
-    SC_TRY(declared_schema(x->a, t, &r->schema));
+    SC_TRY(sc_source_declared_schema(x->a, t, &r->schema));
     if (sc_is_java_record(r->provider_state))
         return open_connector(x, t, is_stream, r);
     SC_TRY(sc_source_identify(x->a, r));

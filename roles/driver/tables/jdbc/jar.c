@@ -12,7 +12,7 @@ struct sc_error *sc_jdbc_uses_jar(struct sc_run *x, const struct sc_table *t, bo
     if (!is_auto && !is_native && !sc_str_ieqc(client, "jar"))
         return SC_ERR(CONFIG_INVALID, {"confValue", client.p}, {"confName", sc_conf_info(SC_K_JDBC_CLIENT)->key},
                       {"source", "configuration"}, {"reason", "expected auto, native or jar"});
-    *ret = url && !is_native && !t->catalog.n;
+    *ret = url && !is_native;
     if (*ret && is_auto) /* Derby is among Spark's own jars */
         *ret = sc_str_starts(url->value, SC_STR("jdbc:derby:")) ||
                (sc_connector_has_jars(x->s, true) && !sc_db_has_client(url->value));

@@ -91,7 +91,6 @@ struct sc_error *sc_jdbc_open_diverted(struct sc_run *x, const struct sc_jdbc_op
 
 /* ---- jar.c: URLs that a JDBC driver serves, through Spark's own connector ---- */
 
-/* Tables of a JDBC catalog always have the native client, like its statements. */
 struct sc_error *sc_jdbc_uses_jar(struct sc_run *x, const struct sc_table *t, bool *ret);
 struct sc_error *sc_jdbc_open_in_jar(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret);
 struct sc_error *sc_jdbc_write_in_jar(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to);

@@ -128,18 +128,6 @@ static struct sc_error *add_options(struct sc_run *x, const struct sc_ast_create
     return NULL;
 }
 
-/* As in Spark, the table exists before its rows do, and a new one is dropped if they cannot be written. */
-static struct sc_error *fill(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
-                             const struct sc_logical *rows, bool is_new) {
-    struct sc_error *e = sc_run_write_provided(x, rows, t, false, true);
-    struct sc_error *left = e && is_new ? drop_table(x, ns, t, false) : NULL;
-    if (left)
-        sc_warn(x->s->env.warner, "The unfinished table " SC_STR_FMT " is left in the database; drop it.",
-                SC_STR_ARG(t->name));
-    sc_error_free(left);
-    return e;
-}
-
 static struct sc_error *create_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_create *c) {
     struct lookup l = {c->name.parts[c->name.n - 1]};
     const struct sc_logical *rows = NULL;
@@ -158,7 +146,7 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_namespace
     SC_TRY(sc_run_check_unread(x, &t));
     SC_TRY(columns_of(x, c, &t, &columns));
     SC_TRY(sc_jdbc_create_table(x, &l.o, columns, l.exists));
-    return rows ? fill(x, ns, &t, rows, !l.exists) : NULL;
+    return rows ? sc_run_fill_provided(x, ns, &t, rows, !l.exists) : NULL;
 }
 
 const struct sc_catalog_ops sc_jdbc_catalog_ops = {
