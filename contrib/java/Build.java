@@ -193,6 +193,8 @@ public final class Build {
     options.add("-Dorg.sparkproject.io.netty.tryReflectionSetAccessible=true");
     options.add("-Dorg.sparkproject.io.netty.jfr.enabled=false");
     options.addAll(COMPILER_THRESHOLDS);
+    // Both spaces grow only through full collections. -Xmx still limits the heap's first size.
+    options.addAll(List.of("-XX:MetaspaceSize=256m", "-XX:InitialRAMPercentage=5"));
     options.add("-Darrow.struct.conflict.policy=CONFLICT_APPEND");
     options.add("-Darrow.enable_null_check_for_get=false");
     options.add("-Darrow.enable_unsafe_memory_access=true");

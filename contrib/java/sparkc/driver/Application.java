@@ -82,6 +82,7 @@ public final class Application {
     server = null;
     settings.keySet().removeAll(CLIENT_SETTINGS);
     Causes.trustServer(true);
+    Warmup.beforeMain();
   }
 
   /** For connectors: the running one, or else that of the engine which has started this JVM. */
