@@ -3,7 +3,7 @@
 #include "explain.h"
 #include "record.h"
 #include "code.h"
-#include "jdbc.h"
+#include "sources/jdbc.h"
 #include "methods.h"
 #include "outline.h"
 #include "roles/common/serde/forms.h"

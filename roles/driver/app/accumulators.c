@@ -1,6 +1,6 @@
 /* Hands the accumulator updates of a job to the action that started it. */
 #include "private.h"
-#include "roles/common/plan/connector.h"
+#include "roles/common/plan/sources/connector.h"
 #include "roles/common/plan/stateful.h"
 #include "side_data.h"
 

@@ -3,7 +3,7 @@
 
 #include "net/store/trial/trial.h"
 #include "roles/common/conf/catalogs.h"
-#include "roles/common/plan/jdbc.h"
+#include "roles/common/plan/sources/jdbc.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/tables/hosted/hosted.h"
 #include "roles/driver/tables/iceberg/catalog/trial.h"

@@ -1,6 +1,6 @@
 /* What a stage needs at once: several slots for each task, or slots for all its tasks. */
-#include "roles/common/plan/connector.h"
-#include "roles/common/plan/jdbc.h"
+#include "roles/common/plan/sources/connector.h"
+#include "roles/common/plan/sources/jdbc.h"
 #include "roles/common/serde/forms.h"
 #include "state.h"
 

@@ -1,9 +1,9 @@
-/* The operators of roles/common/plan/jdbc.h, and what they share. */
+/* The operators of roles/common/plan/sources/jdbc.h, and what they share. */
 #ifndef SC_EXECUTOR_JDBC_H
 #define SC_EXECUTOR_JDBC_H
 
 #include "net/database/encoding.h"
-#include "roles/common/plan/jdbc.h"
+#include "roles/common/plan/sources/jdbc.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/executor/operators/operator.h"
 

@@ -28,7 +28,7 @@ import sparkc.worker.Fields;
 
 /** Spark's own connector for JDBC, with the drivers of the session's JARs. */
 public final class Jdbc implements RelationProvider, CreatableRelationProvider {
-  private static final String PREDICATE = "sparkc.predicate."; // roles/common/plan/jdbc.h
+  private static final String PREDICATE = "sparkc.predicate."; // roles/common/plan/sources/jdbc.h
 
   Jdbc() {}
 

@@ -10,8 +10,8 @@ import sparkc.shared.Logs;
 import sparkc.worker.Fields;
 
 /**
- * A connector's context (roles/common/plan/connector.h), while a thread and those that it starts
- * run one of its calls or tasks.
+ * A connector's context (roles/common/plan/sources/connector.h), while a thread and those that it
+ * starts run one of its calls or tasks.
  */
 public final class Scope implements AutoCloseable {
   private static final InheritableThreadLocal<Scope> CURRENT = new InheritableThreadLocal<>();

@@ -27,7 +27,8 @@ import sparkc.worker.Nulls;
  */
 record Writer(String id, DataWriterFactory factory, StructType schema, int[] required)
     implements Serializable {
-  private static final String REPORT_MARK = "sparkc commit "; // roles/common/plan/connector.h
+  private static final String REPORT_MARK =
+      "sparkc commit "; // roles/common/plan/sources/connector.h
   private static final int REPORTED_BYTES_MAX = 8 << 20; // half of what a task may report
   private static final int WRITES_MAX = 1024;
 

@@ -6,7 +6,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/java.h"
-#include "roles/common/plan/connector.h"
+#include "roles/common/plan/sources/connector.h"
 #include "roles/common/plan/python_state.h"
 #include "roles/common/plan/stateful.h"
 #include "roles/driver/compiler/barrier.h"

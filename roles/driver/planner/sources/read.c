@@ -2,7 +2,7 @@
 #include "base/names/name.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/formats/names.h"
-#include "roles/common/plan/jdbc.h"
+#include "roles/common/plan/sources/jdbc.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/streaming/query.h"
 #include "sources.h"

@@ -1,5 +1,5 @@
 /* Calls of connectors in the driver's JVM, and what their jobs are told. */
-#include "roles/common/plan/connector.h"
+#include "roles/common/plan/sources/connector.h"
 
 #include "host.h"
 #include "hosted.h"

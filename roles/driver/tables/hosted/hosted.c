@@ -91,16 +91,21 @@ static struct sc_error *put_runtime(struct sc_run *x, enum sc_source_job job, st
 
 struct sc_error *sc_source_map(struct sc_run *x, enum sc_source_job job, struct sc_str definition,
                                struct sc_buf *fields, const struct sc_logical *input, struct sc_logical **ret) {
-    struct sc_logical *map = *ret = SC_NEW(x->a, struct sc_logical);
-    const struct sc_logical **children = SC_NEW(x->a, const struct sc_logical *);
-    struct sc_error *e = map && children ? put_runtime(x, job, definition, fields) : sc_error_no_memory();
+    struct sc_str record;
+    struct sc_error *e = put_runtime(x, job, definition, fields);
     if (e) {
         sc_buf_free(fields);
         return e;
     }
+    SC_TRY(sc_record_end(fields, x->a, &record));
+    struct sc_logical *map = *ret = SC_NEW(x->a, struct sc_logical);
+    const struct sc_logical **children = SC_NEW(x->a, const struct sc_logical *);
+    SC_TRY_ALLOC(map);
+    SC_TRY_ALLOC(children);
     children[0] = input;
     *map = (struct sc_logical){.op = SC_L_PYTHON_MAP, .n_children = 1, .children = children};
-    return sc_record_end(fields, x->a, &map->python_map.record);
+    map->python_map.record = record;
+    return NULL;
 }
 
 static bool is_registered(const struct sc_session *s, struct sc_str format) {

@@ -4,7 +4,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/dataset.h"
-#include "roles/common/plan/jdbc.h"
+#include "roles/common/plan/sources/jdbc.h"
 #include "roles/common/plan/payload.h"
 #include "roles/driver/cache/dataset.h"
 #include "roles/driver/cache/fingerprint.h"

@@ -3,7 +3,7 @@
 #define SC_TABLES_JDBC_H
 
 #include "dialect.h"
-#include "roles/common/plan/jdbc.h"
+#include "roles/common/plan/sources/jdbc.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/driver/tables/provider.h"
 

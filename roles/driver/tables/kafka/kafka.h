@@ -4,7 +4,7 @@
 #define SC_TABLES_KAFKA_H
 
 #include "net/kafka/kafka.h"
-#include "roles/common/plan/kafka.h"
+#include "roles/common/plan/sources/kafka.h"
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/provider.h"
 

@@ -12,7 +12,7 @@
 #include "net/loop/loop.h"
 #include "roles/common/arrow/ipc.h"
 #include "roles/common/conf/java.h"
-#include "roles/common/plan/connector.h"
+#include "roles/common/plan/sources/connector.h"
 #include "roles/executor/jvm/process.h"
 #include "roles/executor/barrier.h"
 #include "roles/executor/operators/operator.h"

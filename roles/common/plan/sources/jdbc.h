@@ -5,7 +5,7 @@
 #ifndef SC_PLAN_JDBC_H
 #define SC_PLAN_JDBC_H
 
-#include "plan.h"
+#include "roles/common/plan/plan.h"
 
 #define SC_JDBC_FORMAT "jdbc"
 #define SC_JDBC_PREDICATE \

@@ -5,7 +5,7 @@
 #ifndef SC_PLAN_KAFKA_H
 #define SC_PLAN_KAFKA_H
 
-#include "plan.h"
+#include "roles/common/plan/plan.h"
 
 #define SC_KAFKA_FORMAT "kafka"
 

@@ -8,7 +8,7 @@
 #ifndef SC_PLAN_CONNECTOR_H
 #define SC_PLAN_CONNECTOR_H
 
-#include "record.h"
+#include "roles/common/plan/record.h"
 
 #define SC_CONNECTOR_CONTEXT "connector" /* its field in a function's record, and in a job's */
 /* Of a job that writes: its number of partitions; 0: each task has one. */

@@ -5,7 +5,7 @@
 #include <cmocka.h>
 
 #include "roles/common/conf/security/redact.h"
-#include "roles/common/plan/connector.h"
+#include "roles/common/plan/sources/connector.h"
 
 static void check(const char *value, const char *shown, const char *message, const char *expected) {
     struct sc_arena a = {0};
