@@ -1,6 +1,7 @@
 package sparkc.connector;
 
 import java.io.ByteArrayInputStream;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -15,9 +16,12 @@ import sparkc.worker.Fields;
 
 /** The writes whose tasks run. They outlast a link, which a cancellation ends. Any thread. */
 public final class Commits {
-  private static final Map<String, BatchWrite> PENDING = new ConcurrentHashMap<>();
+  private static final Map<String, Pending> PENDING = new ConcurrentHashMap<>();
 
   private Commits() {}
+
+  /** `directory` has the JARs of its session. */
+  private record Pending(BatchWrite write, Path directory) {}
 
   /** One micro-batch of a stream. */
   record Epoch(StreamingWrite write, long number) implements BatchWrite {
@@ -43,17 +47,21 @@ public final class Commits {
     return !PENDING.isEmpty();
   }
 
-  static void begin(String id, BatchWrite write) {
-    PENDING.put(id, write);
+  static boolean arePendingIn(Path directory) {
+    return PENDING.values().stream().anyMatch(pending -> pending.directory.equals(directory));
   }
 
-  private static BatchWrite known(BatchWrite write) {
-    if (write == null) {
+  static void begin(String id, BatchWrite write, Path directory) {
+    PENDING.put(id, new Pending(write, directory));
+  }
+
+  private static BatchWrite known(Pending pending) {
+    if (pending == null) {
       throw new IllegalStateException(
           "The write is no longer known: it has committed after all, or the driver's JVM has ended."
               + " Check what it has left.");
     }
-    return write;
+    return pending.write;
   }
 
   private static WriterCommitMessage[] messagesIn(Fields request) {

@@ -160,7 +160,10 @@ public final class Link implements AutoCloseable {
     }
   }
 
-  /** In local mode the executor removes the directory. */
+  /**
+   * In local mode the executor removes the directory. The abort of a cancelled write still needs
+   * its classes.
+   */
   private void release() {
     try {
       streams.values().forEach(MicroBatches::stop);
@@ -168,7 +171,7 @@ public final class Link implements AutoCloseable {
       session.client().shutdown();
       synchronized (DIRECTORIES) {
         boolean isLast = DIRECTORIES.compute(directory, (key, n) -> n == 1 ? null : n - 1) == null;
-        if (isLast && !session.application().isLocal()) {
+        if (isLast && !Commits.arePendingIn(directory) && !session.application().isLocal()) {
           org.apache.commons.io.FileUtils.deleteQuietly(directory.toFile());
         }
       }

@@ -1,5 +1,6 @@
 package sparkc.connector;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -253,7 +254,7 @@ final class Writing {
         IntStream.range(0, target.length()).filter(i -> !target.apply(i).nullable()).toArray();
     byte[] command =
         Tasks.serialize(new Writer(id, batch.createBatchWriterFactory(layout), schema, required));
-    Commits.begin(id, batch);
+    Commits.begin(id, batch, Path.of(request.text("directory")));
     return layout.describe().put("write", id).put("command", command);
   }
 }
