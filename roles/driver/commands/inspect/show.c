@@ -65,7 +65,7 @@ static struct sc_error *show_tables(struct sc_run *x, const struct sc_ast_statem
     x->r->style = s->show.extended ? SC_RESULT_ROWS : SC_RESULT_NAMES;
     SC_TRY(sc_run_find_namespace(x, &s->show.schema, &ns));
     SC_TRY(sc_namespace_list(x, &ns, views, &v, &n));
-    const bool has_temporary = views || sc_str_ieqc(ns.catalog->name, SC_CATALOG_NAME);
+    const bool has_temporary = views || !ns.catalog->name.n; /* only the session catalog lists them */
     for (uint32_t i = 0; i < n + (has_temporary ? x->s->temporary.n : 0); i++) {
         const struct sc_table *t = i < n ? v[i] : x->s->temporary.v[i - n];
         if (!wanted(s, t->name) || (views && !t->is_view && !t->temporary)) continue;
