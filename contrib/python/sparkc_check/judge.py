@@ -29,6 +29,7 @@ class Judge:
         self._project, self._engine = project, project.engine
         self._later: list[Use] = []
         self._catalogs: set[str] = set()
+        self._keys: set[str] = set()  # of the settings that the project makes
         self._has_libraries = False  # JARs that may have data sources
 
     def run(self) -> None:
@@ -137,7 +138,7 @@ class Judge:
             message = f"The checked files do not set `{name}` to be an Iceberg catalog, a Unity Catalog or a database."
             remedy = f"Set spark.sql.catalog.{name}, or name tables as schema.table or by their path."
             # In a named catalog, it may be the first part of a nested namespace. A JAR may have a plug-in.
-            is_open = self._catalogs or self._has_libraries
+            is_open = self._catalogs or (self._has_libraries and CATALOG_PREFIX + name in self._keys)
             self._add(use, "unchecked" if is_open else "blocker", "catalog", message, remedy)
 
     def jar(self, use: Use, path: str) -> None:
@@ -204,6 +205,7 @@ class Judge:
     # ---- the rest ----
 
     def setting(self, use: Use, key: str, value: str) -> None:
+        self._keys.add(key)
         if key.startswith(CATALOG_PREFIX) and value in CATALOG_CLASSES:
             self._catalogs.add(key[len(CATALOG_PREFIX) :])
         if HOLE in key:
