@@ -96,7 +96,7 @@ def on_cluster():
 
 
 def fit_and_kill(estimator, data, victims, read, n_jobs):
-    """Kills the executors after half of the `n_jobs` jobs of the fit."""
+    """Kills the executors after half of the `n_jobs` jobs of the fit. Returns None if the fit was over by then."""
     middle = read("jobs_total") + n_jobs // 2
 
     def kill_in_the_middle():
@@ -107,8 +107,17 @@ def fit_and_kill(estimator, data, victims, read, n_jobs):
     with ThreadPoolExecutor(1) as pool:
         jobs_at_kill = pool.submit(kill_in_the_middle)
         model = estimator.fit(data)
-    assert victims and read("jobs_total") > jobs_at_kill.result(), "the fit was too fast to be interrupted"
-    return model
+    return model if victims and read("jobs_total") > jobs_at_kill.result() else None
+
+
+def interrupted_fit(make, data, cluster, read, n_jobs):
+    """On a busy machine a short fit can end before the kill. The worker then starts another executor to try again."""
+
+    def attempt():
+        victims = read("executors") == len(WORKERS) and executors(cluster, WORKERS[0])
+        return victims and fit_and_kill(make(), data, victims, read, n_jobs)
+
+    return until("a fit that a kill interrupts", attempt)
 
 
 def cluster_and_killed_executors():
@@ -122,7 +131,7 @@ def cluster_and_killed_executors():
             model = make().fit(data)
             n_jobs = read("jobs_total") - before
             assert_same(behaviour(spark, model), local[name], f"{name} on three executors")
-            survivor = fit_and_kill(make(), data, executors(cluster, WORKERS[0]), read, n_jobs)
+            survivor = interrupted_fit(make, data, cluster, read, n_jobs)
             assert_same(behaviour(spark, survivor), local[name], f"{name} with a killed executor")
             assert_same(behaviour(spark, model), local[name], f"{name}, fitted before the executor was killed")
 
