@@ -16,11 +16,11 @@
 #define FETCH_BYTES_MAX ((uint64_t)256 << 20)
 
 static struct sc_error *add_directory(struct sc_stores *stores, struct sc_arena *a, const char *directory,
-                                      const char *only, struct sc_conf *conf) {
+                                      const char *only, const char *prefix, struct sc_conf *conf) {
     struct sc_setting *settings = NULL;
     size_t n = 0;
     if (directory && *directory)
-        SC_TRY(sc_stores_read_hadoop_conf(stores, a, directory, only, &settings, &n));
+        SC_TRY(sc_stores_read_hadoop_conf(stores, a, directory, only, prefix, &settings, &n));
     for (size_t i = 0; i < n; i++) {
         const char *key = sc_arena_printf(a, SC_HADOOP_PREFIX SC_STR_FMT, SC_STR_ARG(settings[i].key));
         SC_TRY_ALLOC(key);
@@ -41,18 +41,19 @@ static struct sc_error *add_sent_hive_site(struct sc_stores *stores, struct sc_a
             continue;
         const char *directory = sc_arena_printf(a, SC_STR_FMT ".", (int)(file.n - strlen(SC_HIVE_SITE)), file.p);
         SC_TRY_ALLOC(directory);
-        SC_TRY(add_directory(stores, a, directory, SC_HIVE_SITE, conf));
+        SC_TRY(add_directory(stores, a, directory, SC_HIVE_SITE, NULL, conf));
     }
     return NULL;
 }
 
 /* The first value of a key counts. */
-static struct sc_error *add_site_files(struct sc_stores *stores, struct sc_arena *a, struct sc_conf *conf) {
+static struct sc_error *add_site_files(struct sc_stores *stores, struct sc_arena *a, const char *prefix,
+                                       struct sc_conf *conf) {
     char own[PATH_MAX];
     SC_TRY(add_sent_hive_site(stores, a, conf));
-    SC_TRY(add_directory(stores, a, sc_cmd_conf_directory(own, sizeof own), SC_HIVE_SITE, conf));
-    SC_TRY(add_directory(stores, a, getenv("HADOOP_CONF_DIR"), NULL, conf));
-    return add_directory(stores, a, getenv("YARN_CONF_DIR"), NULL, conf);
+    SC_TRY(add_directory(stores, a, sc_cmd_conf_directory(own, sizeof own), SC_HIVE_SITE, prefix, conf));
+    SC_TRY(add_directory(stores, a, getenv("HADOOP_CONF_DIR"), NULL, prefix, conf));
+    return add_directory(stores, a, getenv("YARN_CONF_DIR"), NULL, prefix, conf);
 }
 
 /* The default one stays in the working directory, as in Spark. */
@@ -80,13 +81,21 @@ struct sc_error *sc_hadoop_configure(struct sc_conf *conf, bool prefers_metastor
     struct sc_stores *stores;
     SC_TRY(log_in(conf));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), ""}, &stores));
-    struct sc_error *e = add_site_files(stores, &a, conf);
+    struct sc_error *e = add_site_files(stores, &a, NULL, conf);
     if (!e)
         e = sc_metastore_choose(conf, prefers_metastore);
     if (!e)
         e = locate_warehouse(stores, &a, conf);
     sc_stores_free(stores);
     sc_arena_free(&a);
+    return e;
+}
+
+struct sc_error *sc_hadoop_add_prefixed(struct sc_conf *conf, const char *prefix) {
+    struct sc_stores *stores;
+    SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), ""}, &stores));
+    struct sc_error *e = add_site_files(stores, &conf->mem, prefix, conf);
+    sc_stores_free(stores);
     return e;
 }
 
@@ -115,7 +124,7 @@ struct sc_error *sc_remote_fetch(const struct sc_conf *conf, const char *path, s
     struct sc_stores *stores;
     SC_TRY(log_in(conf));
     SC_TRY(sc_stores_new(&(struct sc_stores_options){sc_storage_local(), "/tmp"}, &stores));
-    struct sc_error *e = add_site_files(stores, &own.mem, &own);
+    struct sc_error *e = add_site_files(stores, &own.mem, NULL, &own);
     if (!e)
         e = sc_storage_with_conf(&own.mem, sc_stores_root(stores), &own, NULL, &s);
     if (!e)

@@ -1,25 +1,24 @@
 /* sparkc connect: a Spark Connect server over one engine. */
-#include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include "cmd/api/application.h"
 #include "cmd/api/scratch.h"
+#include "cmd/api/server.h"
 #include "cmd/api/statements.h"
 #include "cmd/cmd.h"
 #include "cmd/interrupt.h"
 #include "cmd/jvm/connectors.h"
 #include "net/daemon/systemd.h"
-#include "net/loop/socket.h"
+#include "net/loop/listeners.h"
 #include "roles/driver/connect/connect.h"
 
 #define TOKEN_VARIABLE "SPARK_CONNECT_AUTHENTICATE_TOKEN"
 
 struct options {
     struct sc_app_flags app;
-    const char *host, *port, *parent_fd;
+    const char *host, *port, *users_file, *parent_fd;
 };
 
 struct server {
@@ -60,16 +59,12 @@ static struct sc_error *check_exposure(const struct sc_grpc_options *o, const st
         return SC_ERR(INVALID_ARGUMENT, {"what", "TLS for Spark Connect"},
                       {"reason", "set both spark.sparkc.connect.tls.certificateFile and "
                                  "spark.sparkc.connect.tls.keyFile"});
-    struct sc_addresses all = {0};
-    if (strcmp(o->host, "localhost") != 0)
-        SC_TRY(sc_resolve(o->host, o->port, false, &all));
-    bool exposed = false;
-    for (size_t i = 0; i < all.n; i++)
-        exposed |= !sc_address_is_loopback(&all.v[i]);
-    if (exposed && !o->token)
+    bool exposed;
+    SC_TRY(sc_host_is_exposed(o->host, &exposed));
+    if (exposed && !o->token && !o->users)
         return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Listening on %.100s", o->host)},
                       {"reason", "clients on other machines require a token. Set " TOKEN_VARIABLE
-                                 " or spark.connect.authenticate.token"});
+                                 " or spark.connect.authenticate.token, or give --users-file"});
     if (exposed && !o->certificate && !sc_conf_bool(conf, SC_K_CONNECT_PLAINTEXT_TOKEN))
         return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Listening on %.100s", o->host)},
                       {"reason", "the token would cross the network unencrypted. Set "
@@ -91,7 +86,8 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
     listen->host = o->host ? o->host : sc_conf_str(conf, SC_K_CONNECT_ADDRESS);
     if (!o->port)
         listen->port = (uint16_t)sc_conf_int(conf, SC_K_CONNECT_PORT);
-    if (s->parent_fd < 0) { /* a private server does not use the shared one's certificate from the defaults */
+    if (s->parent_fd < 0) { /* a private server does not use the shared one's users and certificate from the defaults */
+        SC_TRY(sc_server_open_users(conf, o->users_file, &listen->users));
         listen->certificate = sc_conf_str(conf, SC_K_CONNECT_CERTIFICATE);
         listen->key = sc_conf_str(conf, SC_K_CONNECT_PRIVATE_KEY);
     }
@@ -100,7 +96,7 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
     if (!listen->allows_tls_1_2 && strcmp(version, "TLSv1.3") != 0)
         return SC_ERR(CONFIG_INVALID, {"confValue", version}, {"confName", sc_conf_info(SC_K_CONNECT_TLS_VERSION)->key},
                       {"source", "configuration"}, {"reason", "expected TLSv1.2 or TLSv1.3"});
-    listen->trust_own_user = true;
+    listen->trust_own_user = !listen->users;
     return check_exposure(listen, conf);
 }
 
@@ -123,28 +119,6 @@ static struct sc_error *start(struct server *s) {
     return NULL;
 }
 
-static bool is_at_end(int fd, bool *ret_has_read) {
-    char discarded[256];
-    ssize_t n = read(fd, discarded, sizeof discarded);
-    *ret_has_read |= n > 0;
-    return n == 0 || (n < 0 && errno != EINTR && errno != EAGAIN);
-}
-
-/* False: the parent has failed or was killed, since it has closed the pipe without writing to it. */
-static bool wait_for_stop(int parent_fd) {
-    bool is_orderly = false;
-    while (!sc_interrupt_signal()) {
-        struct pollfd events[] = {{.fd = sc_interrupt_fd(), .events = POLLIN}, {.fd = parent_fd, .events = POLLIN}};
-        if (poll(events, SC_COUNTOF(events), 60000) <= 0)
-            continue;
-        if (events[0].revents) /* also after signals that stop nothing */
-            is_at_end(events[0].fd, &(bool){false});
-        if (events[1].revents && is_at_end(parent_fd, &is_orderly))
-            return is_orderly;
-    }
-    return true;
-}
-
 static int serve(struct server *s, const struct options *o) {
     if (s->parent_fd >= 0) /* Ctrl-C reaches the whole process group, and is the parent's to handle */
         signal(SIGINT, SIG_IGN);
@@ -152,10 +126,11 @@ static int serve(struct server *s, const struct options *o) {
     struct sc_error *e = configure(s, o);
     if (!e)
         e = start(s);
-    const bool has_failed = e || !wait_for_stop(s->parent_fd);
+    const bool has_failed = e || !sc_server_wait_for_stop(s->parent_fd, NULL);
     int status = e ? sc_cmd_fail(e) : 0;
     sc_systemd_notify(s->systemd, "STOPPING=1");
     sc_connect_stop(s->connect);
+    sc_users_free(s->options.listen.users);
     sc_scratch_remove(&s->scratch, false);
     sc_client_stop(&s->client, has_failed);
     sc_systemd_close(s->systemd);
@@ -177,6 +152,7 @@ int sc_cmd_connect(int argc, char **argv) {
     const struct sc_opt own[] = {
         {"--host", NULL, "HOST", NULL, "address to listen on (default: localhost)", &o.host},
         {"--port", "-p", "PORT", NULL, "port to listen on; 0 selects a free one (default: 15002)", &o.port},
+        SC_USERS_OPTION(o.users_file),
         /* Hidden, for a program with a private server: it stops at the end of this file. */
         {"--parent-fd", NULL, "FD", NULL, NULL, &o.parent_fd},
         SC_TRIAL_OPTION(o.app),

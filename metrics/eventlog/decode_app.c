@@ -193,6 +193,21 @@ static void decode_session_closed(struct sc_log_decoder *d, json_t *json) {
     decode_session(d, json, SC_EV_SESSION_CLOSED);
 }
 
+static void decode_thrift_session(struct sc_log_decoder *d, json_t *json, enum sc_event_type type, const char *time) {
+    const char *address = sc_log_string(json, "ip");
+    struct sc_session_info session = {sc_log_string(json, "sessionId"), sc_log_string(json, "userName"),
+                                      address ? address : ""};
+    sc_log_emit(d, &(struct sc_event){type, sc_log_time(d, json, time), .session_info = &session}, NULL);
+}
+
+static void decode_thrift_session_created(struct sc_log_decoder *d, json_t *json) {
+    decode_thrift_session(d, json, SC_EV_SESSION_STARTED, "startTime");
+}
+
+static void decode_thrift_session_closed(struct sc_log_decoder *d, json_t *json) {
+    decode_thrift_session(d, json, SC_EV_SESSION_CLOSED, "finishTime");
+}
+
 static void decode_blocks_lost(struct sc_log_decoder *d, json_t *json) {
     struct sc_event event = {SC_EV_BLOCKS_LOST,
                              sc_log_time(d, json, "Timestamp"),
@@ -237,6 +252,8 @@ static const struct kind {
     {SC_LOG_STREAM_CLASS "QueryTerminatedEvent", sc_log_decode_stream_terminated},
     {SC_LOG_CONNECT_PACKAGE "SparkListenerConnectSessionStarted", decode_session_started},
     {SC_LOG_CONNECT_PACKAGE "SparkListenerConnectSessionClosed", decode_session_closed},
+    {SC_LOG_THRIFT_SESSION "Created", decode_thrift_session_created},
+    {SC_LOG_THRIFT_SESSION "Closed", decode_thrift_session_closed},
     {"sparkc.TaskProgress", sc_log_decode_task_progress},
     {"sparkc.JobProgress", sc_log_decode_job_progress},
     {"sparkc.QueryProgress", sc_log_decode_sql_progress},

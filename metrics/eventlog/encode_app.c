@@ -158,7 +158,23 @@ static void encode_dataset_removed(struct sc_buf *out, const struct sc_dataset_i
     sc_log_end(out);
 }
 
+static void encode_thrift_session(struct sc_buf *out, const struct sc_event *event, uint64_t unix_ms) {
+    const bool is_start = event->type == SC_EV_SESSION_STARTED;
+    sc_log_begin(out, is_start ? SC_LOG_THRIFT_SESSION "Created" : SC_LOG_THRIFT_SESSION "Closed");
+    sc_log_put_string(out, "sessionId", event->session_info->id);
+    if (is_start) {
+        sc_log_put_string(out, "ip", event->session_info->address);
+        sc_log_put_string(out, "userName", event->session_info->user);
+    }
+    sc_json_uint(out, is_start ? "startTime" : "finishTime", unix_ms);
+    sc_log_end(out);
+}
+
 static void encode_session(struct sc_buf *out, const struct sc_event *event, uint64_t unix_ms) {
+    if (event->session_info->address) {
+        encode_thrift_session(out, event, unix_ms);
+        return;
+    }
     sc_log_begin(out, SC_F(SC_LOG_CONNECT_PACKAGE "%s", sc_event_name(event->type)));
     sc_log_put_string(out, "sessionId", event->session_info->id);
     sc_log_put_string(out, "userId", event->session_info->user);

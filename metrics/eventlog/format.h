@@ -7,6 +7,7 @@
 
 #define SC_LOG_SQL_PACKAGE "org.apache.spark.sql.execution.ui."
 #define SC_LOG_STREAM_CLASS "org.apache.spark.sql.streaming.StreamingQueryListener$"
+#define SC_LOG_THRIFT_SESSION "org.apache.spark.sql.hive.thriftserver.ui.SparkListenerThriftServerSession"
 #define SC_LOG_CONNECT_PACKAGE "org.apache.spark.sql.connect.service."
 #define SC_LOG_DATASET_EVENT "sparkc.DatasetUpdated"
 #define SC_LOG_BLOCKS_LOST_EVENT "sparkc.BlocksLost"

@@ -135,6 +135,7 @@ struct sc_streaming_info {
 
 struct sc_session_info {
     const char *id, *user;
+    const char *address; /* of a client of the Thrift server; NULL: it is a session of Spark Connect */
 };
 
 #endif

@@ -175,7 +175,7 @@ struct sc_status_stream {
 struct sc_status_session {
     struct sc_status_entry entry; /* key: sc_status_text_key of its id */
     struct sc_status_run run;
-    char *id, *user;
+    char *id, *user, *address;
     uint64_t n_executions;
 };
 
@@ -189,6 +189,7 @@ struct sc_status {
     struct sc_app_summary app; /* without its times */
     struct sc_status_run run;
     sc_ms last_event;
+    bool is_thrift_server;
     int64_t unix_offset_ms;
     struct sc_arena environment_mem;
     struct sc_status_properties settings, runtime;

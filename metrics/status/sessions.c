@@ -12,6 +12,8 @@ void sc_status_session_started(struct sc_status *s, const struct sc_event *e) {
     sc_run_begin(&session->run, e->at);
     sc_status_set_text(c, &session->entry, &session->id, e->session_info->id, MAX_NAME_BYTES);
     sc_status_set_text(c, &session->entry, &session->user, e->session_info->user, MAX_NAME_BYTES);
+    sc_status_set_text(c, &session->entry, &session->address, e->session_info->address, MAX_NAME_BYTES);
+    s->is_thrift_server |= e->session_info->address != NULL;
 }
 
 void sc_status_session_closed(struct sc_status *s, const struct sc_event *e) {
@@ -28,5 +30,6 @@ void sc_status_delete_session(struct sc_status *s, void *record) {
     struct sc_status_session *session = record;
     free(session->id);
     free(session->user);
+    free(session->address);
     sc_collection_delete(&s->sessions, &session->entry);
 }

@@ -40,7 +40,7 @@ struct sc_error *sc_status_new(const struct sc_status_limits *limits, struct sc_
     s->executors = limited_to(MAX_ACTIVE, limits->dead_executors);
     s->datasets = limited_to(MAX_ACTIVE, 0);
     s->streams = limited_to(MAX_ACTIVE_STREAMS, MAX_FINISHED_STREAMS);
-    s->sessions = limited_to(MAX_ACTIVE, MAX_FINISHED_SESSIONS);
+    s->sessions = limited_to(MAX_ACTIVE, limits->sessions ? limits->sessions : MAX_FINISHED_SESSIONS);
     sc_run_begin(&s->run, SC_TIME_UNKNOWN);
     *ret = s;
     return NULL;

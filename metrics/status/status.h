@@ -12,6 +12,7 @@
 /* How many finished entries are kept, as spark.ui.retained* specifies; the oldest go first. */
 struct sc_status_limits {
     uint32_t jobs, stages, tasks, dead_executors, executions;
+    uint32_t sessions; /* 0: the default */
 };
 #define SC_STATUS_DEFAULT_LIMITS ((struct sc_status_limits){1000, 1000, 100000, 100, 1000})
 

@@ -129,7 +129,7 @@ void sc_grpc_call_start(struct sc_grpc_call *c) {
     c->started = true;
     c->running = true;
     atomic_fetch_add(&connection->references, 1);
-    if (sc_grpc_pool_run(connection->server->pool, run_handler, c))
+    if (sc_thread_pool_run(connection->server->pool, run_handler, c))
         return;
     atomic_fetch_sub(&connection->references, 1);
     c->running = false;
@@ -147,6 +147,10 @@ void sc_grpc_end(struct sc_grpc_call *c) {
         sc_grpc_flush(connection);
     }
     pthread_mutex_unlock(&connection->lock);
+}
+
+const struct sc_user *sc_grpc_user(const struct sc_grpc_call *c) {
+    return &c->request.user;
 }
 
 const char *sc_grpc_method(const struct sc_grpc_call *c) {

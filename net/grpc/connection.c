@@ -313,15 +313,6 @@ static void on_timer(void *arg) {
 
 /* ---- opening ---- */
 
-/* A machine that vanishes sends no FIN: the kernel's probes find out within two minutes. */
-static void enable_keepalive(int fd) {
-    const int on = 1, idle_s = 60, interval_s = 10, probes = 6;
-    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
-}
-
 static bool set_up(struct sc_grpc_connection *c) {
     struct sc_grpc_server *s = c->server;
     c->watch = sc_watch_new(s->loop, c->fd, on_events, c);
@@ -351,7 +342,7 @@ void sc_grpc_connection_open(struct sc_grpc_server *s, int fd, const struct sc_a
         .handshaking = s->identity != NULL,
     };
     sc_address_name(c->peer_name, peer);
-    enable_keepalive(fd);
+    sc_enable_keepalive(fd);
     pthread_mutex_init(&c->lock, NULL);
     LIST_INSERT_HEAD(&s->connections, c, link);
     s->n_connections++;

@@ -15,7 +15,8 @@
 #include <nghttp2/nghttp2.h>
 
 #include "base/buf.h"
-#include "net/grpc/pool.h"
+#include "net/loop/listeners.h"
+#include "net/loop/thread_pool.h"
 #include "net/grpc/server.h"
 #include "net/loop/loop.h"
 #include "net/loop/socket.h"
@@ -38,16 +39,15 @@ struct sc_grpc_server {
     struct sc_grpc_options options; /* with the defaults filled in; of its strings only the token stays valid */
     char *token;
     struct sc_tls_identity *identity; /* NULL: cleartext */
-    struct sc_grpc_pool *pool;
+    struct sc_thread_pool *pool;
     struct sc_loop *loop;
     pthread_t thread;
     bool thread_runs;
-    uint16_t port;
+    struct sc_listeners sockets;
     atomic_size_t buffered_bytes; /* of the request messages of all calls */
 
     /* The loop's own. */
-    struct sc_grpc_listener listeners[2];
-    size_t n_listeners;
+    struct sc_grpc_listener listeners[SC_LISTENERS_MAX];
     struct sc_timer *accept_pause;
     LIST_HEAD(, sc_grpc_connection) connections;
     uint32_t n_connections;
@@ -98,6 +98,7 @@ struct sc_grpc_message {
 struct sc_grpc_request {
     size_t header_bytes;
     bool is_post, is_grpc, has_token, bad_timeout;
+    struct sc_user user;
     unsigned char prefix[SC_GRPC_PREFIX_BYTES];
     size_t prefix_n;
     struct sc_grpc_message *partial; /* being received */

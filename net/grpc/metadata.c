@@ -33,12 +33,16 @@ bool sc_grpc_is_content_type(struct sc_str text) {
     return text.n == type.n || text.p[type.n] == '+' || text.p[type.n] == ';';
 }
 
-bool sc_grpc_has_token(struct sc_str authorization, const char *token) {
+struct sc_str sc_grpc_bearer_token(struct sc_str authorization) {
     const struct sc_str scheme = SC_STR("Bearer ");
-    if (!token || !*token || !sc_str_ieq(sc_str_sub(authorization, 0, scheme.n), scheme))
-        return false;
-    struct sc_str shown = sc_str_trim(sc_str_sub(authorization, scheme.n, authorization.n));
-    return shown.n == strlen(token) && sodium_memcmp(shown.p, token, shown.n) == 0;
+    if (!sc_str_ieq(sc_str_sub(authorization, 0, scheme.n), scheme))
+        return SC_STR("");
+    return sc_str_trim(sc_str_sub(authorization, scheme.n, authorization.n));
+}
+
+bool sc_grpc_has_token(struct sc_str authorization, const char *token) {
+    const struct sc_str shown = sc_grpc_bearer_token(authorization);
+    return token && shown.n && shown.n == strlen(token) && sodium_memcmp(shown.p, token, shown.n) == 0;
 }
 
 void sc_grpc_put_message(struct sc_buf *b, struct sc_str text) {

@@ -12,7 +12,8 @@ bool sc_grpc_is_content_type(struct sc_str text);
 /* Whether an authorization header holds this bearer token. The comparison takes constant time. */
 bool sc_grpc_has_token(struct sc_str authorization, const char *token);
 
-void sc_grpc_put_message(struct sc_buf *b, struct sc_str text); /* grpc-message: percent-encoded */
-void sc_grpc_put_binary(struct sc_buf *b, struct sc_str bytes); /* a -bin header: base64 without padding */
+void sc_grpc_put_message(struct sc_buf *b, struct sc_str text);  /* grpc-message: percent-encoded */
+void sc_grpc_put_binary(struct sc_buf *b, struct sc_str bytes);  /* a -bin header: base64 without padding */
+struct sc_str sc_grpc_bearer_token(struct sc_str authorization); /* empty: it has none */
 
 #endif

@@ -1,6 +1,4 @@
 /* The request side of a call: headers, authentication, and messages from DATA frames. */
-#include <unistd.h>
-
 #include "net/grpc/connection.h"
 #include "net/grpc/metadata.h"
 #include "net/loop/peer.h"
@@ -21,7 +19,9 @@ void sc_grpc_request_header(struct sc_grpc_call *c, struct sc_str name, struct s
     } else if (sc_str_eqc(name, "content-type")) {
         r->is_grpc = sc_grpc_is_content_type(value);
     } else if (sc_str_eqc(name, "authorization")) {
-        r->has_token = sc_grpc_has_token(value, c->connection->server->token);
+        const struct sc_grpc_server *s = c->connection->server;
+        r->has_token = sc_users_find(s->options.users, sc_grpc_bearer_token(value), &r->user) ||
+                       sc_grpc_has_token(value, s->token);
     } else if (sc_str_eqc(name, "grpc-timeout")) {
         sc_ms timeout_ms = 0;
         r->bad_timeout = !sc_grpc_parse_timeout(value, &timeout_ms);
@@ -31,11 +31,8 @@ void sc_grpc_request_header(struct sc_grpc_call *c, struct sc_str name, struct s
 
 static bool is_own_user(struct sc_grpc_connection *c) {
     if (!c->peer_checked) {
-        struct sc_address own = {.n = sizeof own.addr};
-        unsigned uid = 0;
         c->peer_checked = true;
-        c->peer_is_own_user = !getsockname(c->fd, (struct sockaddr *)&own.addr, &own.n) &&
-                              sc_peer_uid(&c->peer, &own, &uid) && uid == geteuid();
+        c->peer_is_own_user = sc_peer_is_own_user(c->fd, &c->peer);
     }
     return c->peer_is_own_user;
 }
@@ -59,9 +56,10 @@ void sc_grpc_request_admit(struct sc_grpc_call *c) {
     } else if (access == SC_GRPC_RESTRICTED && !r->has_token &&
                !(s->options.trust_own_user && is_own_user(connection))) {
         sc_grpc_call_abort(c, SC_GRPC_UNAUTHENTICATED,
-                           s->token ? "The authentication token is missing or wrong."
-                                    : "The server has no authentication token, so it accepts only its own user on its "
-                                      "own machine.");
+                           s->token || s->options.users
+                               ? "The authentication token is missing or wrong."
+                               : "The server has no authentication token, so it accepts only its own user on its "
+                                 "own machine.");
     } else if (r->bad_timeout) {
         sc_grpc_call_abort(c, SC_GRPC_INTERNAL, "The grpc-timeout header is malformed.");
     } else if (!c->method[0]) {

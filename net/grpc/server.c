@@ -4,10 +4,10 @@
 
 #include "net/grpc/connection.h"
 
-enum { ACCEPTS_PER_TURN = 32, ACCEPT_PAUSE_MS = 100, PORT_ATTEMPTS = 16 };
+enum { ACCEPTS_PER_TURN = 32, ACCEPT_PAUSE_MS = 100 };
 
 static void set_accepting(struct sc_grpc_server *s, bool accepting) {
-    for (size_t i = 0; i < s->n_listeners; i++)
+    for (size_t i = 0; i < s->sockets.n; i++)
         sc_watch_set(s->listeners[i].watch, accepting ? SC_READABLE : 0);
 }
 
@@ -33,45 +33,20 @@ static void on_acceptable(void *arg, int events) {
     }
 }
 
-static struct sc_error *add_listener(struct sc_grpc_server *s, const char *host, uint16_t port) {
-    struct sc_grpc_listener *l = &s->listeners[s->n_listeners];
-    *l = (struct sc_grpc_listener){.server = s};
-    SC_TRY(sc_listen(host, port, "--port", &l->fd, &s->port));
-    s->n_listeners++;
-    l->watch = sc_watch_new(s->loop, l->fd, on_acceptable, l);
-    SC_TRY_ALLOC(l->watch);
+static struct sc_error *open_listeners(struct sc_grpc_server *s) {
+    SC_TRY(sc_listeners_open(s->options.host, s->options.port, &s->sockets));
+    for (size_t i = 0; i < s->sockets.n; i++) {
+        struct sc_grpc_listener *l = &s->listeners[i];
+        *l = (struct sc_grpc_listener){.server = s, .fd = s->sockets.fds[i]};
+        SC_TRY_ALLOC(l->watch = sc_watch_new(s->loop, l->fd, on_acceptable, l));
+    }
     return NULL;
 }
 
 static void close_listeners(struct sc_grpc_server *s) {
-    for (size_t i = 0; i < s->n_listeners; i++) {
+    for (size_t i = 0; i < s->sockets.n; i++)
         sc_watch_free(s->listeners[i].watch);
-        close(s->listeners[i].fd);
-    }
-    s->n_listeners = 0;
-}
-
-static bool is_port_taken(const struct sc_error *e) {
-    const char *reason = sc_error_param(e, SC_STR("reason"));
-    return reason && !strcmp(reason, strerror(EADDRINUSE));
-}
-
-/* Clients resolve localhost to ::1 as well as 127.0.0.1. If another process had the port on one of them, it would
- * receive their calls and tokens. */
-static struct sc_error *listen_on_loopback(struct sc_grpc_server *s, uint16_t port) {
-    for (int attempt = 1;; attempt++) {
-        SC_TRY(add_listener(s, "127.0.0.1", port));
-        struct sc_error *e = add_listener(s, "::1", s->port);
-        if (!e)
-            return NULL;
-        bool taken = is_port_taken(e);
-        if (e->cls == SC_E_OUT_OF_MEMORY || (taken && (port || attempt == PORT_ATTEMPTS)))
-            return e;
-        sc_error_free(e);
-        if (!taken) /* the machine has no IPv6 */
-            return NULL;
-        close_listeners(s);
-    }
+    sc_listeners_close(&s->sockets);
 }
 
 static void *run_loop(void *arg) {
@@ -106,14 +81,11 @@ static struct sc_error *start(struct sc_grpc_server *s) {
     }
     if (o->certificate)
         SC_TRY(sc_tls_identity_load(o->certificate, o->key, o->allows_tls_1_2, &s->identity));
-    SC_TRY(sc_grpc_pool_new(o->handlers_max, &s->pool));
+    SC_TRY(sc_thread_pool_new("grpc-handler", o->handlers_max, &s->pool));
     SC_TRY(sc_loop_new(&s->loop));
     s->accept_pause = sc_timer_new(s->loop, resume_accepting, s);
     SC_TRY_ALLOC(s->accept_pause);
-    if (!o->host || !strcmp(o->host, "localhost"))
-        SC_TRY(listen_on_loopback(s, o->port));
-    else
-        SC_TRY(add_listener(s, o->host, o->port));
+    SC_TRY(open_listeners(s));
     set_accepting(s, true);
     int error = pthread_create(&s->thread, NULL, run_loop, s);
     if (error)
@@ -136,7 +108,7 @@ struct sc_error *sc_grpc_start(const struct sc_grpc_options *o, struct sc_grpc_s
 }
 
 uint16_t sc_grpc_port(const struct sc_grpc_server *s) {
-    return s->port;
+    return s->sockets.port;
 }
 
 void sc_grpc_stop(struct sc_grpc_server *s) {
@@ -149,7 +121,7 @@ void sc_grpc_stop(struct sc_grpc_server *s) {
     close_listeners(s);
     while (!LIST_EMPTY(&s->connections))
         sc_grpc_connection_stop(LIST_FIRST(&s->connections));
-    sc_grpc_pool_free(s->pool);
+    sc_thread_pool_free(s->pool);
     sc_timer_free(s->accept_pause);
     sc_loop_free(s->loop);
     sc_tls_identity_free(s->identity);

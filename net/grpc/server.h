@@ -6,6 +6,7 @@
 #define SC_GRPC_SERVER_H
 
 #include "base/cancel.h"
+#include "net/secure/users.h"
 
 enum sc_grpc_code {
     SC_GRPC_OK = 0,
@@ -37,6 +38,7 @@ struct sc_grpc_options {
      * trust_own_user is set and its peer is a process of our uid on the loopback interface. */
     const char *token;
     bool trust_own_user;
+    struct sc_users *users;                            /* whose tokens are accepted too; borrowed; may be NULL */
     enum sc_grpc_access (*access)(const char *method); /* NULL: all are restricted */
     size_t message_max_bytes;                          /* of a request; 0: 128 MiB */
     sc_ms stall_ms;            /* how long a read or write of a call waits for the peer; 0: five minutes */
@@ -55,7 +57,8 @@ uint16_t sc_grpc_port(const struct sc_grpc_server *s);
 /* Cancels all calls, waits for their handlers and frees the server. NULL is fine. */
 void sc_grpc_stop(struct sc_grpc_server *s);
 
-const char *sc_grpc_method(const struct sc_grpc_call *c); /* "/package.Service/Method" */
+const char *sc_grpc_method(const struct sc_grpc_call *c);         /* "/package.Service/Method" */
+const struct sc_user *sc_grpc_user(const struct sc_grpc_call *c); /* zeroed unless its token is one of `users` */
 /* Set when the peer resets the stream or is gone, when its grpc-timeout has passed, and when the server stops. */
 const struct sc_cancel *sc_grpc_cancel(const struct sc_grpc_call *c);
 /* The next request message, valid until the next read or the end of the call; ret->p is NULL after the last one. */

@@ -1,20 +1,13 @@
 #include <pthread.h>
 #include <unistd.h>
 
-#include <microhttpd.h>
-
 #include "net/http/gate.h"
 #include "net/http/http.h"
+#include "net/http/library.h"
 #include "base/lazy.h"
 #include "sonames.h"
 
 enum { HEADERS_BYTES = 32768, IDLE_S = 30, HOSTS_MAX = 16 };
-
-struct sc_microhttpd {
-#define SC_FN(name) __typeof__(&name) name;
-#include "net/lazy/microhttpd.def"
-#undef SC_FN
-};
 
 /* Made once, then never changed. */
 static struct {
@@ -78,6 +71,8 @@ struct sc_error *sc_http_prepare(void) {
     pthread_mutex_unlock(&lib.lock);
     return e;
 }
+
+const struct sc_microhttpd *sc_microhttpd(void) { return &lib.fn; }
 
 /* ---- answering ---- */
 

@@ -111,3 +111,9 @@ bool sc_peer_uid(const struct sc_address *peer, const struct sc_address *own, un
     *ret_uid = owner.uid;
     return owner.open;
 }
+
+bool sc_peer_is_own_user(int fd, const struct sc_address *peer) {
+    struct sc_address own = {.n = sizeof own.addr};
+    unsigned uid = 0;
+    return !getsockname(fd, (struct sockaddr *)&own.addr, &own.n) && sc_peer_uid(peer, &own, &uid) && uid == geteuid();
+}

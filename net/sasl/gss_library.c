@@ -17,12 +17,14 @@ struct sc_error *sc_gss_load(struct sc_gss *ret) {
              : NULL;
 }
 
-/* 1.2.840.113554.1.2.2, the same with .1, and 1.2.840.113554.1.2.1.4. The library's own are data, which is not loaded.
+/* 1.2.840.113554.1.2.2, the same with .1, 1.2.840.113554.1.2.1.4 and 1.3.6.1.5.5.2. The library's own are data, which
+ * is not loaded.
  */
 gss_OID sc_gss_oid(enum sc_gss_oid which) {
     static const gss_OID_desc oids[] = {[SC_GSS_KERBEROS] = {9, "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02"},
                                         [SC_GSS_PRINCIPAL_NAME] = {10, "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01"},
-                                        [SC_GSS_SERVICE_NAME] = {10, "\x2a\x86\x48\x86\xf7\x12\x01\x02\x01\x04"}};
+                                        [SC_GSS_SERVICE_NAME] = {10, "\x2a\x86\x48\x86\xf7\x12\x01\x02\x01\x04"},
+                                        [SC_GSS_SPNEGO] = {6, "\x2b\x06\x01\x05\x05\x02"}};
     return (gss_OID)(uintptr_t)&oids[which];
 }
 

@@ -14,7 +14,7 @@ struct sc_gss {
 #undef SC_FN
 };
 
-enum sc_gss_oid { SC_GSS_KERBEROS, SC_GSS_PRINCIPAL_NAME, SC_GSS_SERVICE_NAME };
+enum sc_gss_oid { SC_GSS_KERBEROS, SC_GSS_PRINCIPAL_NAME, SC_GSS_SERVICE_NAME, SC_GSS_SPNEGO };
 
 struct sc_error *sc_gss_load(struct sc_gss *ret);
 gss_OID sc_gss_oid(enum sc_gss_oid which);

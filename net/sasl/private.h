@@ -12,7 +12,7 @@ struct sc_sasl_methods {
     void (*end)(struct sc_sasl *s); /* only if there is a state */
 };
 
-extern const struct sc_sasl_methods sc_sasl_gssapi, sc_sasl_digest_md5;
+extern const struct sc_sasl_methods sc_sasl_gssapi, sc_sasl_gssapi_server, sc_sasl_digest_md5;
 
 struct sc_sasl {
     struct sc_arena mem;
@@ -22,6 +22,8 @@ struct sc_sasl {
     bool is_complete;
     enum sc_sasl_protection protection;
     size_t wrap_bytes_max;
+    const char *client; /* these two: of a server */
+    struct sc_str client_name;
 };
 
 struct sc_error *sc_sasl_failure(const struct sc_sasl *s, const char *reason);

@@ -31,7 +31,10 @@ unsigned sc_sasl_parse_protections(struct sc_str list) {
 /* ---- for mechanisms ---- */
 
 struct sc_error *sc_sasl_failure(const struct sc_sasl *s, const char *reason) {
-    return SC_ERR(IO, {"action", s->is_complete ? "exchange protected messages with" : "authenticate to"},
+    return SC_ERR(IO,
+                  {"action", s->is_complete       ? "exchange protected messages with"
+                             : *s->options.keytab ? "authenticate"
+                                                  : "authenticate to"},
                   {"path", s->options.peer}, {"reason", reason});
 }
 
@@ -71,8 +74,11 @@ struct sc_error *sc_sasl_new(const struct sc_sasl_options *o, struct sc_sasl **r
     struct sc_sasl_options *own = &s->options;
     *own = *o;
     s->methods = o->mechanism == SC_SASL_GSSAPI ? &sc_sasl_gssapi : &sc_sasl_digest_md5;
+    if (o->keytab)
+        s->methods = &sc_sasl_gssapi_server;
     own->password = NULL; /* sc_sasl_free erases it, so it must never be the caller's */
-    const char **texts[] = {&own->service, &own->host, &own->user, &own->peer, &own->protection_setting};
+    const char **texts[] = {&own->service,   &own->host,  &own->user, &own->peer, &own->protection_setting,
+                            &own->principal, &own->keytab};
     for (size_t i = 0; i < SC_COUNTOF(texts); i++)
         SC_TRY_ALLOC(*texts[i] = sc_arena_strdup(&s->mem, *texts[i] ? *texts[i] : ""));
     SC_TRY_ALLOC(own->password = sc_arena_strdup(&s->mem, o->password ? o->password : ""));
@@ -99,6 +105,11 @@ struct sc_error *sc_sasl_step(struct sc_sasl *s, struct sc_str challenge, struct
 
 bool sc_sasl_is_complete(const struct sc_sasl *s) {
     return s->is_complete;
+}
+
+const char *sc_sasl_client_principal(const struct sc_sasl *s, struct sc_str *ret_name) {
+    *ret_name = s->client_name;
+    return s->client;
 }
 
 enum sc_sasl_protection sc_sasl_protection(const struct sc_sasl *s) {

@@ -1,5 +1,6 @@
-/* A SASL client (RFC 4422) with security layers, for any protocol. Its libraries are loaded on first use. One thread at
- * a time. A step of GSSAPI may wait for the KDC, within the timeouts of the Kerberos library.
+/* A SASL client (RFC 4422) with security layers, and the server's side of GSSAPI, for any protocol. Its libraries are
+ * loaded on first use. One thread at a time. A step of GSSAPI may wait for the KDC, within the timeouts of the Kerberos
+ * library.
  *
  * A failure is IO with a `reason` that names the remedy and never holds a secret; a missing library is
  * UNSUPPORTED_FEATURE. After any error the client can only be freed. */
@@ -24,6 +25,7 @@ struct sc_sasl_options {
     unsigned protections;             /* those accepted; the strongest that the server offers too is chosen */
     const char *peer;                 /* for messages: "the metastore at host:9083" */
     const char *protection_setting;   /* for messages: where `protections` come from */
+    const char *principal, *keytab;   /* make it a server of GSSAPI, which offers all `protections` */
 };
 
 struct sc_sasl;
@@ -42,7 +44,11 @@ struct sc_error *sc_sasl_step(struct sc_sasl *s, struct sc_str challenge, struct
 /* True once the server has proved who it is. Do not accept a server's word of success before. */
 bool sc_sasl_is_complete(const struct sc_sasl *s);
 
-/* The rest is for a complete client, and wrapping for a protection other than SC_SASL_AUTH. */
+/* For a server: the client's principal, which the first step proves, or else NULL. That step also takes the token of
+ * HTTP's Negotiate. Its name is the first component, unless it is of another realm. Both live as long as `s`. */
+const char *sc_sasl_client_principal(const struct sc_sasl *s, struct sc_str *ret_name);
+
+/* The rest is for a complete client or server, and wrapping for a protection other than SC_SASL_AUTH. */
 enum sc_sasl_protection sc_sasl_protection(const struct sc_sasl *s);
 size_t sc_sasl_wrap_bytes_max(const struct sc_sasl *s); /* of the plain text of one message; at least 1 */
 /* One message each, without a length before it. Results are in `a`. */

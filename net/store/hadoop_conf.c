@@ -98,8 +98,8 @@ static bool concerns_clients(struct sc_str key) {
     return sc_protection_find(SC_PROTECTS_PARQUET, key) || sc_protection_find(SC_PROTECTS_ORC, key);
 }
 
-static struct sc_error *read_all(struct configuration *x, const char *only, struct sc_arena *a, struct sc_setting **ret,
-                                 size_t *ret_n) {
+static struct sc_error *read_all(struct configuration *x, const char *only, const char *prefix, struct sc_arena *a,
+                                 struct sc_setting **ret, size_t *ret_n) {
     static const char *const files[] = {"core-site.xml", "hdfs-site.xml", "yarn-site.xml", SC_HIVE_SITE};
     for (size_t i = 0; i < SC_COUNTOF(files); i++)
         if (!only || !strcmp(files[i], only))
@@ -107,7 +107,7 @@ static struct sc_error *read_all(struct configuration *x, const char *only, stru
     SC_TRY_ALLOC(*ret = SC_NEW_N(a, struct sc_setting, x->values.n));
     for (uint32_t i = 0; i < x->values.n; i++) {
         const struct sc_map_entry *entry = &x->values.entries[i];
-        if (!entry->value || !concerns_clients(entry->key))
+        if (!entry->value || !(prefix ? sc_str_starts(entry->key, sc_str_c(prefix)) : concerns_clients(entry->key)))
             continue;
         struct sc_str key = sc_str_eqc(entry->key, "fs.default.name") ? SC_STR("fs.defaultFS") : entry->key;
         const struct sc_setting copy = {
@@ -121,10 +121,11 @@ static struct sc_error *read_all(struct configuration *x, const char *only, stru
 }
 
 struct sc_error *sc_stores_read_hadoop_conf(struct sc_stores *s, struct sc_arena *a, const char *directory,
-                                            const char *only, struct sc_setting **ret, size_t *ret_n) {
+                                            const char *only, const char *prefix, struct sc_setting **ret,
+                                            size_t *ret_n) {
     struct configuration x = {s, directory};
     *ret_n = 0;
-    struct sc_error *e = read_all(&x, only, a, ret, ret_n);
+    struct sc_error *e = read_all(&x, only, prefix, a, ret, ret_n);
     sc_arena_free(&x.text.mem);
     return e;
 }

@@ -41,8 +41,9 @@ struct sc_error *sc_stores_cannot_move(void);                 /* in an object st
 #define SC_HIVE_SITE "hive-site.xml"
 
 /* What the *-site.xml files in `directory` say about file systems, ResourceManagers and metastores, variables expanded.
- * In `a`. `only` names one of them, or is NULL. */
+ * In `a`. `only` names one of them, or is NULL. With a `prefix`, the keys that begin with it instead. */
 struct sc_error *sc_stores_read_hadoop_conf(struct sc_stores *s, struct sc_arena *a, const char *directory,
-                                            const char *only, struct sc_setting **ret, size_t *ret_n);
+                                            const char *only, const char *prefix, struct sc_setting **ret,
+                                            size_t *ret_n);
 
 #endif

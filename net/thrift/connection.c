@@ -7,13 +7,12 @@
 
 #include "net/loop/blocking.h"
 #include "net/loop/loop.h"
+#include "sasl_status.h"
 
 #define CONNECT_MS 10000
 #define READ_BYTES ((size_t)1 << 16)
 #define SASL_STEPS_MAX 16
 #define REASON_BYTES_MAX 200u
-
-enum sasl_status { SASL_START = 1, SASL_OK, SASL_BAD, SASL_ERROR, SASL_COMPLETE };
 
 struct sc_thrift_connection {
     char peer[SC_PEER_CHARS + 64];

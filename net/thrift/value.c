@@ -221,11 +221,33 @@ void sc_thrift_begin_list(struct sc_buf *b, int16_t id, enum sc_thrift_type elem
     put_size(b, n);
 }
 
-void sc_thrift_begin_string_map(struct sc_buf *b, int16_t id, size_t n) {
+void sc_thrift_begin_map(struct sc_buf *b, int16_t id, enum sc_thrift_type key, enum sc_thrift_type value, size_t n) {
     begin(b, id, SC_TTYPE_MAP);
-    sc_put_u8(b, SC_TTYPE_STRING);
-    sc_put_u8(b, SC_TTYPE_STRING);
+    sc_put_u8(b, (uint8_t)key);
+    sc_put_u8(b, (uint8_t)value);
     put_size(b, n);
+}
+
+void sc_thrift_begin_string_map(struct sc_buf *b, int16_t id, size_t n) {
+    sc_thrift_begin_map(b, id, SC_TTYPE_STRING, SC_TTYPE_STRING, n);
+}
+
+static void put_header_for(struct sc_buf *b, enum sc_thrift_message_kind kind, const struct sc_thrift_message *call) {
+    sc_thrift_put_message_header(b, kind, call->method.n ? SC_F(SC_STR_FMT, SC_STR_ARG(call->method)) : "",
+                                 call->sequence);
+}
+
+void sc_thrift_begin_reply(struct sc_buf *b, const struct sc_thrift_message *call) {
+    put_header_for(b, SC_THRIFT_REPLY, call);
+    put_field_header(b, 0, SC_TTYPE_STRUCT);
+}
+
+void sc_thrift_put_exception(struct sc_buf *b, const struct sc_thrift_message *call, enum sc_thrift_fault fault,
+                             const char *text) {
+    put_header_for(b, SC_THRIFT_EXCEPTION, call);
+    sc_thrift_put_string(b, 1, sc_str_c(text));
+    sc_thrift_put_integer(b, 2, SC_TTYPE_I32, fault);
+    sc_thrift_end_struct(b);
 }
 
 void sc_thrift_put_other_fields(struct sc_buf *b, struct sc_thrift_value fields, uint64_t written) {

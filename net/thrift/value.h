@@ -90,6 +90,13 @@ void sc_thrift_end_struct(struct sc_buf *b);
 /* Their elements follow. */
 void sc_thrift_begin_list(struct sc_buf *b, int16_t id, enum sc_thrift_type element, size_t n);
 void sc_thrift_begin_string_map(struct sc_buf *b, int16_t id, size_t n);
+void sc_thrift_begin_map(struct sc_buf *b, int16_t id, enum sc_thrift_type key, enum sc_thrift_type value, size_t n);
+/* A reply whose result is a struct. Its fields follow, and then sc_thrift_end_struct twice. */
+void sc_thrift_begin_reply(struct sc_buf *b, const struct sc_thrift_message *call);
+/* A whole message with a TApplicationException. */
+enum sc_thrift_fault { SC_THRIFT_UNKNOWN_METHOD = 1, SC_THRIFT_PROTOCOL_ERROR = 7 };
+void sc_thrift_put_exception(struct sc_buf *b, const struct sc_thrift_message *call, enum sc_thrift_fault fault,
+                             const char *text);
 /* Copies the fields of a struct, which may be absent, except those whose IDs are bits of `written`. */
 void sc_thrift_put_other_fields(struct sc_buf *b, struct sc_thrift_value fields, uint64_t written);
 

@@ -155,6 +155,28 @@ PY
     equal "$(SPARK_CONNECT_AUTHENTICATE_TOKEN=$token python3 client.py)" 7
 }
 
+the_thrift_server_serves_named_users() {
+    sed -i 's/^#spark.sparkc.usersFile/spark.sparkc.usersFile/' /etc/sparkc/spark-defaults.conf
+    local token=$(sparkc token --user ada)
+    systemctl -q enable --now sparkc-thriftserver
+    cat >client.py <<'PY'
+import sys
+
+from pyhive import hive
+
+cursor = hive.connect("localhost", username="ada", password=sys.argv[1], auth="CUSTOM").cursor()
+cursor.execute("CREATE TABLE IF NOT EXISTS creator USING parquet AS SELECT current_user() AS name")
+cursor.execute("SELECT * FROM creator")
+print(*cursor.fetchone())
+PY
+    equal "$(python3 client.py "$token")" ada
+    systemctl restart sparkc-thriftserver
+    equal "$(python3 client.py "$token")" ada
+    sparkc token --revoke ada
+    fails python3 client.py "$token" 2>refused.log
+    grep -q AUTHENTICATION_FAILED refused.log
+}
+
 the_history_server_shows_a_logged_application() {
     install -d -m 3777 -g sparkc-history /var/log/spark-events
     sed -i -E 's/^#(spark.(eventLog|history))/\1/' /etc/sparkc/spark-defaults.conf
@@ -181,7 +203,7 @@ an_upgrade_restarts_what_runs() {
     dpkg -i /root/sparkc.deb >apt.log 2>&1 || { tail -30 apt.log; return 1; }
     fails equal "$(property sparkc-worker MainPID)" "$before" >/dev/null
     shuffle_works
-    equal "$(systemctl is-active sparkc-{master,worker,connect,history} | sort -u)" active
+    equal "$(systemctl is-active sparkc-{master,worker,connect,thriftserver,history} | sort -u)" active
 }
 
 stopping_leaves_no_process() {
@@ -189,11 +211,11 @@ stopping_leaves_no_process() {
     sql -e "SELECT TRANSFORM (id) USING 'sleep 600' FROM range(1)" >/dev/null 2>&1 &
     await fails has_no_process sparkc-exec
     systemctl stop sparkc-master.socket
-    for unit in sparkc-worker sparkc-master sparkc-connect sparkc-history; do
+    for unit in sparkc-worker sparkc-master sparkc-connect sparkc-thriftserver sparkc-history; do
         systemctl stop $unit
         equal "$unit $(property $unit Result)" "$unit success"
     done
-    for user in sparkc sparkc-exec sparkc-connect sparkc-history; do
+    for user in sparkc sparkc-exec sparkc-connect sparkc-thrift sparkc-history; do
         await has_no_process $user
     done
     equal "$(systemctl list-units --state=failed --no-legend 'sparkc*')" ""
@@ -201,18 +223,19 @@ stopping_leaves_no_process() {
 }
 
 purging_stops_and_removes_everything() {
-    systemctl start sparkc-master sparkc-worker sparkc-connect sparkc-history
+    systemctl start sparkc-master sparkc-worker sparkc-connect sparkc-thriftserver sparkc-history
     apt-get purge -yq sparkc >apt.log 2>&1 || { tail -30 apt.log; return 1; }
     equal "$(systemctl list-units --state=active --no-legend 'sparkc*')" ""
-    equal "$(find /etc/systemd /etc/default /var/lib -maxdepth 3 -name '*sparkc*' -not -name sparkc-connect)" ""
+    equal "$(find /etc/systemd /etc/default /var/lib -maxdepth 3 -name '*sparkc*' -not -name sparkc-connect -not -name sparkc-thrift)" ""
 }
 
 for step in installing_starts_nothing master_and_worker_run_a_query executors_run_as_their_own_user \
     executors_write_a_table the_launcher_loads_ebpf_programs pyspark_and_machine_learning_work \
     reloading_keeps_the_processes an_application_outlives_restarts killed_services_come_back \
     the_watchdog_restarts_a_frozen_master_only the_masters_socket_starts_it connect_serves_clients_with_its_token \
-    the_history_server_shows_a_logged_application the_master_leads_with_a_recovery_directory \
-    an_upgrade_restarts_what_runs stopping_leaves_no_process purging_stops_and_removes_everything; do
+    the_thrift_server_serves_named_users the_history_server_shows_a_logged_application \
+    the_master_leads_with_a_recovery_directory an_upgrade_restarts_what_runs stopping_leaves_no_process \
+    purging_stops_and_removes_everything; do
     $step
     echo "ok ${step//_/ }"
 done

@@ -60,13 +60,13 @@ that embed sparkc and for applications run by "sparkc submit".
 
 %post
 %tmpfiles_create %{name}.conf
-%systemd_post sparkc-master.service sparkc-worker.service sparkc-connect.service sparkc-history.service
+%systemd_post sparkc-master.service sparkc-worker.service sparkc-connect.service sparkc-thriftserver.service sparkc-history.service
 
 %preun
-%systemd_preun sparkc-master.service sparkc-worker.service sparkc-connect.service sparkc-history.service
+%systemd_preun sparkc-master.service sparkc-worker.service sparkc-connect.service sparkc-thriftserver.service sparkc-history.service
 
 %postun
-%systemd_postun_with_restart sparkc-master.service sparkc-worker.service sparkc-connect.service sparkc-history.service
+%systemd_postun_with_restart sparkc-master.service sparkc-worker.service sparkc-connect.service sparkc-thriftserver.service sparkc-history.service
 
 %files
 %license LICENSE

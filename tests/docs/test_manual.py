@@ -39,6 +39,7 @@ GENERATED_EXAMPLES = ROOT / "docs/functions.md"  # its examples are run with the
 SOURCE_DIRECTORIES = ("cmd", "contrib", "docs", "include", "metrics", "net", "packaging", "roles", "tests")
 FENCE = re.compile(r"^(?:<!-- ([^\n]*) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
 SOURCE_FILE = re.compile(r"[a-z][\w/]*\.(c|h|def|inc|mk|proto)")
+DEFAULT_PORTS = ("7077", "8080", "8081", "4040", "18080", "6066", "10000")
 WITH_SPARK = "test: with Spark"
 GIVE_UP_S = 120  # only ends a hang
 
@@ -97,9 +98,8 @@ class Shell:
 
     def __init__(self, directory, examples):
         self.directory = directory
-        self.ports = {
-            port: str(reserved_port()) for port in ("7077", "8080", "8081", "4040", "18080", "6066") if port in examples
-        }
+        self.ports = {port: str(reserved_port()) for port in DEFAULT_PORTS if port in examples}
+        clients = f"{BUILD}/connect-venv/bin:" if "$ python " in examples else ""
         (directory / "build").symlink_to(BUILD)
         for name in SOURCE_DIRECTORIES:
             (directory / name).symlink_to(ROOT / name)
@@ -112,12 +112,13 @@ class Shell:
             "spark.sparkc.gossip.port 0\n"
         )
         env = {
-            "PATH": f"{BUILD}:{os.environ['PATH']}",
+            "PATH": f"{BUILD}:{clients}{os.environ['PATH']}",
             "TMPDIR": tempfile.gettempdir(),
             "HOME": str(directory),
             "STATE_DIRECTORY": str(directory / "state"),  # HOME alone does not move root's key
             "SPARK_CONF_DIR": str(directory),
             "SPARK_MASTER_PORT": self.ports.get("7077", "0"),
+            "HIVE_SERVER2_THRIFT_PORT": self.ports.get("10000", "0"),
             "SPARK_WORKER_MEMORY": "2g",  # room for an executor, however small the machine is
             "PYSPARK_PYTHON": str(BUILD / "demo-venv/bin/python"),
             "LC_ALL": "C.UTF-8",

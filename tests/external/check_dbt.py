@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Builds projects twice with dbt-spark's session method: dbt/ on Parquet, and dbt/lake on Delta and Iceberg, where
-Spark builds it too. It takes the names of some of its checks."""
+Spark builds it too. Then with its thrift method, on both Thrift servers. It takes the names of some of its checks."""
 
 import json
 import shlex
@@ -12,9 +12,12 @@ from pathlib import Path
 import servers  # isort: skip (it finds tests/support)
 import check_delta
 import databases
+import spark_thrift_server
 import storage_cases as cases
 from catalog_scenarios import ICEBERG_CLASS, settings
 from harness import environment
+from hiveserver import Binary, Session
+from thrift_server import thrift_server, token
 
 PROJECT, PYTHON = Path(__file__).resolve().with_name("dbt"), servers.BUILD / "dbt-venv/bin/python"
 WORK = Path(cases.STATE.name)
@@ -101,4 +104,42 @@ def iceberg(_):
         )
 
 
-sys.exit(cases.run(cases.Store("", {}, None), [parquet, delta, iceberg]))
+def over_thrift(source, builds, port, password="any"):
+    """The rows of each table after each build, and the columns that `dbt docs generate` finds."""
+    project = shutil.copytree(source, WORK / f"thrift-{port}", ignore=shutil.ignore_patterns("lake"))
+    shutil.copy(PROJECT / "profiles.yml", project)
+    found = []
+    for command, variables in *((["build"], text) for text in builds), (["docs", "generate"], builds[-1]):
+        arguments = "--no-version-check", "--target", "thrift", "--vars", variables
+        run(project, PYTHON.with_name("dbt"), *command, *arguments, PORT=str(port), TOKEN=password, FORMAT="delta")
+        with Session(Binary(port, "ada", password)) as session:
+            for _, name, _ in session.sql("SHOW TABLES IN shop"):
+                items = "id, state, dbt_valid_to IS NULL" if name == "by_value" else "*"
+                found.append((name, sorted(session.sql(f"SELECT {items} FROM shop.{name}"), key=str)))
+    nodes = json.loads((project / "target/catalog.json").read_text())["nodes"]
+    return found, {name: (node["metadata"]["type"], node["columns"]) for name, node in nodes.items()}
+
+
+def compare_thrift(source, builds, conf, only_spark=None, home=spark_thrift_server.HOME):
+    password = token(WORK / "users", "ada")
+    with thrift_server("binary", conf | {"spark.sparkc.usersFile": WORK / "users"}) as server:
+        ours, our_catalog = over_thrift(source, builds, server.port, password)
+    with spark_thrift_server.started("binary", conf | (only_spark or {}), home) as port:
+        theirs, their_catalog = over_thrift(source, builds, port)
+    assert len(ours) >= 12 and ours == theirs, (ours, theirs)
+    # Spark's metastore has no columns of Delta tables, so dbt leaves those out.
+    assert their_catalog and their_catalog.items() <= our_catalog.items(), (our_catalog, their_catalog)
+
+
+def thrift(_):
+    compare_thrift(PROJECT, [f"until: '{until}'" for until, _ in BUILDS], {})
+
+
+def thrift_delta(_):
+    conf = {key: value for key, value in check_delta.SETTINGS.items() if "elta." in value}
+    conf["spark.sql.sources.partitionOverwriteMode"] = "dynamic"
+    only_spark = check_delta.SETTINGS | {"spark.driver.extraClassPath": servers.delta_class_path()}
+    compare_thrift(PROJECT / "lake", ["build: 1", "build: 2"], conf, only_spark, servers.delta_pyspark() / "pyspark")
+
+
+sys.exit(cases.run(cases.Store("", {}, None), [parquet, delta, iceberg, thrift, thrift_delta]))

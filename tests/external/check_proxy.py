@@ -68,7 +68,7 @@ def beeline_runs_queries(scratch):
     env = environment(scratch.directory) | {"SPARK_HOME": str(Path(pyspark.__file__).parent)}
     options = {"capture_output": True, "text": True, "timeout": WAIT_S, "stdin": subprocess.DEVNULL}
     done = subprocess.run(["bash", "-c", command], env=env, cwd=scratch.directory, **options)
-    assert done.returncode == 0 and re.search(r"\| 1000 +\|", done.stdout), done
+    assert done.returncode == 0 and re.search(r"\| 1000 +\| 2024-02-29 +\| 20", done.stdout), done
 
 
 if __name__ == "__main__":

@@ -34,6 +34,7 @@ INSTALLERS = {
     "azure": [servers.azurite_program],
     "clients": [clients],
     "connectors": [connector_servers.install],
+    "dbt": [servers.delta_class_path, servers.delta_pyspark, servers.iceberg_class_path, servers.iceberg_pyspark],
     "delta": [servers.delta_class_path, servers.delta_pyspark],
     "delta_tracking": [servers.delta_class_path, servers.delta_pyspark],
     "gcs": [servers.fake_gcs_program],

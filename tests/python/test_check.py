@@ -398,8 +398,7 @@ def test_pipelines_and_databricks(sandbox):
         "e.py 2 warning databricks",
         "f.sql 2 blocker pipelines",
         "g.sh 1 blocker pipelines",
-        "g.sh 2 blocker submit",
-        "g.sh 3 warning submit",
+        "g.sh 2 warning submit",
     ]
 
 

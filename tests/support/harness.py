@@ -19,7 +19,7 @@ SLOTS = int(os.environ.get("SC_TEST_SLOTS") or 2)
 # Variables through which the user's installation, or the systemd service that runs the tests, would reach sparkc.
 INHERITED = ("SPARK", "NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_", "JOURNAL_STREAM")
 # Likewise the user's clouds and Hadoop cluster.
-INHERITED += ("AWS_", "AZURE_", "GOOGLE_", "CLOUDSDK_", "GCE_", "STORAGE_EMULATOR_", "HADOOP_", "YARN_")
+INHERITED += ("AWS_", "AZURE_", "GOOGLE_", "CLOUDSDK_", "GCE_", "STORAGE_EMULATOR_", "HADOOP_", "YARN_", "HIVE_")
 
 
 def environment(state_directory):

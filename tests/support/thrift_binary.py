@@ -52,7 +52,7 @@ def encode(value):
     if kind in NUMBERS:
         return struct.pack(NUMBERS[kind][0], value)
     if kind == STRING:
-        data = value.encode() if isinstance(value, str) else value
+        data = value.encode(errors="surrogateescape") if isinstance(value, str) else value
         return struct.pack(">i", len(data)) + data
     if kind == STRUCT:
         return b"".join(struct.pack(">bh", KINDS[type(v)], k) + encode(v) for k, v in value.items()) + b"\0"
@@ -75,7 +75,7 @@ def decode(file, kind):
         layout, python = NUMBERS[kind]
         return python(*unpack(file, layout))
     if kind == STRING:
-        return file.read(*unpack(file, ">i")).decode()
+        return file.read(*unpack(file, ">i")).decode(errors="surrogateescape")
     if kind == MAP:
         key, value, n = unpack(file, ">bbi")
         return Map((key, value), [(decode(file, key), decode(file, value)) for _ in range(n)])

@@ -81,7 +81,7 @@ def a_failing_bpftool_leaves_ebpf_out(tmp):
 
 
 def units_are_hardened(tmp):
-    for unit, most in ("sparkc-master.service", 15), ("sparkc-worker.service", 25), ("sparkc-connect.service", 25), ("sparkc-history.service", 15):
+    for unit, most in ("sparkc-master.service", 15), ("sparkc-worker.service", 25), ("sparkc-connect.service", 25), ("sparkc-thriftserver.service", 25), ("sparkc-history.service", 15):
         run("systemd-analyze", "security", "--no-pager", "--offline=true", f"--threshold={most}", PACKAGING / "systemd" / unit)
 
 

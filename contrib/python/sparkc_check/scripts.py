@@ -21,12 +21,14 @@ PART = re.compile(r"""'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)|([^'"\\]+)""", re.DOTA
 EXPANSION = re.compile(r"\$\{([^{}]*)\}|\$(\w+|[@*])|\$\([^()]*\)|\{\{[^{}]*\}\}")
 SETTINGS = {"--packages": "spark.jars.packages", "--jars": "spark.jars"}
 JVM_OPTIONS = ("--class", "--driver-library-path")
-NO_THRIFT = "sparkc has no server for HiveServer2's protocol.", "Use `sparkc connect`, or `sparkc sql` for scripts."
-# The severity, the rule, the message and the remedy. beeline may be meant for Hive itself.
+THRIFT_SERVER = (
+    "sparkc's Thrift server stays in the foreground, and refuses other users unless they have a token or a ticket.",
+    "Run `sparkc thriftserver` with the same options, and create users with `sparkc token --user`.",
+)
+# The severity, the rule, the message and the remedy.
 OTHER_COMMANDS: dict[str, tuple[Severity, str, str, str]] = {
-    "beeline": ("warning", "submit", *NO_THRIFT),
     "spark-pipelines": ("blocker", "pipelines", *libraries.PIPELINES),
-    "start-thriftserver.sh": ("blocker", "submit", *NO_THRIFT),
+    "start-thriftserver.sh": ("warning", "submit", *THRIFT_SERVER),
 }
 WORD_MAX = 1 << 16
 

@@ -22,6 +22,8 @@ static const struct page {
     {"/StreamingQuery/statistics", SC_TAB_STREAMING, sc_ui_stream_page},
     {"/connect", SC_TAB_CONNECT, sc_ui_sessions_page},
     {"/connect/session", SC_TAB_CONNECT, sc_ui_session_page},
+    {"/sqlserver", SC_TAB_THRIFT_SERVER, sc_ui_sessions_page},
+    {"/sqlserver/session", SC_TAB_THRIFT_SERVER, sc_ui_session_page},
 };
 
 void sc_ui_error_page(struct sc_ui_view *v, unsigned status, const char *title, const char *text) {

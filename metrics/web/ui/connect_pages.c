@@ -1,11 +1,11 @@
-/* /connect/ and /connect/session/. */
+/* /connect/ and /sqlserver/, and session/ below each. */
 #include "table.h"
 
 #define SESSION(field) offsetof(struct sc_status_session, field)
 
 static void put_id(struct sc_ui_view *v, const void *record) {
     const struct sc_status_session *session = record;
-    sc_html(v->out, "<td><a href=\"%s/connect/session/?id=", v->base);
+    sc_html(v->out, "<td><a href=\"%s/%s/session/?id=", v->base, sc_ui_sessions_path(v));
     sc_html_query_value(v->out, session->id);
     sc_html(v->out, "\">%s</a></td>", session->id);
 }
@@ -24,9 +24,12 @@ void sc_ui_sessions_page(struct sc_ui_view *v) {
         {"Started", SC_COLUMN_START, SESSION(run)},
         {"Duration", SC_COLUMN_DURATION, SESSION(run)},
         {"Queries", SC_COLUMN_COUNT, SESSION(n_executions)},
+        {"Client", SC_COLUMN_TEXT, SESSION(address)},
     };
-    static const struct sc_ui_table table = {"sessions", "Spark Connect sessions", NULL, "No sessions.",
-                                             columns,    SC_COUNTOF(columns)};
+    const bool is_connect = v->tab == SC_TAB_CONNECT;
+    const struct sc_ui_table table = {"sessions", is_connect ? "Spark Connect sessions" : "JDBC/ODBC sessions",
+                                      NULL,       "No sessions.",
+                                      columns,    SC_COUNTOF(columns) - is_connect};
     struct sc_status_rows sessions = sc_status_list_by_age(&v->status->sessions);
     sc_ui_begin(v, "Sessions", true);
     sc_ui_table(v, &table, &sessions);

@@ -132,7 +132,7 @@ static void put_execution_title(struct sc_ui_view *v, const struct sc_status_exe
         sc_html(v->out, "</span>");
     }
     if (execution->session) {
-        sc_html(v->out, "<span><b>Session</b><a href=\"%s/connect/session/?id=", v->base);
+        sc_html(v->out, "<span><b>Session</b><a href=\"%s/%s/session/?id=", v->base, sc_ui_sessions_path(v));
         sc_html_query_value(v->out, execution->session);
         sc_html(v->out, "\">%s</a></span>", execution->session);
     }

@@ -14,6 +14,7 @@ enum sc_ui_tab {
     SC_TAB_EXECUTORS,
     SC_TAB_STREAMING,
     SC_TAB_CONNECT,
+    SC_TAB_THRIFT_SERVER,
     SC_TAB_ENVIRONMENT,
     SC_TAB_COUNT
 };
@@ -117,6 +118,10 @@ static inline void sc_ui_free_rows(struct sc_ui_view *v, struct sc_status_rows *
 
 static inline double sc_ui_ratio(uint64_t part, uint64_t all) {
     return all ? SC_MIN((double)part / (double)all, 1.0) : 0;
+}
+
+static inline const char *sc_ui_sessions_path(const struct sc_ui_view *v) {
+    return v->status->is_thrift_server ? "sqlserver" : "connect";
 }
 
 #endif

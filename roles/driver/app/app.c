@@ -142,6 +142,7 @@ static void *run_loop(void *arg) {
 /* ---- starting and stopping -------------------------------------------------------------------------------------------- */
 
 static struct sc_error *read_fault_settings(const struct sc_conf *c, struct sc_sched_limits *ret) {
+    ret->inline_bytes = (uint32_t)sc_conf_int(c, SC_K_INLINE_RESULT_BYTES);
     ret->locality_wait_ms = sc_conf_int(c, sc_conf_str(c, SC_K_LOCALITY_WAIT_NODE) ? SC_K_LOCALITY_WAIT_NODE : SC_K_LOCALITY_WAIT);
     ret->exclusion = (struct sc_exclusion_limits){sc_conf_bool(c, SC_K_EXCLUDE_ENABLED) ? sc_conf_int(c, SC_K_EXCLUDE_TIMEOUT) : 0,
                                                   (uint32_t)sc_conf_int(c, SC_K_EXCLUDE_TASKS), (uint32_t)sc_conf_int(c, SC_K_EXCLUDE_EXECUTORS)};

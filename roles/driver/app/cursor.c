@@ -16,6 +16,8 @@ struct cursor {
     struct sc_batch batch;
     uint32_t part, block;    /* next block of the part */
     bool given;              /* the session has had blocks of the part */
+    bool is_rewound;
+    size_t inline_bytes;     /* of all parts; 0: not yet counted */
     bool open;               /* the segment is at this part */
     const struct sc_job_result *first_parts; /* in place of the result, while the job runs */
     uint32_t n_early, n_skipped;             /* blocks that were given while their task ran; those of its result that stand for them */
@@ -36,7 +38,7 @@ static struct sc_error *next_stored(struct cursor *c, const struct sc_job_part *
 
 /* Waits until the part is there again. */
 static struct sc_error *make_again(struct cursor *c, struct sc_error *why) {
-    if (why->cls != SC_E_FETCH_FAILED || c->given || c->first_parts) return why;
+    if (why->cls != SC_E_FETCH_FAILED || c->given || c->first_parts || c->is_rewound) return why;
     sc_error_free(why);
     c->open = false;
     sc_app_result_lost(c->app, c->wait, c->part, c->part > 0);
@@ -150,10 +152,28 @@ static const struct sc_op_figures *cursor_figures(struct sc_cursor *cursor, uint
     return c->wait->result->figures;
 }
 
+static void cursor_rewind(struct sc_cursor *cursor) {
+    struct cursor *c = SC_CONTAINER_OF(cursor, struct cursor, cursor);
+    c->part = c->block = 0;
+    c->given = c->open = false;
+    c->is_rewound = true;
+}
+
+static size_t cursor_memory_bytes(struct sc_cursor *cursor) {
+    struct cursor *c = SC_CONTAINER_OF(cursor, struct cursor, cursor);
+    const struct sc_job_result *r = c->inline_bytes ? NULL : result_of(c);
+    for (uint32_t i = 0; r && i < r->n_parts; i++) {
+        c->inline_bytes += sizeof r->parts[i];
+        for (uint32_t k = 0; k < r->parts[i].n_blocks; k++)
+            c->inline_bytes += r->parts[i].blocks[k].n;
+    }
+    return c->inline_bytes + c->segment.cap + c->segment.decrypted.cap + c->batch_arena.total;
+}
+
 struct sc_error *sc_app_cursor(struct sc_app *a, struct wait *w, const struct sc_cancel *cancel, struct sc_cursor **ret) {
     struct cursor *c = calloc(1, sizeof *c);
     SC_TRY_ALLOC(c);
-    c->cursor = (struct sc_cursor){cursor_next, cursor_close, cursor_figures};
+    c->cursor = (struct sc_cursor){cursor_next, cursor_close, cursor_figures, cursor_rewind, cursor_memory_bytes};
     c->app = a;
     c->wait = w;
     c->cancel = cancel;

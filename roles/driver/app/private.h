@@ -117,6 +117,7 @@ struct sc_app {
 
     pthread_mutex_t lock;    /* of all below */
     struct sc_stream_metrics *streams;
+    struct sc_server_metrics *server_metrics;
     struct sc_update_collector *collectors;
     uint64_t n_collectors;   /* so far */
     pthread_cond_t changed;

@@ -20,6 +20,8 @@ struct sc_cursor {
     void (*close)(struct sc_cursor *c); /* frees it, and the job's output everywhere */
     /* What each operator of the query did, by its id. Until close. */
     const struct sc_op_figures *(*figures)(struct sc_cursor *c, uint32_t *ret_n);
+    void (*rewind)(struct sc_cursor *c);               /* the same rows come again, or an error. Not with early rows */
+    size_t (*memory_bytes)(struct sc_cursor *c);       /* that its rows take in the driver now. May be NULL */
 };
 
 /* With this in its origin, `run` or `retain` returns early, with neither an error nor a result, when the job needs

@@ -42,3 +42,19 @@ void sc_app_collect_streams(void *app, struct sc_snapshot *s) {
         collect_query(m, s);
     pthread_mutex_unlock(&a->lock);
 }
+
+void sc_app_publish_server(struct sc_app *app, struct sc_server_metrics *m) {
+    if (!app)
+        return;
+    pthread_mutex_lock(&app->lock);
+    app->server_metrics = m;
+    pthread_mutex_unlock(&app->lock);
+}
+
+void sc_app_collect_server(void *app, struct sc_snapshot *s) {
+    struct sc_app *a = app;
+    pthread_mutex_lock(&a->lock);
+    if (a->server_metrics)
+        a->server_metrics->collect(a->server_metrics, s);
+    pthread_mutex_unlock(&a->lock);
+}

@@ -179,6 +179,7 @@ static void listen_now(struct sc_app *a) {
     sc_registry_add(&w->metrics, sc_status_collect, w->status);
     sc_registry_add(&w->metrics, collect, a);
     sc_registry_add(&w->metrics, sc_app_collect_streams, a);
+    sc_registry_add(&w->metrics, sc_app_collect_server, a);
     w->site.forms = keys && sc_conf_bool(a->o.conf, SC_K_UI_KILL_ENABLED); /* without a key there is no token */
     if (!w->why) w->why = sc_site_listen(&w->site, a->loop, keys, (uint16_t)sc_conf_int(a->o.conf, SC_K_UI_PORT));
     if (!w->why) w->why = sc_prometheus_serve(w->site.server, &w->metrics);
@@ -217,7 +218,8 @@ static struct sc_status_limits read_limits(const struct sc_conf *c) {
                                      .stages = (uint32_t)sc_conf_int(c, SC_K_UI_RETAINED_STAGES),
                                      .tasks = (uint32_t)sc_conf_int(c, SC_K_UI_RETAINED_TASKS),
                                      .dead_executors = (uint32_t)sc_conf_int(c, SC_K_UI_RETAINED_EXECUTORS),
-                                     .executions = (uint32_t)sc_conf_int(c, SC_K_UI_RETAINED_EXECUTIONS)};
+                                     .executions = (uint32_t)sc_conf_int(c, SC_K_UI_RETAINED_EXECUTIONS),
+                                     .sessions = (uint32_t)SC_MAX(sc_conf_int(c, SC_K_THRIFT_RETAINED_SESSIONS), (int64_t)1)};
 }
 
 struct sc_error *sc_app_web_start(struct sc_app *a) {

@@ -34,6 +34,9 @@ struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *
 struct sc_error *sc_run_analyze_table(struct sc_run *x, const struct sc_ast_statement *s);
 struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s);
 struct sc_error *sc_run_describe(struct sc_run *x, const struct sc_ast_statement *s);
+/* What that SHOW FUNCTIONS lists, in the run's arena. */
+struct sc_error *sc_run_function_names(struct sc_run *x, const struct sc_ast_statement *s, const char ***ret,
+                                       size_t *ret_n);
 /* "signature - description" of a built-in function; .p NULL: there is none of that name. */
 struct sc_error *sc_run_function_usage(struct sc_run *x, struct sc_str name, struct sc_str *ret);
 struct sc_error *sc_run_describe_function(struct sc_run *x, const struct sc_ast_statement *s);

@@ -40,22 +40,6 @@ static struct sc_error *arguments(struct sc_df_planner *p, const Connect__SQL *m
     return NULL;
 }
 
-/* Semicolons and comments may follow the statement. */
-static struct sc_error *check_end(struct sc_df_planner *p, struct sc_str text, size_t end) {
-    while (end < text.n) {
-        struct sc_ast_statement *next;
-        size_t from = end;
-        struct sc_error *e = sc_parse(&p->scratch, sc_session_conf(p->session), text, from, &next, &end);
-        bool empty = e && e->cls == SC_E_PARSE_EMPTY;
-        sc_error_free(e);
-        if (!empty)
-            return SC_ERR(PARSE_SYNTAX, {"error", "the second statement"}, {"hint", ": sql() accepts only one"});
-        if (end <= from)
-            break;
-    }
-    return NULL;
-}
-
 static struct sc_str text_of(const Connect__SQL *m) {
     return (struct sc_str){m->query.data ? (const char *)m->query.data : "", m->query.len};
 }
@@ -72,7 +56,7 @@ static struct sc_error *parse(struct sc_df_planner *p, const Connect__SQL *m, st
         SC_TRY(sc_bind_markers(p->a, bound->text, &args, bound));
     SC_TRY(sc_session_parse(p->session, p->a, bound->text, 0, ret, &end));
     *ret_params = args.n ? &bound->left : NULL;
-    return check_end(p, bound->text, end);
+    return sc_session_require_end(p->session, &p->scratch, bound->text, end);
 }
 
 struct sc_error *sc_plan_sql(struct sc_df_planner *p, const Connect__SQL *m, const struct sc_ast_rel **ret) {

@@ -113,6 +113,7 @@ struct sc_error *sc_run_query(struct sc_run *x, const struct sc_ast_query *q) {
     SC_TRY(sc_run_analyze(x, q, &analyzed));
     SC_TRY(run_job(x, analyzed, NULL, NULL, r->early, &r->query, &r->cursor));
     r->schema = r->query.out;
+    r->analyzed = analyzed;
     return NULL;
 }
 

@@ -154,7 +154,7 @@ static bool add_launch(struct sc_sched *s, struct round *to, uint32_t exec, Sc__
     return true;
 }
 
-static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32_t index, Sc__TaskDescriptor *d) {
+static bool describe(const struct sc_sched *s, struct sc_arena *a, struct job *j, struct stage *st, uint32_t index, Sc__TaskDescriptor *d) {
     const struct task *t = &st->tasks[index];
     sc__task_descriptor__init(d);
     d->job = j->id;
@@ -170,7 +170,8 @@ static bool describe(struct sc_arena *a, struct job *j, struct stage *st, uint32
     d->map_to = t->piece.map_to;
     d->union_branch = t->piece.branch;
     d->size_entries = sc_sched_size_entries(st);
-    d->inline_bytes = SC_MIN(SC_MAX(INLINE_ALL / st->n_tasks, (uint32_t)INLINE_MIN), (uint32_t)INLINE_MAX);
+    const uint32_t inline_all = s->limits.inline_bytes ? s->limits.inline_bytes : INLINE_ALL;
+    d->inline_bytes = SC_MIN(SC_MAX(inline_all / st->n_tasks, (uint32_t)INLINE_MIN), (uint32_t)INLINE_MAX);
     d->plan_hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};
     d->n_partitions = t->part_to - t->part_from;
     d->partitions = SC_NEW_N(a, uint32_t, d->n_partitions);
@@ -210,7 +211,7 @@ static bool start_attempt(struct sc_sched *s, sc_ms now, struct round *to, struc
     next.state = TASK_ON;
     struct task was = *t;
     *t = next;
-    if (!d || !describe(&to->mem, j, st, index, d) || !add_launch(s, to, x, d)) {
+    if (!d || !describe(s, &to->mem, j, st, index, d) || !add_launch(s, to, x, d)) {
         *t = was;
         return false;
     }

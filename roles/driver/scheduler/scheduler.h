@@ -74,6 +74,7 @@ struct sc_sched_limits {
     uint32_t task_cpus;          /* spark.task.cpus; 0 is 1 */
     bool fails_fast;             /* an exception of a user's function ends the job at once */
     struct sc_merge_limits merge;
+    uint32_t inline_bytes;       /* spark.sparkc.driver.maxDirectResultSize; 0: its default */
 };
 
 /* What one task of the result stage gave, in the order of tasks. Either inline blocks or the place of its stored output. */

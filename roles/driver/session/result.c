@@ -2,6 +2,7 @@
 #include "run.h"
 
 #include "roles/common/expr/eval/program.h"
+#include "roles/common/value/text.h"
 
 #define ROWS 1024u
 
@@ -28,8 +29,23 @@ struct sc_error *sc_run_row(struct sc_run *x, const struct sc_str *cells) {
     return NULL;
 }
 
+static struct sc_error *integer_column(struct sc_result *r, uint32_t c, uint32_t rows, struct sc_vec *v) {
+    int64_t *values = SC_NEW_N(&r->batch_mem, int64_t, rows);
+    *v = (struct sc_vec){r->schema.fields[c].type, SC_P_I64, SC_FLAT, values, SC_NEW_N(&r->batch_mem, uint64_t, SC_BITS_WORDS(rows))};
+    if (!values || !v->valid)
+        return sc_error_no_memory();
+    for (uint32_t i = 0; i < rows; i++) {
+        const struct sc_str cell = r->cells.v[r->next_cell + (size_t)i * r->schema.n + c];
+        if (cell.p && sc_parse_i64(cell, false, &values[i]))
+            sc_bit_set(v->valid, i);
+    }
+    return NULL;
+}
+
 static struct sc_error *column(struct sc_result *r, uint32_t c, uint32_t rows, struct sc_vec *v) {
     const struct sc_type *t = r->schema.fields[c].type;
+    if (sc_type_is_integral(t))
+        return integer_column(r, c, rows, v);
     bool boolean = t->id == SC_T_BOOLEAN;
     struct sc_strv *strings = boolean ? NULL : SC_NEW_N(&r->batch_mem, struct sc_strv, rows);
     uint8_t *bools = boolean ? SC_NEW_N(&r->batch_mem, uint8_t, rows) : NULL;
@@ -64,7 +80,7 @@ struct value_cursor {
     struct sc_cursor cursor; /* first */
     struct sc_result *r;
     const struct sc_value *const *rows;
-    size_t n;
+    size_t n, n_given;
 };
 
 static struct sc_error *next_values(struct sc_cursor *cursor, const struct sc_batch **ret) {
@@ -82,8 +98,17 @@ static struct sc_error *next_values(struct sc_cursor *cursor, const struct sc_ba
     }
     c->rows += r->batch.rows;
     c->n -= r->batch.rows;
+    c->n_given += r->batch.rows;
     *ret = &r->batch;
     return NULL;
+}
+
+static void rewind_values(struct sc_cursor *cursor) {
+    struct value_cursor *c = (struct value_cursor *)cursor;
+    if (c->n_given)
+        c->rows -= c->n_given;
+    c->n += c->n_given;
+    c->n_given = 0;
 }
 
 static void close_values(struct sc_cursor *cursor) { (void)cursor; }
@@ -97,7 +122,7 @@ static const struct sc_op_figures *no_figures(struct sc_cursor *cursor, uint32_t
 struct sc_error *sc_run_result(struct sc_run *x, struct sc_schema schema, const struct sc_value *const *rows, size_t n) {
     struct value_cursor *c = SC_NEW(x->a, struct value_cursor);
     SC_TRY_ALLOC(c);
-    *c = (struct value_cursor){{next_values, close_values, no_figures}, x->r, rows, n};
+    *c = (struct value_cursor){{next_values, close_values, no_figures, rewind_values}, x->r, rows, n};
     x->r->schema = schema;
     x->r->cursor = &c->cursor;
     return NULL;
@@ -118,6 +143,34 @@ enum sc_result_style sc_result_style(const struct sc_result *r) { return r->inne
 bool sc_result_has_committed(const struct sc_result *r) { return r->inner ? sc_result_has_committed(r->inner) : r->outcome == SC_COMMITTED; }
 uint64_t sc_result_rows(const struct sc_result *r) { return r->inner ? sc_result_rows(r->inner) : r->rows; }
 sc_ms sc_result_elapsed_ms(const struct sc_result *r) { return (r->inner ? r->inner->last : r->last) - r->start; }
+
+void sc_result_rewind(struct sc_result *r) {
+    if (r->inner)
+        sc_result_rewind(r->inner);
+    else if (r->cursor)
+        r->cursor->rewind(r->cursor);
+    r->next_cell = 0;
+    r->rows = 0;
+}
+
+size_t sc_result_memory_bytes(struct sc_result *r) {
+    if (!r)
+        return 0;
+    const size_t of_cursor = r->cursor && r->cursor->memory_bytes ? r->cursor->memory_bytes(r->cursor) : 0;
+    return r->mem.total + r->batch_mem.total + of_cursor + sc_result_memory_bytes(r->inner);
+}
+
+struct sc_field sc_result_declared_field(const struct sc_result *r, uint32_t i) {
+    if (r->inner)
+        return sc_result_declared_field(r->inner, i);
+    struct sc_field field = r->schema.fields[i];
+    if (r->analyzed && i < r->analyzed->n_out) {
+        field.comment = sc_run_comment(r->analyzed, i);
+        if (sc_type_is_string(field.type))
+            field.type = sc_run_declared_type(r->analyzed, i);
+    }
+    return field;
+}
 
 void sc_result_free(struct sc_result *r) {
     if (!r) return;

@@ -66,6 +66,7 @@ struct sc_result {
     uint64_t rows;
     enum sc_commit_outcome outcome; /* the statement's, once it has ended */
     struct sc_query query;
+    const struct sc_logical *analyzed; /* of a query in SQL; else NULL */
     struct sc_cursor *cursor; /* of a query */
     struct sc_early_rows *early; /* takes the rows that are ready before its job ends; may be NULL */
     SC_VEC(struct sc_str) cells; /* of a command: row after row; .p NULL is null */
@@ -135,7 +136,7 @@ struct sc_error *sc_text_expand(const struct sc_conf *conf, struct sc_arena *a, 
 /* Names of the columns, at most 8 and a NULL; strings, or booleans when they begin with '?'. A column is
  * nullable if it begins with '~' or gets a null. */
 struct sc_error *sc_run_columns(struct sc_run *x, const char *const *names);
-/* One cell a column, copied; booleans as "true" and "false". */
+/* One cell a column, copied; booleans as "true" and "false", integers in decimal. */
 struct sc_error *sc_run_row(struct sc_run *x, const struct sc_str *cells);
 /* Instead of both: rows of any types, which are borrowed. No job runs, so a statement that has committed can give them. */
 struct sc_error *sc_run_result(struct sc_run *x, struct sc_schema schema, const struct sc_value *const *rows, size_t n);

@@ -183,3 +183,34 @@ struct sc_error *sc_session_run(struct sc_session *s, struct sc_str text, size_t
     if (e && e->cls != SC_E_PARSE_EMPTY) sc_session_report_failure(s, SC_KIND_UNPARSED, sc_str_sub(text, from, *ret_end), e);
     return finish(r, e ? e : run(s, tree, r), ret);
 }
+
+struct sc_error *sc_session_require_end(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t end) {
+    while (end < text.n) {
+        struct sc_ast_statement *next;
+        size_t from = end;
+        struct sc_error *e = sc_parse(a, &s->conf, text, from, &next, &end);
+        bool empty = e && e->cls == SC_E_PARSE_EMPTY;
+        sc_error_free(e);
+        if (!empty)
+            return SC_ERR(PARSE_SYNTAX, {"error", "the second statement"}, {"hint", ": a call accepts only one"});
+        if (end <= from)
+            break;
+    }
+    return NULL;
+}
+
+struct sc_error *sc_session_run_only(struct sc_session *s, struct sc_str text, const struct sc_cancel *cancel,
+                                     struct sc_result **ret, bool *ret_is_parsed) {
+    struct sc_result *r = sc_result_new(s, cancel);
+    struct sc_ast_statement *tree;
+    size_t end = text.n;
+    *ret_is_parsed = true;
+    SC_TRY_ALLOC(r);
+    struct sc_error *e = sc_session_parse(s, &r->mem, text, 0, &tree, &end);
+    if (!e)
+        e = sc_session_require_end(s, &r->mem, text, end);
+    *ret_is_parsed = !e;
+    if (e)
+        sc_session_report_failure(s, SC_KIND_UNPARSED, text, e);
+    return finish(r, e ? e : run(s, tree, r), ret);
+}

@@ -61,6 +61,11 @@ struct sc_error *sc_session_run(struct sc_session *s, struct sc_str text, size_t
 /* Only parses that statement, into `a`. */
 struct sc_error *sc_session_parse(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t from,
                                   struct sc_ast_statement **ret, size_t *ret_end);
+/* PARSE_SYNTAX unless only semicolons and comments follow text[end]. Uses `a` for scratch. */
+struct sc_error *sc_session_require_end(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t end);
+/* As sc_session_run, for a text that must have one statement. *ret_is_parsed: an error is not the parser's. */
+struct sc_error *sc_session_run_only(struct sc_session *s, struct sc_str text, const struct sc_cancel *cancel,
+                                     struct sc_result **ret, bool *ret_is_parsed);
 /* Runs a tree as sc_session_run does. It must outlive the result. */
 struct sc_error *sc_session_run_tree(struct sc_session *s, const struct sc_ast_statement *tree, const struct sc_cancel *cancel,
                                      struct sc_result **ret);
@@ -70,6 +75,10 @@ const struct sc_schema *sc_result_schema(const struct sc_result *r);
 enum sc_result_style sc_result_style(const struct sc_result *r);
 /* *ret NULL at the end; valid until the next call. */
 struct sc_error *sc_result_next(struct sc_result *r, const struct sc_batch **ret);
+void sc_result_rewind(struct sc_result *r);         /* its rows come again, without running the statement again */
+size_t sc_result_memory_bytes(struct sc_result *r); /* that it holds in the driver now; NULL is fine */
+/* A field of its schema. If that is a table's column, it has the comment, and a type of CHAR or VARCHAR as declared. */
+struct sc_field sc_result_declared_field(const struct sc_result *r, uint32_t i);
 bool sc_result_has_committed(const struct sc_result *r); /* then a cancellation no longer ends it */
 uint64_t sc_result_rows(const struct sc_result *r);  /* fetched so far */
 sc_ms sc_result_elapsed_ms(const struct sc_result *r); /* from the statement's start to the last call of sc_result_next */

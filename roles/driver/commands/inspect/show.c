@@ -154,7 +154,7 @@ static struct sc_error *add_user_functions(struct sc_run *x, const struct sc_ast
     return NULL;
 }
 
-static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_statement *s) {
+struct sc_error *sc_run_function_names(struct sc_run *x, const struct sc_ast_statement *s, const char ***ret, size_t *ret_n) {
     static const char *const aliases[] = {
 #define SC_ALIAS(name, fn) name,
 #include "roles/common/expr/aliases.def"
@@ -167,7 +167,6 @@ static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_sta
     struct sc_namespace ns;
     SC_TRY(sc_run_find_namespace(x, &s->show.schema, &ns));
     const struct sc_str schema = sc_namespace_has(&ns, SC_CATALOG_FUNCTIONS) ? ns.name.v[0] : SC_STR(SC_NAMESPACE_MARK); /* which has none */
-    SC_TRY(sc_run_columns(x, (const char *const[]){"function", NULL}));
     for (unsigned f = 0; f < SC_FN_TOTAL && s->show.functions != SC_SHOW_USER; f++) {
         const char *name = sc_fn_info((enum sc_fn)f)->name;
         if (!strchr(name, ' ') && wanted(s, sc_str_c(name))) SC_TRY_ALLOC(sc_vec_push(x->a, &names, name)); /* others only stand behind syntax */
@@ -176,8 +175,19 @@ static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_sta
         if (wanted(s, sc_str_c(aliases[i]))) SC_TRY_ALLOC(sc_vec_push(x->a, &names, aliases[i]));
     if (s->show.functions != SC_SHOW_SYSTEM) SC_TRY(add_user_functions(x, s, schema, &names));
     if (names.n) qsort(names.v, names.n, sizeof *names.v, by_name);
+    *ret = names.v;
+    *ret_n = 0;
     for (size_t i = 0; i < names.n; i++)
-        if (!i || strcmp(names.v[i], names.v[i - 1]) != 0) SC_TRY(sc_run_row(x, &(struct sc_str){names.v[i], strlen(names.v[i])}));
+        if (!i || strcmp(names.v[i], names.v[*ret_n - 1]) != 0) names.v[(*ret_n)++] = names.v[i];
+    return NULL;
+}
+
+static struct sc_error *show_functions(struct sc_run *x, const struct sc_ast_statement *s) {
+    const char **names;
+    size_t n;
+    SC_TRY(sc_run_function_names(x, s, &names, &n));
+    SC_TRY(sc_run_columns(x, (const char *const[]){"function", NULL}));
+    for (size_t i = 0; i < n; i++) SC_TRY(sc_run_row(x, &(struct sc_str){names[i], strlen(names[i])}));
     return NULL;
 }
 

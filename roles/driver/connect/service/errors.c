@@ -88,6 +88,10 @@ static const char *const *hierarchy_of(const struct sc_error *e, enum sc_phase p
     return hierarchies[rows[i].exception == EXCEPTION_INVALID_CAST ? of_invalid_cast(e) : rows[i].exception];
 }
 
+const char *sc_connect_exception_class(const struct sc_error *e, enum sc_phase phase) {
+    return *hierarchy_of(e, phase);
+}
+
 /* ---- text ---- */
 
 static char *message_of(struct sc_arena *a, const struct sc_error *e) {

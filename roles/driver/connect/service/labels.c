@@ -17,7 +17,8 @@ void sc_connect_emit_session(const struct sc_connect_session *s, enum sc_event_t
     struct sc_session_info *info = SC_NEW(&e->mem, struct sc_session_info);
     e->event.session = sc_app_event_copy(e, s->id.text);
     if (info)
-        *info = (struct sc_session_info){e->event.session, sc_app_event_copy(e, s->user)};
+        *info = (struct sc_session_info){e->event.session, sc_app_event_copy(e, s->user),
+                                         *s->address ? sc_app_event_copy(e, s->address) : NULL};
     e->event.session_info = info;
     sc_app_event_post(e, NULL);
 }

@@ -100,6 +100,8 @@ static struct sc_error *answer(struct sc_request *r, const struct method *method
     r->session_id = *(char **)member(m, "session_id");
     r->client_type = *(char **)member(m, "client_type");
     r->user = user && user->user_id ? user->user_id : "";
+    if (r->stream->user && r->stream->user->proof)
+        r->user = r->stream->user->name;
     SC_TRY(sc_request_open_session(r, method->need, observed ? *observed : NULL));
     return method->handle(r, m);
 }
@@ -164,8 +166,13 @@ static enum sc_grpc_access grpc_access(const char *method) {
 static void grpc_handle(void *arg, struct sc_grpc_call *call) {
     struct sc_str method = sc_str_c(sc_grpc_method(call));
     bool streams = sc_str_ends(method, SC_STR("/ExecutePlan")) || sc_str_ends(method, SC_STR("/ReattachExecute"));
-    const struct sc_call_stream stream = {
-        grpc_read, streams ? grpc_write : grpc_write_only, grpc_set_status, sc_grpc_cancel(call), call, grpc_end};
+    const struct sc_call_stream stream = {grpc_read,
+                                          streams ? grpc_write : grpc_write_only,
+                                          grpc_set_status,
+                                          sc_grpc_cancel(call),
+                                          call,
+                                          grpc_end,
+                                          sc_grpc_user(call)};
     sc_connect_serve(arg, method.p, &stream);
 }
 

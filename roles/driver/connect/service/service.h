@@ -11,6 +11,7 @@
 #include "base/rand.h"
 #include "base/uuid.h"
 #include "metrics/events/events.h"
+#include "net/loop/socket.h"
 #include "roles/common/proto/connect/base.pb-c.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/connect/connect.h"
@@ -81,7 +82,9 @@ struct sc_connect_session {
     struct sc_connect *server;
     struct sc_uuid id, server_side_id;
     char *user;
-    struct sc_runner runner; /* releases the session's lock around the engine's runner */
+    struct sc_user owner;        /* zeroed unless the user is verified; nobody else can enter the session */
+    char address[SC_HOST_CHARS]; /* of a client of the Thrift server; else empty */
+    struct sc_runner runner;     /* releases the session's lock around the engine's runner */
 
     /* Under the session's lock. */
     struct sc_session *sql;
@@ -100,6 +103,7 @@ struct sc_connect_session {
     uint32_t refs;                   /* the registry and requests */
     bool closed;
     sc_ms used_ms;
+    uint64_t users_version;    /* in which the owner's token was last found */
     struct sc_request *holder; /* of the session's lock; NULL: it is free */
     pthread_cond_t unlocked;
     struct sc_operation *operations;
@@ -125,7 +129,8 @@ struct sc_call_stream {
     void (*set_status)(void *self, enum sc_grpc_code code, const char *message, struct sc_str details);
     const struct sc_cancel *cancel;
     void *self;
-    void (*end)(void *self); /* as sc_grpc_end; may be NULL */
+    void (*end)(void *self);    /* as sc_grpc_end; may be NULL */
+    const struct sc_user *user; /* NULL: nobody is verified */
 };
 
 #define SC_CONNECT_SERVICE "spark.connect.SparkConnectService"
@@ -144,6 +149,8 @@ struct sc_request {
     const char *client_type;            /* may be NULL */
     struct sc_connect_session *session; /* counted; NULL: there is none */
     struct sc_operation *operation;     /* that this request executes; NULL: none */
+    void (*report_progress)(void *request,
+                            const struct sc_job_progress *progress); /* without an operation; may be NULL */
     enum sc_phase phase;
     struct sc_df_planner planner;
     struct sc_job_owner owner;
@@ -207,12 +214,13 @@ void sc_request_unlock(struct sc_request *r);
 struct sc_error *sc_request_plan(struct sc_request *r);
 /* With the lock, after a command or a change of settings. */
 void sc_request_changed_session(struct sc_request *r);
-/* Ends abandoned operations and idle sessions, or all sessions. */
+/* Ends abandoned operations and the sessions that are idle or whose token is revoked, or all sessions. */
 void sc_connect_expire(struct sc_connect *c, bool all);
 /* A registered copy of r->session, which does not expire. `id` NULL: a new one. It releases the session's lock. */
 struct sc_error *sc_request_fork_session(struct sc_request *r, const char *id, struct sc_connect_session **ret);
 /* Likewise, a session without any state. */
-struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, struct sc_connect_session **ret);
+struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, const char *address,
+                                        struct sc_connect_session **ret);
 enum sc_fork_end {
     SC_FORK_CLOSED,
     SC_FORK_UNUSED,     /* likewise, and another may have its ID */
@@ -317,6 +325,7 @@ struct sc_error *sc_context_of(struct sc_request *r, const struct sc_error *e,
 void sc_request_fail(struct sc_request *r, const struct sc_error *e);
 /* "[CLASS] message SQLSTATE: …" in `a`, with `context` unless that is NULL. NULL: out of memory. */
 char *sc_connect_error_text(struct sc_arena *a, const struct sc_error *e, const char *context);
+const char *sc_connect_exception_class(const struct sc_error *e, enum sc_phase phase); /* of Java */
 /* e and its causes, in r->mem. */
 struct sc_error *sc_request_describe_error(struct sc_request *r, const struct sc_error *e,
                                            Connect__FetchErrorDetailsResponse__Error ***ret, size_t *ret_n);

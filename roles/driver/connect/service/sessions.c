@@ -124,9 +124,10 @@ static struct sc_error *unlocked_run(struct sc_runner *runner, const struct sc_q
     SC_TRY(pause_begin(s, conf, &pause));
     if (pause.request->locked) /* a slow client would keep the session's other threads waiting */
         origin.early = NULL;
-    const struct sc_job_watch watch = {sc_conf_int(&pause.conf, SC_K_CONNECT_PROGRESS_INTERVAL), sc_results_progress,
+    const struct sc_job_watch watch = {sc_conf_int(&pause.conf, SC_K_CONNECT_PROGRESS_INTERVAL),
+                                       pause.request->operation ? sc_results_progress : pause.request->report_progress,
                                        pause.request};
-    if (engine->run_watched && watch.interval_ms > 0 && pause.request->operation && !pause.request->locked)
+    if (engine->run_watched && watch.interval_ms > 0 && watch.report && !pause.request->locked)
         return pause_end(&pause, engine->run_watched(engine, q, &pause.conf, origin, cancel, &watch, ret));
     return pause_end(&pause, engine->run(engine, q, &pause.conf, origin, cancel, ret));
 }
@@ -241,6 +242,11 @@ static void close_session(struct sc_connect *c, struct sc_connect_session *s, bo
 
 /* ---- requests ---- */
 
+static const struct sc_user *sender_of(const struct sc_request *r) {
+    static const struct sc_user unverified;
+    return r->stream->user ? r->stream->user : &unverified;
+}
+
 /* Sets r->session if there is one; `fresh`, unless NULL, is added if there is none. */
 static struct sc_error *enter(struct sc_request *r, const struct sc_uuid *id, struct sc_connect_session *fresh) {
     struct sc_connect *c = r->server;
@@ -251,7 +257,9 @@ static struct sc_error *enter(struct sc_request *r, const struct sc_uuid *id, st
         e = SC_ERR(SESSION_CLOSED, {"handle", id->text});
     else if (!*link && fresh)
         e = add(c, link, fresh);
-    r->session = *link;
+    else if (*link && !sc_user_is_same(&(*link)->owner, sender_of(r)))
+        e = SC_ERR(LOGIN_REFUSED, {"reason", "the session was opened with another token; create a new session"});
+    r->session = e ? NULL : *link;
     if (r->session)
         r->session->refs++;
     pthread_mutex_unlock(&c->mutex);
@@ -278,6 +286,7 @@ struct sc_error *sc_request_open_session(struct sc_request *r, enum sc_session_n
         return NULL;
     struct sc_connect_session *fresh;
     SC_TRY(session_new(r->server, &id, r->user, &fresh));
+    fresh->owner = *sender_of(r);
     e = enter(r, &id, fresh);
     if (r->session != fresh)
         session_free(fresh);
@@ -302,6 +311,8 @@ void sc_request_leave_session(struct sc_request *r) {
 void sc_connect_expire(struct sc_connect *c, bool all) {
     sc_ms now = sc_connect_now(c), timeout = sc_connect_setting(c, SC_K_CONNECT_SESSION_TIMEOUT);
     struct sc_connect_session *expired = NULL, *next;
+    struct sc_users *users = c->options.listen.users;
+    const uint64_t users_version = sc_users_refresh(users, c->options.env.warner);
     pthread_mutex_lock(&c->mutex);
     for (size_t i = 0; i < SC_SESSION_BUCKETS; i++) {
         for (struct sc_connect_session *s = c->buckets[i]; s; s = next) {
@@ -310,9 +321,13 @@ void sc_connect_expire(struct sc_connect *c, bool all) {
             if (s->streams.n_active)
                 s->used_ms = now;
             bool idle = timeout > 0 && now - s->used_ms > timeout;
-            if (s->refs > 1 || !(all || idle))
+            const bool is_revoked = s->users_version != users_version && sc_users_is_revoked(users, &s->owner);
+            s->users_version = users_version;
+            if (!is_revoked && (s->refs > 1 || !(all || idle)))
                 continue;
             close_session(c, s, false);
+            if (--s->refs)
+                continue;
             s->next = expired;
             expired = s;
         }
@@ -375,6 +390,7 @@ static struct sc_error *clone_session(struct sc_request *r, const char *wanted, 
     if (wanted && *wanted && !sc_uuid_parse(wanted, &id))
         return SC_ERR(CLONE_FORMAT, {"targetSessionId", SC_F("%s", wanted)});
     SC_TRY(session_new(r->server, &id, r->user, &clone));
+    clone->owner = r->session->owner;
     struct sc_error *e = fill_and_add(r, clone);
     if (e)
         session_free(clone);
@@ -398,12 +414,14 @@ struct sc_error *sc_request_fork_session(struct sc_request *r, const char *id, s
     return clone_session(r, id, ret);
 }
 
-struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, struct sc_connect_session **ret) {
+struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, const char *address,
+                                        struct sc_connect_session **ret) {
     struct sc_connect_session *s;
     pthread_mutex_lock(&c->mutex);
     const struct sc_uuid id = sc_connect_new_uuid(c);
     pthread_mutex_unlock(&c->mutex);
     SC_TRY(session_new(c, &id, user, &s));
+    (void)snprintf(s->address, sizeof s->address, "%s", address);
     pthread_mutex_lock(&c->mutex);
     struct sc_error *e = add(c, find(c, &id, user), s);
     s->refs += !e;

@@ -41,7 +41,8 @@ static void put_address(struct sc_buf *b, const struct sc_connect *c, unsigned p
 
 static void put_job(struct sc_buf *b, const struct sc_stream_context *c, const struct sc_batch_function *f,
                     const char *modules) {
-    const char *token = c->session->server->options.listen.token;
+    const struct sc_user *owner = &c->session->owner;
+    const char *token = owner->proof ? owner->credential : c->session->server->options.listen.token;
     sc_put_u8(b, '{');
     put_address(b, c->session->server, sc_connect_port(c->session->server));
     sc_put_json_field(b, "token", token ? token : "");

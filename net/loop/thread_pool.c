@@ -1,4 +1,4 @@
-#include "net/grpc/pool.h"
+#include "net/loop/thread_pool.h"
 
 #include <sys/queue.h>
 
@@ -11,14 +11,15 @@
 
 struct worker {
     LIST_ENTRY(worker) link;
-    struct sc_grpc_pool *pool;
+    struct sc_thread_pool *pool;
     pthread_t thread;
     pthread_cond_t wake;
     void (*fn)(void *arg); /* NULL: idle */
     void *arg;
 };
 
-struct sc_grpc_pool {
+struct sc_thread_pool {
+    const char *name;
     pthread_mutex_t lock;
     pthread_cond_t empty;
     LIST_HEAD(, worker) idle;
@@ -37,7 +38,7 @@ static void join(struct worker *w) {
 
 /* With the lock held. */
 static void await_work(struct worker *w) {
-    struct sc_grpc_pool *p = w->pool;
+    struct sc_thread_pool *p = w->pool;
     sc_ms deadline = sc_now(sc_system_clock()) + IDLE_MS;
     w->fn = NULL;
     LIST_INSERT_HEAD(&p->idle, w, link);
@@ -49,8 +50,8 @@ static void await_work(struct worker *w) {
 
 static void *work(void *arg) {
     struct worker *w = arg;
-    struct sc_grpc_pool *p = w->pool;
-    pthread_setname_np(pthread_self(), "grpc-handler");
+    struct sc_thread_pool *p = w->pool;
+    pthread_setname_np(pthread_self(), p->name);
     pthread_mutex_lock(&p->lock);
     while (w->fn) {
         pthread_mutex_unlock(&p->lock);
@@ -67,7 +68,7 @@ static void *work(void *arg) {
     return NULL;
 }
 
-static bool start_worker(struct sc_grpc_pool *p, void (*fn)(void *arg), void *arg) {
+static bool start_worker(struct sc_thread_pool *p, void (*fn)(void *arg), void *arg) {
     struct worker *w = malloc(sizeof *w);
     if (!w)
         return false;
@@ -86,7 +87,7 @@ static bool start_worker(struct sc_grpc_pool *p, void (*fn)(void *arg), void *ar
     return started;
 }
 
-bool sc_grpc_pool_run(struct sc_grpc_pool *p, void (*fn)(void *arg), void *arg) {
+bool sc_thread_pool_run(struct sc_thread_pool *p, void (*fn)(void *arg), void *arg) {
     pthread_mutex_lock(&p->lock);
     struct worker *w = LIST_FIRST(&p->idle);
     if (w) {
@@ -100,17 +101,18 @@ bool sc_grpc_pool_run(struct sc_grpc_pool *p, void (*fn)(void *arg), void *arg) 
     return runs;
 }
 
-struct sc_error *sc_grpc_pool_new(uint32_t threads_max, struct sc_grpc_pool **ret) {
-    struct sc_grpc_pool *p = calloc(1, sizeof *p);
+struct sc_error *sc_thread_pool_new(const char *name, uint32_t threads_max, struct sc_thread_pool **ret) {
+    struct sc_thread_pool *p = calloc(1, sizeof *p);
     SC_TRY_ALLOC(p);
     pthread_mutex_init(&p->lock, NULL);
     pthread_cond_init(&p->empty, NULL);
+    p->name = name;
     p->threads_max = threads_max;
     *ret = p;
     return NULL;
 }
 
-void sc_grpc_pool_free(struct sc_grpc_pool *p) {
+void sc_thread_pool_free(struct sc_thread_pool *p) {
     if (!p)
         return;
     pthread_mutex_lock(&p->lock);

@@ -1,0 +1,36 @@
+#include "server.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "cmd/interrupt.h"
+#include "roles/driver/app/app.h"
+
+struct sc_error *sc_server_open_users(const struct sc_conf *conf, const char *option, struct sc_users **ret) {
+    const char *path = option ? option : sc_conf_str(conf, SC_K_USERS_FILE);
+    return path && *path ? sc_users_open(path, ret) : NULL;
+}
+
+static bool is_at_end(int fd, bool *ret_has_read) {
+    char discarded[256];
+    ssize_t n = read(fd, discarded, sizeof discarded);
+    *ret_has_read |= n > 0;
+    return n == 0 || (n < 0 && errno != EINTR && errno != EAGAIN);
+}
+
+bool sc_server_wait_for_stop(int parent_fd, struct sc_app *app) {
+    bool is_orderly = false;
+    while (!sc_interrupt_signal()) {
+        struct pollfd events[] = {{.fd = sc_interrupt_fd(), .events = POLLIN}, {.fd = parent_fd, .events = POLLIN}};
+        if (app && sc_app_is_removed(app))
+            return false;
+        if (poll(events, SC_COUNTOF(events), app ? 1000 : 60000) <= 0)
+            continue;
+        if (events[0].revents) /* also after signals that stop nothing */
+            is_at_end(events[0].fd, &(bool){false});
+        if (events[1].revents && is_at_end(parent_fd, &is_orderly))
+            return is_orderly;
+    }
+    return true;
+}
