@@ -29,7 +29,7 @@ CLANG  ?= clang
 OPT    ?= $(if $(CHECKED),-O1 -g1,-O2)
 SAN    ?=
 WARN   := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wvla -Wundef \
-          -Wno-missing-field-initializers -Wno-unknown-warning-option -Wno-format-truncation
+          -Wformat-security -Wno-missing-field-initializers -Wno-unknown-warning-option -Wno-format-truncation
 # The version script hides symbols, not the compiler, because the tests' library exports all of them.
 # A signed char and no fused multiply-add make results on arm64 equal to those on x86-64, and to Java's.
 CFLAGS += -std=c17 $(OPT) $(WARN) -fPIC -fno-semantic-interposition -fno-strict-aliasing -fno-omit-frame-pointer \

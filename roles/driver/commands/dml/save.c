@@ -244,8 +244,8 @@ static struct sc_error *save_to_provider(struct sc_run *x, enum sc_save_mode mod
         SC_TRY(add_partition_option(x->a, c, &t));
     } else if ((c->n_partition || c->n_cluster) && !sc_provider_has(x->s, c->format, SC_PROVIDER_REFUSES_LAYOUT)) {
         plain.n_partition = plain.n_cluster = 0;
-        sc_warn(x->s->env.warner, SC_F("%s is ignored: the data source " SC_STR_FMT " has no such layout.",
-                                       c->n_partition ? "partitionBy" : "clusterBy", SC_STR_ARG(c->format)));
+        sc_warn(x->s->env.warner, "%s is ignored: the data source " SC_STR_FMT " has no such layout.",
+                c->n_partition ? "partitionBy" : "clusterBy", SC_STR_ARG(c->format));
     }
     SC_TRY(sc_run_define_provided(x, &plain, &t));
     SC_TRY(sc_run_analyze(x, c->query, &plan));
