@@ -73,16 +73,18 @@ def beeline(_):
 
 
 def jdbc(_):
-    def lines_of(url):
-        done = spark.java(Path(__file__).with_name("clients") / "HiveClient.java", url, recorded.TYPES)
-        assert not done.returncode, done.stderr
+    def lines_of(release, url):
+        client = Path(__file__).with_name("clients") / "HiveClient.java"
+        done = spark.java(client, url, recorded.TYPES, release=release)
+        assert not done.returncode, (release, done.stderr)
         return done.stdout.splitlines()
 
-    try:
-        compare(lines_of)
-    finally:  # Spark's cancelled tasks run on
-        STACK.close()
-        spark_port.cache_clear()
+    for release in spark.DRIVERS:
+        try:
+            compare(functools.partial(lines_of, release))
+        finally:  # Spark's cancelled tasks run on
+            STACK.close()
+            spark_port.cache_clear()
 
 
 def expect_user(name, url, *arguments, **more):
@@ -130,6 +132,15 @@ def spnego_and_cookies(server, realm):
     assert post(server, realm, "-b", f"hive.server2.auth={cookie[:12]}AA{cookie[14:]}") == 401
 
 
+def later_drivers_log_in(server, realm):
+    client = Path(__file__).with_name("clients") / "HiveUser.java"
+    flags = f"-Djava.security.krb5.conf={realm.conf}", "-Djavax.security.auth.useSubjectCredsOnly=false"
+    for release in spark.DRIVERS[1:]:
+        class_path = "-cp", f"{WORK}/conf:{spark.driver(release)}"
+        done = spark.java(*flags, *class_path, client, server.url, env=os.environ | realm.env)
+        assert done.stdout.split()[-1:] == ["ada"], (release, done.stderr[-3000:], server.log())
+
+
 def kerberos(_):
     with kdc.realm("hive") as realm:
         realm.add("ada/laptop", realm.keytab)
@@ -152,6 +163,8 @@ def kerberos(_):
                 assert run_beeline(spark.url(server.port, transport), "-n", "ada", "-e", "SELECT 1").returncode
                 if protection == "auth-conf":
                     assert run_beeline(f"{server.url};saslQop=auth", "-e", "SELECT 1", **login).returncode
+                if protection == "auth":
+                    later_drivers_log_in(server, realm)
                 if transport == "http":
                     spnego_and_cookies(server, realm)
 

@@ -15,6 +15,7 @@ import kafka_broker
 import metastore_server
 import pyspark
 import servers
+import spark_thrift_server
 import unity_server
 import yarn_cluster
 from first_release import released_binary
@@ -34,7 +35,13 @@ INSTALLERS = {
     "azure": [servers.azurite_program],
     "clients": [clients],
     "connectors": [connector_servers.install],
-    "dbt": [servers.delta_class_path, servers.delta_pyspark, servers.iceberg_class_path, servers.iceberg_pyspark],
+    "dbt": [
+        databases.driver_jars,
+        servers.delta_class_path,
+        servers.delta_pyspark,
+        servers.iceberg_class_path,
+        servers.iceberg_pyspark,
+    ],
     "delta": [servers.delta_class_path, servers.delta_pyspark],
     "delta_tracking": [servers.delta_class_path, servers.delta_pyspark],
     "gcs": [servers.fake_gcs_program],
@@ -66,6 +73,7 @@ INSTALLERS = {
     "s3": [servers.minio_program],
     "standalone": [released_binary],
     "streaming_examples": [kafka_broker.broker_jars],
+    "thriftserver": [spark_thrift_server.install],
     "migration": [servers.delta_class_path, servers.delta_pyspark],
     "unity": [unity_server.jars, servers.delta_class_path, servers.delta_pyspark],
     "upgrade": [released_binary, lambda: released_binary("0.3.0")],

@@ -1,4 +1,4 @@
-"""Spark's own Thrift server on loopback, and the Java clients that come with it."""
+"""Spark's own Thrift server on loopback, the Java clients that come with it, and Hive's later JDBC drivers."""
 
 import contextlib
 import subprocess
@@ -10,6 +10,22 @@ from thrift_server import options
 
 HOME = Path(pyspark.__file__).parent
 JARS = f"{HOME}/jars/*"
+SPARKS_DRIVER = "2.3.10"
+DRIVERS = SPARKS_DRIVER, "3.1.3", "4.0.1"
+
+
+def driver(release):
+    """The class path for that release of Hive's JDBC driver. Spark's jars supply what it needs of Hadoop."""
+    if release == SPARKS_DRIVER:
+        return JARS
+    copy = f"-Dartifact=org.apache.hive:hive-jdbc:{release}:jar:standalone", f"-DoutputDirectory={servers.SERVERS}/jdbc"
+    jar = servers.installed(f"jdbc/hive-jdbc-{release}-standalone.jar", "mvn", "-q", "dependency:copy", *copy)
+    return f"{jar}:{JARS}"
+
+
+def install():
+    for release in DRIVERS:
+        driver(release)
 
 
 @contextlib.contextmanager
@@ -30,7 +46,7 @@ def url(port, transport):
     return f"jdbc:hive2://localhost:{port}/default" + ";transportMode=http;httpPath=cliservice" * (transport == "http")
 
 
-def java(*arguments, **how):
-    command = ["java", "-Duser.timezone=UTC", "-Dfile.encoding=UTF-8", "-cp", JARS, *map(str, arguments)]
+def java(*arguments, release=SPARKS_DRIVER, **how):
+    command = ["java", "-Duser.timezone=UTC", "-Dfile.encoding=UTF-8", "-cp", driver(release), *map(str, arguments)]
     how |= {"stdin": subprocess.DEVNULL, "capture_output": True, "errors": "replace", "timeout": servers.WAIT_S}
     return subprocess.run(command, **how)

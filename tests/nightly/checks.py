@@ -9,6 +9,7 @@ RANDOM_SECONDS = 120
 PARTS = {
     "jvm": ["datasets", "rdds", "ml", "releases", "applications"],
     "connectors": ["interfaces", "faults", "mongodb", "cassandra", "postgresql"],
+    "thriftserver": ["scenarios", "beeline", "jdbc", "tokens_and_tls", "kerberos"],
     "projects": sorted(path.stem for path in ROOT.glob("tests/external/projects/not_passed_by_spark/*.txt")),
     "pyspark35": ["doctests", "sql", "ml", "programs"],
 }
@@ -64,7 +65,7 @@ def all_checks(seed):
     yield make("losses", "test", "ONLY=python/test_losses", "SC_LOSSES=all")
     yield make("sim", "sim", "SEEDS=1000")
     yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")
-    for name in "connect", "connect-cluster", "delta", "iceberg", "applications":
+    for name in "connect", "connect-cluster", "thrift", "thrift-http", "delta", "iceberg", "applications":
         yield make(f"longevity-{name}", "longevity", f"ONLY={name}")
     yield from (make(f"package-{name}", name) for name in ("deb", "wheel"))
     yield from (make(f"package-{name}", name, needs_root=True) for name in ("deb-test", "systemd-test"))

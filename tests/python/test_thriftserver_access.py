@@ -1,5 +1,6 @@
 """Who may use the Thrift server, and how much of it; the same users in Spark Connect."""
 
+import base64
 import contextlib
 import os
 import socket
@@ -75,6 +76,12 @@ def test_the_users_file(users, tmp_path):
     assert "line 2" in refusal(tmp_path, "thriftserver", "--port", "0", "--users-file", path)
 
 
+def test_the_sample_of_the_users_file_still_opens():
+    password = "caa11948ae7e1e3c88f833e5a4b27b5008fb2a00af1229a111cca1e3ee3d72bd"
+    with thrift_server("binary", {"spark.sparkc.usersFile": ROOT / "tests/compat/users"}) as server:
+        assert server.session("ada", password).sql("SELECT current_user()") == [("ada",)]
+
+
 @each_transport
 def test_tokens_under_tls(transport, users, tmp_path):
     path, ada, bob = users
@@ -84,6 +91,7 @@ def test_tokens_under_tls(transport, users, tmp_path):
             with pytest.raises(Refused, match="not this user's token"):
                 server.session(*credentials, tls=tls)
         assert server.metric("refused_logins_total") == 3
+        assert server.log().count("A client at 127.0.0.1 was refused") == 1 and bob[1] not in server.log()
         tls.maximum_version = ssl.TLSVersion.TLSv1_2
         with Session(server.connect("token", ada[1], tls=tls), user="bob") as session:
             assert session.sql(f"SELECT current_user(), '{'x' * 600000}' x") == [("ada", "x" * 600000)]
@@ -116,6 +124,17 @@ def test_handles_are_their_users_alone_until_the_token_is_revoked(transport, use
             server.session(*bob)
         until("a warning", lambda: "no user's token is accepted" in server.log())
         path.with_name("moved").rename(path)
+
+
+def test_the_forms_of_the_authorization_header(users):
+    path, ada, _ = users
+    basic = base64.b64encode(":".join(ada).encode()).decode()
+    with thrift_server("http", {"spark.sparkc.usersFile": path}) as server:
+        for header in f"bearer {ada[1]}", f"Basic  {basic}", f"Basic : {basic}", f"Basic: {basic}":
+            connection = server.connect()
+            connection.headers["Authorization"] = header
+            with Session(connection) as session:
+                assert session.sql("SELECT current_user()") == [("ada",)]
 
 
 def test_without_sasl_the_session_carries_the_token(users):

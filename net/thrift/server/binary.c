@@ -174,9 +174,7 @@ static struct sc_error *accept_kerberos(struct stream *s) {
     SC_TRY(sc_thrift_new_acceptor(&s->peer->listener->options, false, &s->sasl));
     while (!sc_sasl_is_complete(s->sasl)) {
         SC_TRY(receive_step(s, false));
-        struct sc_error *e = sc_sasl_step(s->sasl, bytes_of(&s->frame), &s->scratch, &challenge);
-        sc_counter_add(&s->peer->listener->refused, e != NULL);
-        SC_TRY(e);
+        SC_TRY(sc_thrift_report_refusal(s->peer, sc_sasl_step(s->sasl, bytes_of(&s->frame), &s->scratch, &challenge)));
         if (!sc_sasl_is_complete(s->sasl))
             SC_TRY(send_frame(s, SASL_OK, challenge));
     }

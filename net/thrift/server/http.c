@@ -74,23 +74,31 @@ static struct sc_error *negotiate(struct connection *c, struct sc_str token) {
         sc_error_free(e);
         e = accept_ticket(c, token, true);
     }
-    sc_counter_add(&l->refused, e && e->cls == SC_E_IO);
+    if (e && e->cls == SC_E_IO)
+        return sc_thrift_report_refusal(c->peer, e);
     if (!e && l->options.cookie_ms)
         c->cookie = new_cookie(c);
     return e;
 }
 
+/* Hive's JDBC driver puts a colon between the two, with or without a space before it. */
+static struct sc_str split_authorization(const char *header, struct sc_str *ret_scheme) {
+    *ret_scheme = (struct sc_str){header, strcspn(header, " :")};
+    header += ret_scheme->n;
+    return sc_str_trim(sc_str_c(header + strspn(header, " :")));
+}
+
 static struct sc_error *authenticate(struct connection *c, const struct sc_http_request *r) {
     struct sc_thrift_peer *p = c->peer;
-    struct sc_str value = sc_str_c(sc_http_header(r, "Authorization")), scheme = {0}, decoded = {0}, name = {0};
+    const char *authorization = sc_http_header(r, "Authorization");
+    struct sc_str scheme, decoded = {0}, name = {0};
     struct cookie cookie;
     if (find_cookie(c, sc_str_c(sc_http_header(r, "Cookie")), &cookie)) {
-        c->cookie =
-            sc_text_base64url(&c->text, &cookie, sizeof cookie); /* Python's client keeps only the last reply's */
+        /* Python's client keeps only the cookies of the last reply. */
+        c->cookie = sc_text_base64url(&c->text, &cookie, sizeof cookie);
         return sc_thrift_log_in_principal(p, sc_str_c(cookie.claim.principal), sc_str_c(cookie.claim.name));
     }
-    sc_text_next(&value, ' ', &scheme);
-    value = sc_str_trim(value);
+    const struct sc_str value = split_authorization(authorization ? authorization : "", &scheme);
     if (!value.n || sc_str_ieqc(scheme, "Bearer"))
         return sc_thrift_log_in(&p->client, name, value);
     if (!sc_text_from_base64(&c->text, value, &decoded))

@@ -3,9 +3,18 @@
 
 #define ANY_USER "token" /* what tools that ask only for a token send as the name */
 
-struct sc_error *sc_thrift_refuse(struct sc_thrift_peer *p, const char *reason) {
+struct sc_error *sc_thrift_report_refusal(struct sc_thrift_peer *p, struct sc_error *e) {
+    char reason[SC_THRIFT_REASON_CHARS];
+    if (!e)
+        return NULL;
     sc_counter_add(&p->listener->refused, 1);
-    return SC_ERR(LOGIN_REFUSED, {"reason", reason});
+    sc_error_message(e, reason, sizeof reason);
+    sc_warn(p->listener->options.warner, "A client at %s was refused. %s", p->client.address, reason);
+    return e;
+}
+
+struct sc_error *sc_thrift_refuse(struct sc_thrift_peer *p, const char *reason) {
+    return sc_thrift_report_refusal(p, SC_ERR(LOGIN_REFUSED, {"reason", reason}));
 }
 
 static struct sc_error *set_name(struct sc_thrift_peer *p, char to[SC_USER_CHARS], struct sc_str name) {

@@ -58,6 +58,8 @@ void sc_thrift_release(struct sc_thrift_peer *p);                               
 const char *sc_thrift_take_reason(struct sc_error *e, char buf[SC_THRIFT_REASON_CHARS]); /* frees e */
 
 /* ---- login.c ---- */
+/* Counts a failed login and warns of it, since many clients do not show the reason. Returns `e`, which may be NULL. */
+struct sc_error *sc_thrift_report_refusal(struct sc_thrift_peer *p, struct sc_error *e);
 struct sc_error *sc_thrift_refuse(struct sc_thrift_peer *p, const char *reason);
 /* Free *ret even after an error. */
 struct sc_error *sc_thrift_new_acceptor(const struct sc_thrift_options *o, bool is_spnego, struct sc_sasl **ret);

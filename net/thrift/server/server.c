@@ -117,9 +117,9 @@ struct sc_error *sc_thrift_admit(struct sc_thrift_peer *p) {
     pthread_mutex_unlock(&l->lock);
     if (p->is_admitted)
         return NULL;
-    sc_counter_add(&l->refused, 1);
-    return SC_ERR(THRIFT_LIMIT, {"limit", SC_F("%" PRId64 " connections", l->options.connections_max)},
-                  {"remedy", "close some, or increase hive.server2.thrift.max.worker.threads"});
+    struct sc_error *e = SC_ERR(THRIFT_LIMIT, {"limit", SC_F("%" PRId64 " connections", l->options.connections_max)},
+                                {"remedy", "close some, or increase hive.server2.thrift.max.worker.threads"});
+    return sc_thrift_report_refusal(p, e);
 }
 
 static void free_peer(struct sc_thrift_peer *p) {

@@ -29,10 +29,11 @@ struct sc_thrift_options { /* all is borrowed until the server stops */
     const char *spnego_principal, *spnego_keytab; /* a second pair for HTTP; may be NULL */
     unsigned protections;                         /* of GSSAPI (net/sasl) */
     int64_t message_max_bytes, connections_max;
-    sc_ms login_ms;  /* from a connection's start */
-    sc_ms stall_ms;  /* without a byte, within a message */
-    sc_ms idle_ms;   /* between calls */
-    sc_ms cookie_ms; /* for which a cookie stands for a ticket; 0: there are none */
+    sc_ms login_ms;                 /* from a connection's start */
+    sc_ms stall_ms;                 /* without a byte, within a message */
+    sc_ms idle_ms;                  /* between calls */
+    sc_ms cookie_ms;                /* for which a cookie stands for a ticket; 0: there are none */
+    const struct sc_warner *warner; /* of refused logins; may be NULL */
     void (*answer)(void *arg, struct sc_thrift_client *client, const struct sc_thrift_message *call,
                    struct sc_buf *reply);
     void (*disconnected)(void *arg, const struct sc_thrift_client *client); /* of the binary transport */

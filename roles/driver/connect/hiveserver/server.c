@@ -70,6 +70,7 @@ struct sc_error *sc_hiveserver_start(const struct sc_hiveserver_options *o, stru
     h->options.listen.answer = sc_hs_answer;
     h->options.listen.disconnected = disconnected;
     h->options.listen.arg = h;
+    h->options.listen.warner = o->sessions.env.warner;
     h->warner = (struct sc_warner){sc_hs_warn, h};
     h->metrics.collect = collect;
     sessions.env.warner = &h->warner;
