@@ -16,6 +16,7 @@ from hiveserver import (
     ENDLESS,
     FINISHED,
     FIRST,
+    HAS_RESULT_SET,
     PRIOR,
     RUNNING,
     TIMED_OUT,
@@ -53,6 +54,11 @@ def test_types_that_sparks_server_mangles_are_strings(session):
         "VARIANT",
         "STRING COLLATE UTF8_LCASE",
     ]
+
+
+def test_the_status_spares_hive_4s_driver_a_call_for_each_row(session):
+    operation = session.start("SELECT 1", False)
+    assert session.call("GetOperationStatus", operation)[HAS_RESULT_SET] is True
 
 
 def check_paging(session):

@@ -12,6 +12,7 @@ from thrift_binary import CALL, I16, I64, REPLY, Struct, message, read_message, 
 V5, V6, V10 = 4, 5, 9
 RUNNING, FINISHED, CANCELED, ERROR, PENDING, TIMED_OUT = 1, 2, 3, 5, 7, 8
 NEXT, PRIOR, FIRST, LAST = 0, 1, 4, 5
+HAS_RESULT_SET = 9
 ENDLESS = "SELECT sum(crc32(string(id))) AS n FROM range(1000000000000)"
 SASL_START, SASL_OK, SASL_BAD, SASL_COMPLETE = 1, 2, 3, 5
 
@@ -131,7 +132,8 @@ class Session:
         return self.call("ExecuteStatement", self.handle, sql, overlay, is_async, I64(timeout_s))[2]
 
     def status(self, operation):
-        return self.call("GetOperationStatus", operation)
+        """Without hasResultSet, which only sparkc sends."""
+        return Struct({k: v for k, v in self.call("GetOperationStatus", operation).items() if k != HAS_RESULT_SET})
 
     def wait(self, operation):
         return until("a statement's end", lambda: (s := self.status(operation))[2] not in (RUNNING, PENDING) and s)

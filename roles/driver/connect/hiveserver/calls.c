@@ -174,6 +174,9 @@ static struct sc_error *get_operation_status(struct sc_hs_call *c) {
     const enum sc_hs_state state = op->state;
     sc_hs_unlock(c->server);
     sc_thrift_put_integer(c->reply, 2, SC_TTYPE_I32, state);
+    /* hasResultSet. Spark omits it, and Hive 4's JDBC driver then asks for the status again before every row. */
+    if (state == SC_HS_FINISHED)
+        sc_thrift_put_integer(c->reply, 9, SC_TTYPE_BOOL, true);
     if (state == SC_HS_ERROR)
         put_error(c->reply, op->sqlstate, sc_arena_printf(&a, HIVE_EXCEPTION ": %s", op->error));
     sc_arena_free(&a);
