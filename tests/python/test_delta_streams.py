@@ -359,6 +359,15 @@ def test_a_chain_of_named_tables(spark, tmp_path):
         finish(first)
 
 
+def test_an_ignored_path_may_have_percent_signs(spark, t, tmp_path):
+    append(t, 7)
+    spark.sql("CREATE TABLE elsewhere (id long) USING delta")
+    writer = load(spark, t.path).writeStream.trigger(availableNow=True).option("path", f"{tmp_path}/{'%s%n' * 9}")
+    finish(writer.toTable("elsewhere", checkpointLocation=str(tmp_path / "checkpoint")))
+    assert rows(spark.table("elsewhere")) == [(7,)]
+    spark.sql("DROP TABLE elsewhere")
+
+
 def test_two_queries_append_to_one_table(spark, t, tmp_path):
     append(t, *range(12))
     spark.sql("CREATE TABLE shared (id long) USING delta")

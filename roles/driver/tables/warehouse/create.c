@@ -39,10 +39,11 @@ static bool drops_table_format(struct sc_run *x, const struct sc_table *old, con
     if (old->external || t->external || !sc_str_eq(old->path, t->path) || !sc_table_format_of(x->s, old->format) ||
         sc_table_format_has(old->format, SC_TABLE_FIXED_LOCATION))
         return false;
-    sc_warn(x->s->env.warner, SC_F("saveAsTable replaces the " SC_STR_FMT " table " SC_STR_FMT
-                                   " and its history with a table of the format " SC_STR_FMT
-                                   ". To keep them, give the writer the table's format.",
-                                   SC_STR_ARG(old->format), SC_STR_ARG(old->name), SC_STR_ARG(t->format)));
+    sc_warn(x->s->env.warner,
+            "saveAsTable replaces the " SC_STR_FMT " table " SC_STR_FMT
+            " and its history with a table of the format " SC_STR_FMT
+            ". To keep them, give the writer the table's format.",
+            SC_STR_ARG(old->format), SC_STR_ARG(old->name), SC_STR_ARG(t->format));
     return true;
 }
 

@@ -70,8 +70,8 @@ static struct sc_error *locate(struct sc_table_sink *s, struct sc_run *x, const 
     SC_TRY(sc_delta_table_locate(x, target, &d));
     SC_TRY(sc_delta_table_locate(x, c->location.n ? &by_path : target, &given));
     if (!sc_str_eq(given.path, d.path))
-        sc_warn(x->s->env.warner,
-                SC_F("The stream's option path, %s, is ignored: its table is at %s.", given.path.p, d.path.p));
+        sc_warn(x->s->env.warner, "The stream's option path, %s, is ignored: its table is at %s.", given.path.p,
+                d.path.p);
     SC_TRY(sc_run_location(x, d.path, &by_path.path));
     by_path.options = d.options.v;
     by_path.n_options = (uint32_t)d.options.n;
