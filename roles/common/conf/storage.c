@@ -86,7 +86,8 @@ struct sc_error *sc_storage_setting(struct sc_arena *a, const struct sc_storage 
 }
 
 struct sc_error *sc_retention_options_put(struct sc_conf *job, const struct sc_option *options, uint32_t n) {
-    for (const struct sc_option *o = options; o < options + n; o++) {
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_option *o = &options[i];
         if (!sc_is_file_system_key(o->key))
             continue;
         const char *key = sc_arena_printf(&job->mem, RETENTION_PREFIX SC_STR_FMT, SC_STR_ARG(o->key));

@@ -167,6 +167,7 @@ static void work(void *first) {
         sc_hs_unlock(h);
         struct sc_error *e = run(op);
         sc_request_unlock(&op->request);
+        sc_execution_end(op->request.owner.execution, e); /* only an empty statement has none of its own */
         if (e)
             describe_error(op, e);
         const size_t bytes = sc_result_memory_bytes(op->rows.result);
