@@ -104,7 +104,7 @@ def iceberg(_):
         )
 
 
-def over_thrift(source, builds, port, password="any"):
+def over_thrift(source, builds, spellings, port, password="any"):
     """The rows of each table after each build, and the columns that `dbt docs generate` finds."""
     project = shutil.copytree(source, WORK / f"thrift-{port}", ignore=shutil.ignore_patterns("lake"))
     shutil.copy(PROJECT / "profiles.yml", project)
@@ -117,29 +117,33 @@ def over_thrift(source, builds, port, password="any"):
                 items = "id, state, dbt_valid_to IS NULL" if name == "by_value" else "*"
                 found.append((name, sorted(session.sql(f"SELECT {items} FROM shop.{name}"), key=str)))
     nodes = json.loads((project / "target/catalog.json").read_text())["nodes"]
+    for column in (column for node in nodes.values() for column in node["columns"].values()):
+        column["type"] = spellings.get(column["type"], column["type"])
     return found, {name: (node["metadata"]["type"], node["columns"]) for name, node in nodes.items()}
 
 
-def compare_thrift(source, builds, conf, only_spark=None, home=spark_thrift_server.HOME):
+def compare_thrift(source, builds, conf, spellings, only_spark=None, home=spark_thrift_server.HOME):
     password = token(WORK / "users", "ada")
     with thrift_server("binary", conf | {"spark.sparkc.usersFile": WORK / "users"}) as server:
-        ours, our_catalog = over_thrift(source, builds, server.port, password)
+        ours, our_catalog = over_thrift(source, builds, spellings, server.port, password)
     with spark_thrift_server.started("binary", conf | (only_spark or {}), home) as port:
-        theirs, their_catalog = over_thrift(source, builds, port)
+        theirs, their_catalog = over_thrift(source, builds, spellings, port)
     assert len(ours) >= 12 and ours == theirs, (ours, theirs)
-    # Spark's metastore has no columns of Delta tables, so dbt leaves those out.
-    assert their_catalog and their_catalog.items() <= our_catalog.items(), (our_catalog, their_catalog)
+    assert our_catalog and our_catalog == their_catalog, (our_catalog, their_catalog)
 
 
 def thrift(_):
-    compare_thrift(PROJECT, [f"until: '{until}'" for until, _ in BUILDS], {})
+    compare_thrift(PROJECT, [f"until: '{until}'" for until, _ in BUILDS], {}, {})
 
 
 def thrift_delta(_):
     conf = {key: value for key, value in check_delta.SETTINGS.items() if "elta." in value}
     conf["spark.sql.sources.partitionOverwriteMode"] = "dynamic"
     only_spark = check_delta.SETTINGS | {"spark.driver.extraClassPath": servers.delta_class_path()}
-    compare_thrift(PROJECT / "lake", ["build: 1", "build: 2"], conf, only_spark, servers.delta_pyspark() / "pyspark")
+    # Spark's SHOW TABLE EXTENDED has no columns of Delta tables, so there dbt takes the types from DESCRIBE.
+    spellings = {"integer": "int", "long": "bigint"}
+    home = servers.delta_pyspark() / "pyspark"
+    compare_thrift(PROJECT / "lake", ["build: 1", "build: 2"], conf, spellings, only_spark, home)
 
 
 sys.exit(cases.run(cases.Store("", {}, None), [parquet, delta, iceberg, thrift, thrift_delta]))
