@@ -8,6 +8,7 @@ from pathlib import Path
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("support", "python")]
 
 from applications import applications
+from dashboards import dashboards
 from statements import statements
 from streams import streams
 from usage import PARTS, growth, print_heading, print_row
@@ -16,6 +17,8 @@ CACHES_KIB = dict.fromkeys(("delta", "iceberg"), 32 << 10)  # the README lists t
 WORKLOADS = {
     "connect": functools.partial(statements, executors=1, sessions=2000),
     "connect-cluster": functools.partial(statements, executors=2, sessions=600),
+    "thrift": functools.partial(dashboards, transport="binary"),
+    "thrift-http": functools.partial(dashboards, transport="http"),
     "delta": functools.partial(streams, table_format="delta"),
     "iceberg": functools.partial(streams, table_format="iceberg"),
     "applications": applications,
