@@ -11,11 +11,12 @@
 
 struct state {
     struct sc_http_exchange *x;
-    bool is_in_request, is_closed;
+    bool is_in_request, is_replying, is_closed;
 };
 
-static enum MHD_Result send_reply(struct MHD_Connection *c, struct sc_http_reply *reply) {
+static enum MHD_Result send_reply(struct state *s, struct MHD_Connection *c, struct sc_http_reply *reply) {
     const struct sc_microhttpd *m = sc_microhttpd();
+    s->is_replying = true;
     struct MHD_Response *r =
         reply->body.failed ? NULL
                            : m->MHD_create_response_from_buffer(reply->body.n, reply->body.p, MHD_RESPMEM_MUST_FREE);
@@ -39,19 +40,19 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *c, const cha
     if (!s->is_in_request) {
         s->is_in_request = true;
         s->x->begin(s->x, &(struct sc_http_request){method, path, "", .connection = c}, &reply);
-        return reply.status ? send_reply(c, &reply) : MHD_YES;
+        return reply.status ? send_reply(s, c, &reply) : MHD_YES;
     }
     *data_n = 0;
     if (piece.n)
         return s->x->receive(s->x, piece) ? MHD_YES : MHD_NO;
     s->x->answer(s->x, &reply);
-    return send_reply(c, &reply);
+    return send_reply(s, c, &reply);
 }
 
 static void on_completed(void *arg, struct MHD_Connection *c, void **request, enum MHD_RequestTerminationCode how) {
     struct state *s = arg;
     (void)c, (void)request, (void)how;
-    s->is_in_request = false;
+    s->is_in_request = s->is_replying = false;
     s->x->end(s->x);
 }
 
@@ -62,16 +63,21 @@ static void on_connection(void *arg, struct MHD_Connection *c, void **context,
     s->is_closed = code == MHD_CONNECTION_NOTIFY_CLOSED;
 }
 
-static void run(struct MHD_Daemon *daemon, struct state *s) {
+/* The library's epoll is edge-triggered, and misses an end of the input that arrives together with its last bytes. */
+static void run(struct MHD_Daemon *daemon, struct state *s, int fd) {
     const struct sc_microhttpd *m = sc_microhttpd();
     const union MHD_DaemonInfo *info = m->MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD);
+    bool has_hung_up = false;
     while (info && m->MHD_run(daemon) == MHD_YES && !s->is_closed) {
         const sc_ms left_ms = s->x->deadline(s->x, s->is_in_request) - sc_now(sc_system_clock());
         MHD_UNSIGNED_LONG_LONG due_ms;
         const bool has_work = m->MHD_get_timeout(daemon, &due_ms) == MHD_YES && !due_ms;
-        if (left_ms <= 0 ||
-            (!has_work && !poll(&(struct pollfd){info->epoll_fd, POLLIN}, 1, (int)SC_MIN(left_ms, (sc_ms)INT32_MAX))))
+        struct pollfd events[] = {{info->epoll_fd, POLLIN}, {has_hung_up ? -1 : fd, POLLRDHUP}};
+        if (left_ms <= 0 || (!has_work && has_hung_up && !s->is_replying))
             return;
+        if (!has_work && !poll(events, SC_COUNTOF(events), (int)SC_MIN(left_ms, (sc_ms)INT32_MAX)))
+            return;
+        has_hung_up |= events[1].revents != 0;
     }
 }
 
@@ -91,6 +97,6 @@ void sc_http_exchange(struct sc_http_exchange *x, int fd, const struct sc_addres
         return;
     const int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* the library closes it */
     if (copy >= 0 && m->MHD_add_connection(daemon, copy, (const struct sockaddr *)&peer->addr, peer->n) == MHD_YES)
-        run(daemon, &s);
+        run(daemon, &s, fd);
     m->MHD_stop_daemon(daemon);
 }

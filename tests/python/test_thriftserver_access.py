@@ -231,6 +231,17 @@ def test_http_refuses_by_the_headers_alone():
         assert "webui.port is not implemented" in server.log() and "http.path" not in server.log()
 
 
+def test_http_ends_a_connection_whose_last_bytes_come_with_its_end():
+    body = request("OpenSession", 9)
+    post = f"POST /cliservice HTTP/1.1\r\nHost: x\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body
+    with thrift_server("http", {"spark.sparkc.thriftServer.stallTimeout": "1h"}) as server:
+        for data, n_replies in (post, 1), (post * 3, 3), (post + post[:-1], 1):
+            with socket.create_connection(("127.0.0.1", server.port), WAIT_S) as s, s.makefile("rb") as file:
+                s.sendall(data, socket.MSG_MORE)  # holds the bytes back for the segment with the FIN
+                s.shutdown(socket.SHUT_WR)
+                assert file.read().count(b"200 OK") == n_replies
+
+
 # ---- limits ----
 
 
