@@ -33,7 +33,8 @@ STATEMENTS = [
     "SELECT * FROM types",
     "SELECT t.* FROM range(1) LEFT JOIN types t ON false",
     "SELECT float('nan'), float('-inf'), float('-0.0'), 3.4028235e38D::FLOAT, 1e-45F, double('inf'), string(x'41ff')",
-    "SELECT array(x'ff'), array(array(1.0F), NULL), map('k', struct('v')), array(TIMESTAMP'2020-01-01'), array(1e-7BD) d",
+    "SELECT array(x'ff'), array(array(1.0F), NULL), map('k', struct('v')), array(TIMESTAMP'2020-01-01'), "
+    "array(1e-7BD) d",
     "SELECT * FROM shop.orders ORDER BY id",
     "SELECT code, note AS renamed, upper(note) FROM shop.orders WHERE id < 0",
     "SELECT * FROM shop.recent ORDER BY id",

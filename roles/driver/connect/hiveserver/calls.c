@@ -255,8 +255,8 @@ static struct sc_error *fetch_rows(struct sc_hs_call *c, enum sc_hs_orientation 
     e = sc_hs_put_rows(c, 3, orientation, rows_max);
     const size_t bytes = sc_result_memory_bytes(op->rows.result);
     sc_hs_lock(c->server);
-    op->has_unread_rows =
-        e || !rows_max || op->rows.page_end > op->rows.page_start; /* clients read up to an empty page */
+    /* Clients read up to an empty page. */
+    op->has_unread_rows = e || !rows_max || op->rows.page_end > op->rows.page_start;
     op->is_fetching = false;
     pthread_cond_broadcast(&op->changed);
     sc_hs_account(op, bytes);
@@ -269,8 +269,8 @@ static struct sc_error *fetch_results(struct sc_hs_call *c) {
     const int64_t orientation = integer_argument(c, ORIENTATION_FIELD), rows_max = integer_argument(c, ROWS_FIELD);
     if (orientation != SC_HS_NEXT && orientation != SC_HS_PRIOR && orientation != SC_HS_FIRST)
         return SC_ERR(THRIFT_ORIENTATION, {"orientation", SC_F("%" PRId64, orientation)});
-    sc_thrift_put_integer(c->reply, 2, SC_TTYPE_BOOL,
-                          false); /* hasMoreRows: Spark never sets it, and PyHive insists on that */
+    /* hasMoreRows: Spark never sets it, and PyHive insists on that. */
+    sc_thrift_put_integer(c->reply, 2, SC_TTYPE_BOOL, false);
     return (integer_argument(c, IS_LOG_FIELD) ? fetch_log : fetch_rows)(c, (enum sc_hs_orientation)orientation,
                                                                         rows_max > 0 ? (uint64_t)rows_max : 0);
 }
@@ -279,33 +279,33 @@ static struct sc_error *fetch_results(struct sc_hs_call *c) {
 
 static const struct method {
     const char *name;
-    enum { TAKES_NO_HANDLE, TAKES_SESSION, TAKES_OPERATION } takes;
     struct sc_error *(*answer)(struct sc_hs_call *c);
+    enum { TAKES_NO_HANDLE, TAKES_SESSION, TAKES_OPERATION } takes;
     enum sc_hs_kind kind;
 } methods[] = {
-    {"FetchResults", TAKES_OPERATION, fetch_results},
-    {"GetOperationStatus", TAKES_OPERATION, get_operation_status},
-    {"GetResultSetMetadata", TAKES_OPERATION, get_result_set_metadata},
-    {"CloseOperation", TAKES_OPERATION, close_operation},
-    {"CancelOperation", TAKES_OPERATION, cancel_operation},
-    {"GetQueryId", TAKES_OPERATION, get_query_id},
-    {"ExecuteStatement", TAKES_SESSION, execute_statement, SC_HS_STATEMENT},
-    {"GetTypeInfo", TAKES_SESSION, get_metadata, SC_HS_TYPE_INFO},
-    {"GetCatalogs", TAKES_SESSION, get_metadata, SC_HS_CATALOGS},
-    {"GetSchemas", TAKES_SESSION, get_metadata, SC_HS_SCHEMAS},
-    {"GetTables", TAKES_SESSION, get_metadata, SC_HS_TABLES},
-    {"GetTableTypes", TAKES_SESSION, get_metadata, SC_HS_TABLE_TYPES},
-    {"GetColumns", TAKES_SESSION, get_metadata, SC_HS_COLUMNS},
-    {"GetFunctions", TAKES_SESSION, get_metadata, SC_HS_FUNCTIONS},
-    {"GetPrimaryKeys", TAKES_SESSION, get_metadata, SC_HS_PRIMARY_KEYS},
-    {"GetCrossReference", TAKES_SESSION, get_metadata, SC_HS_CROSS_REFERENCE},
-    {"GetInfo", TAKES_SESSION, get_info},
-    {"SetClientInfo", TAKES_SESSION, set_client_info},
-    {"GetDelegationToken", TAKES_SESSION, refuse_delegation},
-    {"CancelDelegationToken", TAKES_SESSION, refuse_delegation},
-    {"RenewDelegationToken", TAKES_SESSION, refuse_delegation},
-    {"CloseSession", TAKES_SESSION, close_session},
-    {"OpenSession", TAKES_NO_HANDLE, open_session},
+    {"FetchResults", fetch_results, TAKES_OPERATION},
+    {"GetOperationStatus", get_operation_status, TAKES_OPERATION},
+    {"GetResultSetMetadata", get_result_set_metadata, TAKES_OPERATION},
+    {"CloseOperation", close_operation, TAKES_OPERATION},
+    {"CancelOperation", cancel_operation, TAKES_OPERATION},
+    {"GetQueryId", get_query_id, TAKES_OPERATION},
+    {"ExecuteStatement", execute_statement, TAKES_SESSION, SC_HS_STATEMENT},
+    {"GetTypeInfo", get_metadata, TAKES_SESSION, SC_HS_TYPE_INFO},
+    {"GetCatalogs", get_metadata, TAKES_SESSION, SC_HS_CATALOGS},
+    {"GetSchemas", get_metadata, TAKES_SESSION, SC_HS_SCHEMAS},
+    {"GetTables", get_metadata, TAKES_SESSION, SC_HS_TABLES},
+    {"GetTableTypes", get_metadata, TAKES_SESSION, SC_HS_TABLE_TYPES},
+    {"GetColumns", get_metadata, TAKES_SESSION, SC_HS_COLUMNS},
+    {"GetFunctions", get_metadata, TAKES_SESSION, SC_HS_FUNCTIONS},
+    {"GetPrimaryKeys", get_metadata, TAKES_SESSION, SC_HS_PRIMARY_KEYS},
+    {"GetCrossReference", get_metadata, TAKES_SESSION, SC_HS_CROSS_REFERENCE},
+    {"GetInfo", get_info, TAKES_SESSION},
+    {"SetClientInfo", set_client_info, TAKES_SESSION},
+    {"GetDelegationToken", refuse_delegation, TAKES_SESSION},
+    {"CancelDelegationToken", refuse_delegation, TAKES_SESSION},
+    {"RenewDelegationToken", refuse_delegation, TAKES_SESSION},
+    {"CloseSession", close_session, TAKES_SESSION},
+    {"OpenSession", open_session, TAKES_NO_HANDLE},
 };
 
 /* A connection outlives its login, so its token is looked up for each call. */
