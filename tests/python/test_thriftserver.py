@@ -2,10 +2,13 @@
 
 import html
 import json
+import os
+import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from engines import children
 from server import ROOT
 
 sys.path.insert(0, str(ROOT / "tests/support"))
@@ -39,6 +42,11 @@ def server(request):
 def session(server):
     with server.session("ada") as opened:
         yield opened
+
+
+def events_in(directory):
+    files = [path for path in directory.rglob("*") if path.is_file()]
+    return [json.loads(line) for path in files for line in path.read_text().splitlines()]
 
 
 def test_the_protocol_pyhive_and_sqlalchemy_get_sparks_answers(server):
@@ -89,6 +97,25 @@ def test_a_result_on_a_cluster():
         server.session() as session,
     ):
         check_paging(session)
+
+
+def test_a_result_that_is_lost_after_its_statement_is_computed_again(tmp_path):
+    settings = {"spark.master": "local-cluster[2,1,512]", "spark.executor.memory": "512m"}
+    settings |= {"spark.eventLog.enabled": "true", "spark.eventLog.dir": tmp_path, "spark.eventLog.compress": "false"}
+    sql = "SELECT id, repeat(string(id), 9) FROM range(0, 20000, 1, 4)"
+    with (
+        thrift_server("binary", settings | {"spark.sparkc.driver.maxDirectResultSize": 1}) as server,
+        server.session() as session,
+    ):
+        operation = session.start(sql, False)
+        session.sql("SET reuses=the memory of the first")
+        executors = children(server.process.pid)
+        for pid in executors:
+            os.kill(pid, signal.SIGKILL)
+        until("the executors' end", lambda: not set(executors) & set(children(server.process.pid)))
+        assert session.drain(operation) == [(i, str(i) * 9) for i in range(20000)]
+    first, *later = [event["Properties"] for event in events_in(tmp_path) if event["Event"].endswith("JobStart")]
+    assert sql in first.values() and later and all(properties == first for properties in later)
 
 
 def test_an_open_result_outlives_what_it_was_made_from(session):
@@ -213,9 +240,7 @@ def test_the_ui_and_the_events_name_the_user(tmp_path):
         assert "<ada>" in html.unescape(page) and "<ada>" not in page
         assert "127.0.0.1" in page and "JDBC/ODBC Server" in server.page("/jobs/")
         assert "range(77)" in server.page("/sqlserver/session/?id=" + page.split("session/?id=")[1][:36])
-    events = [
-        json.loads(line) for path in tmp_path.rglob("*") if path.is_file() for line in path.read_text().splitlines()
-    ]
+    events = events_in(tmp_path)
     last = {event["Event"].split("SparkListener")[-1]: event for event in events}
     assert last["ThriftServerSessionCreated"]["userName"] == "<ada>" and "ThriftServerSessionClosed" in last
     assert {"spark.scheduler.pool": "boards", "spark.jobGroup.id": query_id}.items() <= last["JobStart"][

@@ -460,6 +460,7 @@ void sc_app_result_lost(struct sc_app *a, struct wait *w, uint32_t part, bool gi
     pthread_mutex_lock(&a->lock);
     w->done = false;
     w->result = NULL;
+    w->execution = NULL; /* it may have ended */
     pthread_mutex_unlock(&a->lock);
     struct sc_error *e = post(a, lost_on_loop, (struct call){.job = w->job, .part = part, .given = given});
     if (!e) return;

@@ -45,18 +45,34 @@ static struct sc_execution *execution_new(struct sc_app *a, const struct sc_job_
     return x;
 }
 
+static const char *copy_label(struct wait *w, const char *text) {
+    return text ? sc_arena_strdup(&w->mem, text) : NULL;
+}
+
+/* A job whose stored result is lost starts again when that is read, which may be after its statement has ended. So it
+ * has its own labels and description. Without memory it lacks some. */
+static void copy_labels(struct wait *w, const struct sc_job_properties *p) {
+    const char **tags = p->n_tags ? SC_NEW_N(&w->mem, const char *, p->n_tags) : NULL;
+    w->labels.session = copy_label(w, p->session);
+    w->labels.group = copy_label(w, p->group);
+    w->labels.tags = tags;
+    for (uint32_t i = 0; tags && i < p->n_tags; i++)
+        if ((tags[w->labels.n_tags] = copy_label(w, p->tags[i])))
+            w->labels.n_tags++;
+}
+
 static const char *describe_job(struct wait *w, const struct sc_execution *x) {
     const char *own = w->origin.description;
     if (x && (!own || w->origin.owner->properties.description))
-        return x->description;
+        return copy_label(w, x->description);
     return own ? sc_redact_copy(&w->mem, sc_str_trim(sc_str_c(own)), DESCRIPTION_BYTES_MAX) : NULL;
 }
 
 void sc_app_label_job(struct sc_app *a, struct wait *w) {
     struct sc_job_owner *owner = w->origin.owner;
     if (owner) {
-        const struct sc_job_properties *p = &owner->properties;
-        w->labels = (struct sc_job_labels){0, p->session, p->group, p->pool, p->tags, p->n_tags};
+        copy_labels(w, &owner->properties);
+        w->labels.pool = owner->properties.pool; /* the scheduler replaces it with its own */
     }
     if (!w->labels.pool)
         w->labels.pool = sc_conf_str(w->conf, SC_K_SCHEDULER_POOL);
