@@ -14,6 +14,8 @@ A fenced block is treated by its language, and by a comment on the line before i
 
 Any other block fails. The blocks of a page share one shell and one scratch directory with its own cluster key. Default
 ports are replaced by free ones, and the addresses 192.0.2.N by 127.0.0.N.
+
+Arguments select pages: `SC_ROOT=$PWD SC_BUILD=$PWD/build tests/docs/test_manual.py docs/delta.md`.
 """
 
 import contextlib
@@ -275,7 +277,7 @@ def results():
     yield "planted faults are detected", ", ".join(undetected_faults())
     readme = (ROOT / "README.md").read_text()
     yield "README.md lists every page", ", ".join(p.name for p in MANUAL[1:] if f"(docs/{p.name})" not in readme)
-    for page in DOCUMENTS:
+    for page in [Path(name).resolve() for name in sys.argv[1:]] or DOCUMENTS:
         name, text = page.relative_to(ROOT), page.read_text()
         yield f"{name} links", ", ".join(broken_links(page, text))
         yield f"{name} paths", ", ".join(missing_paths(text))
