@@ -103,6 +103,13 @@ $(BUILD)/obj/%.o: %.c | $(GEN_H) $(SKEL)
 
 $(OBJ): VERSION # peers compare it
 
+# The file changes only when the commit does, and one object includes it.
+COMMIT ?= $(shell bash packaging/commit.sh)
+$(BUILD)/obj/cmd/cli/version.o: $(BUILD)/gen/commit.h
+$(BUILD)/gen/commit.h: FORCE
+	@mkdir -p $(@D)
+	$(Q)line='#define SC_COMMIT "$(COMMIT)"'; [ "$$line" = "$$(cat $@ 2>/dev/null)" ] || echo "$$line" >$@
+
 # Through a response file, since Linux limits a shell command to 128 KiB, which a long $(BUILD) exceeds.
 object_list = $(BUILD)/obj/$(notdir $(@D))-$(@F).list
 listed = $(shell mkdir -p $(BUILD)/obj)$(file >$(object_list),$1)@$(object_list)

@@ -46,7 +46,8 @@ def installed_files_work(tmp):
     make("install", f"DESTDIR={tmp}", "PREFIX=/opt/sparkc")
     home = tmp / "opt/sparkc"
     version = (ROOT / "VERSION").read_text().strip()
-    assert run(home / "bin/sparkc", "version").strip() == f"sparkc {version}"
+    commit = run("bash", PACKAGING / "commit.sh").strip()
+    assert run(home / "bin/sparkc", "version").strip() == f"sparkc {version} (commit {commit})"
     for link in ("spark-submit", "spark-sql", "pyspark", "spark-shell"):
         assert (home / "lib/sparkc/bin" / link).samefile(home / "bin/sparkc")
     (tmp / "a.c").write_text("#include <sparkc.h>\n#include <stdio.h>\nint main(void) { return puts(sparkc_version()) < 0; }\n")
@@ -58,6 +59,23 @@ def installed_files_work(tmp):
     (home / "etc/default/sparkc").write_text("mine")
     make("install", f"DESTDIR={tmp}", "PREFIX=/opt/sparkc")
     assert (home / "etc/default/sparkc").read_text() == "mine", "installing again overwrites settings"
+
+
+def the_commit_is_known_in_a_clone_and_in_an_archive(tmp):
+    (tmp / "clone/packaging").mkdir(parents=True)
+    shutil.copy(ROOT / ".gitattributes", tmp / "clone")
+    (tmp / "clone/packaging/commit.sh").write_text(re.sub("archived='.*'", "archived='$Format:%H$'", (PACKAGING / "commit.sh").read_text()))
+    commit = lambda tree: run("bash", tmp / tree / "packaging/commit.sh").strip()
+    git = lambda *words: run("git", "-C", tmp / "clone", "-c", "user.name=a", "-c", "user.email=a@example.com", *words).strip()
+    assert commit("clone") == "unknown"
+    for words in ["init"], ["add", "."], ["commit", "-m", "a"], ["archive", "--prefix=archive/", "-o", tmp / "a.tar", "HEAD"]:
+        git(*words)
+    run("tar", "-xf", tmp / "a.tar", "-C", tmp)
+    shutil.copytree(tmp / "clone/packaging", tmp / "clone/untracked/packaging")
+    head = git("rev-parse", "HEAD")[:12]
+    assert [commit("clone"), commit("archive"), commit("clone/untracked")] == [head, head, "unknown"]
+    (tmp / "clone/.gitattributes").write_text("")
+    assert commit("clone") == f"{head}-modified"
 
 
 def a_copy_of_the_program_runs_applications(tmp):
@@ -135,7 +153,8 @@ def packages_build_with_what_make_deps_installs(tmp):
 
 def main():
     failed = 0
-    for test in (installed_files_work, a_copy_of_the_program_runs_applications, a_failing_bpftool_leaves_ebpf_out,
+    for test in (installed_files_work, the_commit_is_known_in_a_clone_and_in_an_archive,
+                 a_copy_of_the_program_runs_applications, a_failing_bpftool_leaves_ebpf_out,
                  units_are_hardened, metrics_that_rules_and_dashboards_name_exist, prometheus_accepts_its_configuration,
                  packages_depend_on_libraries_loaded_by_name, packages_build_with_what_make_deps_installs,
                  library_names_come_from_the_build, packages_require_lazy_libraries_and_time_zones):
