@@ -19,7 +19,7 @@ def every_option_that_acts_is_documented():
 
 
 def every_documented_option_is_known():
-    tables = re.findall(r"^\| (?:\w+ o|O)ption \|.*\n((?:\|.*\n)+)", PAGE, re.M)
+    tables = re.findall(r"^\| Options? \|.*\n((?:\|.*\n)+)", PAGE, re.M)
     names = [name for rows in tables for row in rows.splitlines() for name in re.findall("`(.+?)`", row.split("|")[1])]
     if not names:
         yield "the page has no tables of options"
