@@ -294,7 +294,7 @@ def airflow_follows_the_driver_pod(s):
 
 @case
 def the_spark_operator_runs_and_owns_applications(s):
-    manual = (ROOT / "docs/orchestrators.md").read_text()
+    manual = (ROOT / "docs/submitting.md").read_text()
     manifest = re.search(r"```yaml\n(apiVersion: sparkoperator.*?)```", manual, re.S)[1]
     manifest = manifest.replace("registry.example.com/sparkc-python:1", PYTHON_IMAGE).replace(
         "spark-operator-spark", "job"
