@@ -16,7 +16,7 @@ from ports import reserved_port
 from processes import run_tests
 from pyspark.sql.connect.session import SparkSession
 
-MANUAL = (ROOT / "docs/proxies.md").read_text()
+MANUAL = (ROOT / "docs/connect.md").read_text()
 
 
 def start_server(scratch, *options):
