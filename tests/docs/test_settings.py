@@ -16,6 +16,8 @@ NOT_SETTINGS = re.compile(
     r".*\.$|spark\.(sql\.hive\.convert|sql\.catalyst\.type|sparkc\.cached|sparkc\.collation|watermarkDelayMs)$"
     r"|spark\.sql\.streaming\.(epochId|queryId)$|spark\.connect\.SparkConnectService$"
 )
+# Keys that are refused, that have no effect, or that roles/common/conf/catalogs.h judges.
+OTHER_PREFIXES = {"spark.delta.logStore.", "spark.sql.codegen.", "spark.sql.catalog."}
 # Properties of a job in an event log.
 JOB_PROPERTIES = {"spark.job.description", "spark.job.tags", "spark.jobGroup.id", "spark.sql.execution.id"}
 
@@ -35,6 +37,7 @@ def source_code():
 SOURCE = "\n".join(source_code())
 # A key is a whole string literal, or follows @ in a function's signature.
 NAMED = set(re.findall(r'(?<=")spark\.[\w.]+(?=")|(?<=@)spark\.[\w.]+', SOURCE))
+PREFIXES = {key for key in NAMED if key.endswith(".")}
 SETTINGS = generate.read_settings()
 
 
@@ -62,10 +65,19 @@ def every_key_that_the_source_names_is_in_a_table():
             yield f"{key} needs a row in {generate.KEYS}"
 
 
+def every_prefix_in_the_source_has_a_key_that_acts():
+    """Keys that the source puts together escape the check above, and a user would be told that they have no effect."""
+    acting = [setting.key for setting in SETTINGS if setting.effect == "ACTS"]
+    for prefix in sorted(key for key in PREFIXES - OTHER_PREFIXES if not key.startswith("spark.hadoop.")):
+        if not any(key.startswith(prefix) or prefix in (f"{key}.", key.removesuffix("*")) for key in acting):
+            yield f"{prefix}* needs a row in {generate.UNREGISTERED_KEYS}"
+
+
 def the_source_names_every_unregistered_key():
     for row in (row for row in generate.read_untyped_settings() if row.macro == "SC_UNREGISTERED"):
         key = row.fields[0].removesuffix("*")
-        if key not in NAMED and f'"{key}"' not in SOURCE:
+        is_joined = any(key.startswith(prefix) and f'"{key.removeprefix(prefix)}' in SOURCE for prefix in PREFIXES)
+        if key not in NAMED and f'"{key}"' not in SOURCE and not is_joined:
             yield f"{key} is not read any more"
 
 
@@ -97,6 +109,7 @@ sys.exit(
         a_registry_key_acts_exactly_if_the_source_uses_it,
         a_spark_key_acts_exactly_if_the_source_names_it,
         every_key_that_the_source_names_is_in_a_table,
+        every_prefix_in_the_source_has_a_key_that_acts,
         the_source_names_every_unregistered_key,
         the_source_names_no_unsupported_key,
         every_key_has_one_row_and_a_description_if_it_acts,

@@ -34,6 +34,8 @@ IGNORED = {
 QUIET = {
     "x": "1",
     "spark.myapp.input": "/data",
+    "spark.databricks.delta.streaming.allowSourceColumnDrop.ckpt_1": "always",
+    "spark.databricks.delta.streaming.schemaTracking.enabled": "false",
     "spark.serializer": "org.apache.spark.serializer.KryoSerializer",
     "spark.sql.codegen.wholeStage": "false",
     "spark.sql.cbo.enabled": "true",
