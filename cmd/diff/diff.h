@@ -1,4 +1,4 @@
-/* Compares two tables by queries in a session, and prints the result. docs/diff.md defines the terms.
+/* Compares two tables by queries in a session, and prints the result. docs/migrating.md defines the terms.
  *
  * All of it runs on the session's thread. A result and what it refers to lie in the caller's arena. */
 #ifndef SC_CMD_DIFF_H

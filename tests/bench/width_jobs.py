@@ -25,7 +25,7 @@ SETTINGS = {
     "spark.databricks.delta.optimize.maxFileSize": 4 << 20,
     "spark.sparkc.graph.minBlockEdges": 32768,
 }
-# Why one task or thread has much of their work. docs/scaling.md says the same to users.
+# Why one task or thread has much of their work. docs/tuning.md says the same to users.
 INDIVISIBLE = {
     "gzip-file": "a gzip stream can only be read from its start",
     "limit": "one task counts the rows of a limit",

@@ -36,7 +36,8 @@ sys.path.insert(0, str(ROOT / "tests/support"))
 from ports import reserved_port
 
 MANUAL = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
-DOCUMENTS = [*MANUAL, ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md"]
+DOCUMENTS = [*MANUAL, ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md", ROOT / "SECURITY.md"]
+INDEX = ROOT / "docs/index.md"
 GENERATED_EXAMPLES = ROOT / "docs/functions.md"  # its examples are run with the table that it is generated from
 SOURCE_DIRECTORIES = ("cmd", "contrib", "docs", "include", "metrics", "net", "packaging", "roles", "tests")
 FENCE = re.compile(r"^(?:<!-- ([^\n]*) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
@@ -275,8 +276,12 @@ def undetected_faults():
 
 def results():
     yield "planted faults are detected", ", ".join(undetected_faults())
-    readme = (ROOT / "README.md").read_text()
-    yield "README.md lists every page", ", ".join(p.name for p in MANUAL[1:] if f"(docs/{p.name})" not in readme)
+    index = INDEX.read_text()
+    unlisted = [page.name for page in MANUAL[1:] if page != INDEX and f"]({page.name})" not in index]
+    yield "docs/index.md lists every page", ", ".join(unlisted)
+    others = [page for name in SOURCE_DIRECTORIES if name != "docs" for page in (ROOT / name).rglob("*.md")]
+    broken = [f"{page.relative_to(ROOT)}: {link}" for page in others for link in broken_links(page, page.read_text())]
+    yield "links of the pages beside the code", ", ".join(broken)
     for page in [Path(name).resolve() for name in sys.argv[1:]] or DOCUMENTS:
         name, text = page.relative_to(ROOT), page.read_text()
         yield f"{name} links", ", ".join(broken_links(page, text))

@@ -1,6 +1,6 @@
 """The arm64 build under qemu-user: its unit tests, golden files and stored samples, and data exchanged with this build.
 
-Arguments select cases by a part of their names. docs/arm64.md says what emulation cannot show.
+Arguments select cases by a part of their names. arm64.md says what emulation cannot show.
 """
 
 import contextlib

@@ -68,7 +68,7 @@ SCENARIOS = {
     ),
     "options": (MAPPED, {"schemaTrackingLocation": "/elsewhere"}, {"schemaLocation": "/elsewhere"}),
 }
-# The differences of docs/delta-streams.md: our error class and the sizes of our batches.
+# The differences of docs/delta.md: our error class and the sizes of our batches.
 KNOWN = {
     "feed from a version, run 3": (None, [1, 0, 2]),  # Spark's offset is at the commit's last file, not after it
     "after a commit without files, run 2": ("DELTA_STREAMING_METADATA_EVOLUTION", [1, 0]),

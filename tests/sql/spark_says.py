@@ -5,7 +5,7 @@ sparkc with it. Needs pyspark 4.2 and Java.
   spark_says.py FILE.sql … -o DIR   statements that end in `;` at a line's end, into DIR/sql-tests/results/FILE.sql.out
   spark_says.py --serve DIR         answers each DIR/NAME.sql as DIR/NAME.sql.out until ended: Spark starts once
 
-The session is the one that ../shared/conformance's README describes.
+The session has the SETTINGS below, like that of Spark's own SQL tests.
 """
 import argparse
 import logging

@@ -94,7 +94,7 @@ def _read(project: Project, path: str) -> None:
     reader = _reader(path) if is_regular else None
     if not reader:
         if path in project.named_files:
-            project.add(Place(path), "unchecked", "file", "This kind of file is not read.", "See docs/check.md.")
+            project.add(Place(path), "unchecked", "file", "This kind of file is not read.", "See docs/migrating.md.")
         return
     limit = NOTEBOOK_BYTES_MAX if reader is notebooks.read_jupyter else BYTES_MAX
     with open(path, "rb") as file:

@@ -217,7 +217,7 @@ class Judge:
             self._relay(use, "setting", self._engine.ask("key", key))
         elif (kind := CATALOG_KIND.fullmatch(key)) and self._engine.ask("setting", key, value):
             message = f"The catalog `{kind[1]}` cannot be of the kind {value}."
-            self._add(use, "blocker", "catalog", message, "Use a kind of docs/iceberg-catalogs.md.")
+            self._add(use, "blocker", "catalog", message, "Use a kind of docs/iceberg.md.")
         else:
             self._relay(use, "setting", self._engine.ask("setting", key, value), "Correct the value.")
 
@@ -240,7 +240,7 @@ class Judge:
                 self._add(use, "unchecked", "jar", message, RUN_IT)
 
     def ml(self, use: Use, name: str) -> None:
-        self._relay(use, "ml", self._engine.ask("ml", name), "docs/ml.md lists the classes.")
+        self._relay(use, "ml", self._engine.ask("ml", name), "docs/ml.md describes what is supported.")
 
 
 def _may_match(pattern: str, name: str) -> bool:

@@ -27,7 +27,7 @@ PLANNER_EXTENSIONS = re.compile(r"(?i)(?<![a-z])(hudi|sedona|geospark|rapids-4-s
 OLD_SCALA = re.compile(r"_(2\.1[012])(?=[-:]|\.jar|$)")
 DBUTILS = (
     "dbutils exists only on Databricks.",
-    "Use Hadoop's FileSystem (docs/jvm.md) for files, and arguments or the environment for widgets and secrets.",
+    "Use Hadoop's FileSystem (docs/pyspark.md) for files, and arguments or the environment for widgets and secrets.",
 )
 DBUTILS_PARTS = ("credentials", "fs", "jobs", "library", "notebook", "secrets", "widgets")
 PIPELINES = (

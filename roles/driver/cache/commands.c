@@ -1,5 +1,5 @@
 /* What users ask of the cache, and what other commands do to it. Which plans are uncached follows Spark, whose rules
- * differ from command to command: docs/caching.md has the table. */
+ * differ from command to command: docs/tuning.md has the table. */
 #include "file_index.h"
 #include "private.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"

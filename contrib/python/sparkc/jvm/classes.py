@@ -103,7 +103,7 @@ REMEDIES = {
     "org.apache.log4j.": LOGGING,
     "org.apache.logging.": LOGGING,
     "org.slf4j.": LOGGING,
-    "org.apache.hadoop.": "Use the Hadoop classes that docs/jvm.md lists, or the store's Python client.",
+    "org.apache.hadoop.": "Use the Hadoop classes that docs/pyspark.md lists, or the store's Python client.",
     "org.apache.spark.sql.delta.": "Use delta.tables.DeltaTable or Delta's SQL commands.",
     "org.apache.spark.ml": "Use pyspark.ml.",
     "org.apache.spark.": "Use the Python API of PySpark.",
@@ -115,5 +115,5 @@ REMEDIES = {
 
 
 def remedy_for(name: str) -> str:
-    otherwise = "Code in a JAR cannot run: port it to Python or SQL. docs/jvm.md lists the available classes."
+    otherwise = "Code in a JAR cannot run: port it to Python or SQL. docs/pyspark.md lists the available classes."
     return next((remedy for prefix, remedy in REMEDIES.items() if name.startswith(prefix)), otherwise)

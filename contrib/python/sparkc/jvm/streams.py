@@ -28,7 +28,7 @@ def _code_units(text: str) -> list[int]:
 
 @throws_io
 class _Stream(JavaObject):
-    _remedy = "docs/jvm.md lists the methods of streams."
+    _remedy = "docs/pyspark.md lists the methods of streams."
 
     def __init__(self, source: Any, buffer_bytes: int = 0) -> None:
         """Of a Python file, or of another stream, whose file and buffer it then shares."""

@@ -43,7 +43,7 @@ def _local_store(conf: Configuration, hides_checksums: bool) -> Store:
 @throws_io
 class FileSystem(JavaObject):
     _java_name = "org.apache.hadoop.fs.FileSystem"
-    _remedy = f"docs/jvm.md lists its methods. {STORE_CLIENT}"
+    _remedy = f"docs/pyspark.md lists its methods. {STORE_CLIENT}"
 
     def __init__(self, root: Path, store: Store, conf: Configuration) -> None:
         self._root, self._store, self._conf = root, store, conf
