@@ -1,3 +1,8 @@
+DOCS_VENV := $(BUILD)/docs-venv
+$(DOCS_VENV)/ready: docs/site/requirements.txt FORCE
+	$(venv)
+
 .PHONY: docs
-docs: ## regenerate the reference pages in docs/ from the .def tables
-	$(Q)python3 docs/generate.py
+docs: $(DOCS_VENV)/ready ## regenerate the reference pages and the figures in docs/, and build the site in $(BUILD)/site
+	$(Q)python3 -B docs/generate.py
+	$(Q)NO_MKDOCS_2_WARNING=1 $(DOCS_VENV)/bin/python -B -m mkdocs build -f docs/site/mkdocs.yml -d $(abspath $(BUILD))/site
