@@ -138,10 +138,11 @@ BPFTOOL ?= $(firstword $(shell command -v bpftool) $(wildcard /usr/sbin/bpftool)
 # Ubuntu's bpftool is a wrapper, which fails without the tools of the running kernel.
 BPF_ARGS = -O2 -g -target bpf -mcpu=v3 -Wall -Iinclude -I. -I/usr/include/$(shell gcc -dumpmachine)
 
-$(SKEL): $(BPF) metrics/bpf/maps.bpf.h metrics/bpf/sched.h metrics/account/counters.h
+$(SKEL): $(BPF) metrics/bpf/maps.bpf.h metrics/bpf/sched.h metrics/account/counters.h $(PREBUILT_SKEL)
 	@mkdir -p $(@D)
 	$(call say,BPF,$@)
-	$(Q)if [ -n "$(BPFTOOL)" ] && $(BPFTOOL) version >/dev/null 2>&1 && command -v $(CLANG) >/dev/null; then \
+	$(Q)if [ -n "$(PREBUILT_SKEL)" ]; then cp $(PREBUILT_SKEL) $@; \
+	elif [ -n "$(BPFTOOL)" ] && $(BPFTOOL) version >/dev/null 2>&1 && command -v $(CLANG) >/dev/null; then \
 	    $(foreach f,$(BPF),$(CLANG) $(BPF_ARGS) -c -o $(BUILD)/gen/$(f:.c=.debug.o) $f &&) \
 	    $(BPFTOOL) gen object $(@D)/programs.bpf.o $(BPF:%.c=$(BUILD)/gen/%.debug.o) && \
 	    $(BPFTOOL) gen skeleton $(@D)/programs.bpf.o name programs_bpf > $@; \
@@ -185,7 +186,7 @@ $(BUILD)/tests/unit/roles/worker/test_launcher: $(LIB_A)
 
 .SECONDARY:
 
-include $(sort $(wildcard tests/*/*.mk contrib/*/*.mk)) packaging/package.mk packaging/image/image.mk docs/docs.mk
+include $(sort $(wildcard tests/*/*.mk contrib/*/*.mk)) packaging/package.mk $(sort $(wildcard packaging/*/*.mk)) docs/docs.mk
 
 .PHONY: unit test tests-built
 tests-built: $(UNIT_BIN)

@@ -12,6 +12,7 @@ from __future__ import annotations
 import ast
 import base64
 import hashlib
+import io
 import os
 import platform
 import re
@@ -26,6 +27,8 @@ import zipfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+
+import bundle
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -52,12 +55,10 @@ def read_project(text: str) -> dict[str, Any]:
 PROJECT = read_project((ROOT / "pyproject.toml").read_text())
 VERSION = (ROOT / "VERSION").read_text().strip()
 NAME = f"{PROJECT['name']}-{VERSION}"
+COMMIT_SCRIPT = "packaging/commit.sh"
 RELEASES = runpy.run_path(str(ROOT / "contrib/python/sparkc_shared/releases.py"))
 # Not a dependency: pyspark and pyspark-client both provide the module pyspark, and must not be installed together.
 EXTRAS = {"client": [RELEASES["requirement"]("pyspark-client"), "pandas<3"]}
-# Every system that a manylinux wheel installs on has these.
-SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|anl|resolv|util|gcc_s|stdc\+\+))\.so")
-SASL_PLUGIN, SASL_CIPHERS = "sasl2/libdigestmd5.so", "ossl-modules/legacy.so"
 # The last version of each of GCC's symbol families that manylinux_2_N guarantees, by N.
 GCC_VERSIONS = {
     17: {"GLIBCXX": (3, 4, 19), "CXXABI": (1, 3, 7), "GCC": (4, 8, 0)},
@@ -111,25 +112,6 @@ def check_dependencies() -> None:
 # ---- contents ----
 
 
-def needed_libraries(*objects: Path) -> dict[str, Path]:
-    """By soname, with everything that they need in turn."""
-    listing = subprocess.run(["ldd", *objects], capture_output=True, text=True, check=True).stdout
-    if absent := re.findall(r"(\S+) => not found", listing):
-        raise SystemExit(f"cannot bundle {', '.join(absent)}: not found")
-    found = re.findall(r"^\s(\S+) => (/.*) \(0x", listing, re.MULTILINE)
-    return {name: Path(path) for name, path in found if not SYSTEM_LIBRARY.match(os.path.basename(name))}
-
-
-def sasl_modules(libraries: dict[str, Path]) -> dict[str, Path]:
-    """With what they need. net/sasl loads them from these places beside Cyrus SASL."""
-    library = next(path for name, path in libraries.items() if name.startswith("libsasl2."))
-    plugin = library.parent / SASL_PLUGIN
-    if not plugin.exists():
-        raise SystemExit(f"cannot bundle {plugin}: install libsasl2-modules or cyrus-sasl-md5")
-    modules = {name: library.parent / name for name in (SASL_PLUGIN, SASL_CIPHERS) if (library.parent / name).exists()}
-    return modules | needed_libraries(*modules.values())
-
-
 def platform_tag(objects: list[Path]) -> str:
     """That of the oldest systems which have every symbol version that the objects need."""
     command: list[str | Path] = ["readelf", "--version-info", "--wide", *objects]
@@ -150,20 +132,6 @@ def oldest_glibc(family: str, version: str) -> int:
             if numbers <= last[family]:
                 return glibc
     return int(platform.libc_ver()[1].split(".")[1])
-
-
-def licenses(libraries: list[Path]) -> Iterator[tuple[str, Path]]:
-    """The copyright files of the bundled libraries, where dpkg knows them, and the license texts that they cite."""
-    if not shutil.which("dpkg-query"):
-        return
-    patterns = [f"*/{library.resolve().name}" for library in libraries]
-    owners = subprocess.run(["dpkg-query", "-S", *patterns], capture_output=True, text=True, check=False).stdout
-    for package in sorted({line.split(":")[0] for line in owners.splitlines()}):
-        if (path := Path("/usr/share/doc", package, "copyright")).exists():
-            yield package, path
-    for path in sorted(Path("/usr/share/common-licenses").glob("*")):
-        if not path.is_symlink():
-            yield f"common-licenses/{path.name}", path
 
 
 def metadata() -> str:
@@ -201,17 +169,16 @@ def contents(parts: Path, libraries: dict[str, Path], tag: str) -> Iterator[tupl
     # lazy.so tells auditwheel what the program loads, and from where.
     for name, path in sorted({**libraries, "lazy.so": parts / "lazy.so"}.items()):
         yield f"{NAME}.data/data/libexec/sparkc/{name}", path
-    archives = map(Path, (parts / "archives.txt").read_text().split())
-    for name, path in [("LICENSE", ROOT / "LICENSE"), *licenses([*libraries.values(), *archives])]:
-        yield f"{NAME}.dist-info/licenses/{name}", path
+    yield f"{NAME}.dist-info/licenses/LICENSE", ROOT / "LICENSE"
+    for name, notice in bundle.notices([*libraries.values(), *bundle.linked_archives(parts)]):
+        yield f"{NAME}.dist-info/licenses/{name}", notice
     yield f"{NAME}.dist-info/METADATA", metadata()
     yield f"{NAME}.dist-info/entry_points.txt", entry_points()
     yield f"{NAME}.dist-info/WHEEL", f"Wheel-Version: 1.0\nGenerator: sparkc\nRoot-Is-Purelib: false\nTag: {tag}\n"
 
 
 def pack(parts: Path, output: Path, compression_level: int = 6) -> Path:
-    libraries = needed_libraries(parts / "sparkc", parts / "lazy.so")
-    libraries |= sasl_modules(libraries)
+    libraries = bundle.libraries_for(parts / "sparkc", parts / "lazy.so")
     tag = "py3-none-" + platform_tag([parts / "sparkc", *libraries.values()])
     output.mkdir(parents=True, exist_ok=True)
     wheel, record = output / f"{NAME}-{tag}.whl", []
@@ -252,15 +219,19 @@ def build_wheel(wheel_directory: str, config_settings: object = None, metadata_d
 
 
 def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
-    """The files that git tracks."""
+    """The files that git tracks, with the commit written down."""
     tracked = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    commit = subprocess.run(["bash", COMMIT_SCRIPT], cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    written = {"PKG-INFO": metadata(), COMMIT_SCRIPT: f"echo {commit}"}
     path = Path(sdist_directory, f"{NAME}.tar.gz")
-    with tarfile.open(path, "w:gz") as archive, tempfile.NamedTemporaryFile("w") as info:
+    with tarfile.open(path, "w:gz") as archive:
         for name in filter(None, tracked.split("\0")):
-            archive.add(ROOT / name, f"{NAME}/{name}")
-        info.write(metadata())
-        info.flush()
-        archive.add(info.name, f"{NAME}/PKG-INFO")
+            if name not in written:
+                archive.add(ROOT / name, f"{NAME}/{name}")
+        for name, text in written.items():
+            entry = tarfile.TarInfo(f"{NAME}/{name}")
+            entry.size = len(text.encode())
+            archive.addfile(entry, io.BytesIO(text.encode()))
     return path.name
 
 

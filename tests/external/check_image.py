@@ -11,31 +11,17 @@ import os
 import re
 import subprocess
 import sys
-import tarfile
 import tempfile
 import traceback
 from pathlib import Path
 
+import images
 from servers import BUILD, ROOT, WAIT_S, image_wheels
 
 SCRATCH = tempfile.TemporaryDirectory()
 VERSION = (ROOT / "VERSION").read_text().strip()
 SMALL, PYTHON = "sparkc", "sparkc-python"
 OPENSHIFT_USER = "1000620000:0"
-ENTER = """
-set -e
-root=$1 directory=$2 user=$3
-shift 3
-ip link set lo up
-mount --bind "$root" "$root"
-mount -o remount,bind,ro "$root"
-mount -t proc proc "$root/proc"
-for path in dev tmp "$directory"; do mount -t tmpfs tmpfs "$root/$path"; done
-mkdir -m 1777 "$root/dev/shm"
-cp -P /dev/fd /dev/stdin /dev/stdout /dev/stderr "$root/dev"
-for name in null urandom; do touch "$root/dev/$name"; mount --bind "/dev/$name" "$root/dev/$name"; done
-exec env -i $IMAGE_ENV "$(command -v unshare)" --root "$root" --wd "$directory" -S "${user%:*}" -G "${user#*:}" "$@"
-"""
 JOB = """
 import numpy.testing, pandas as pd, pyspark.pandas
 from pyspark.sql import SparkSession, functions as F
@@ -68,27 +54,12 @@ def archive(name, build=BUILD):
 def unpacked(name):
     """Returns the root directory, the configuration and the layers' digests."""
     root = Path(SCRATCH.name, name)
-    root.mkdir()
-    with tarfile.open(archive(name)) as tar:
-
-        def blob(descriptor):
-            data = tar.extractfile("blobs/" + descriptor["digest"].replace(":", "/")).read()
-            assert descriptor["digest"] == f"sha256:{hashlib.sha256(data).hexdigest()}"
-            return data
-
-        manifest = json.loads(blob(json.load(tar.extractfile("index.json"))["manifests"][0]))
-        for layer in manifest["layers"]:
-            subprocess.run(["tar", "-xpC", root], input=blob(layer), check=True)
-        return root, json.loads(blob(manifest["config"]))["config"], [layer["digest"] for layer in manifest["layers"]]
+    return root, *images.unpack(archive(name), root)
 
 
 def container(name, *arguments, entrypoint=None, user=None, stdin=""):
     root, config, _ = unpacked(name)
-    variables = [*config["Env"], "AWS_EC2_METADATA_DISABLED=true", "NO_GCE_CHECK=true"]
-    command = [root, config["WorkingDir"], user or config["User"], *(entrypoint or config["Entrypoint"]), *arguments]
-    namespaces = "unshare --mount --net --pid --fork --kill-child".split()
-    env = os.environ | {"IMAGE_ENV": " ".join(variables)}
-    return run(*namespaces, "sh", "-c", ENTER, "sh", *command, env=env, input=stdin).splitlines()
+    return run(*images.command(root, config, entrypoint, user), *arguments, input=stdin).splitlines()
 
 
 def sql_with_libraries_loaded_on_first_use():

@@ -52,7 +52,7 @@ def run(directory: Path, *command: object, **variables: str) -> str:
 
 def on_debian_11(directory: Path, script: str) -> str:
     """With the wheel in /dist. The script's processes end with it."""
-    enter = ["unshare", "--pid", "--fork", "--kill-child", "bash", ROOT / "packaging/wheel/debian11.sh", "run"]
+    enter = ["unshare", "--pid", "--fork", "--kill-child", "bash", ROOT / "packaging/portable/root.sh", "run"]
     mounts = [f"{directory}:/scratch", f"{wheel().parent}:/dist"]
     prelude = "mount -t proc proc /proc; cd /scratch; export SPARK_LOCAL_IP=127.0.0.1 HOME=/scratch TMPDIR=/scratch\n"
     prelude += "export STATE_DIRECTORY=/scratch AWS_EC2_METADATA_DISABLED=true NO_GCE_CHECK=true\n"
@@ -122,7 +122,7 @@ def uninstalling_leaves_the_scripts_of_pyspark(directory: Path) -> None:
 
 
 def certificates_of_each_distribution(directory: Path) -> None:
-    """The tests of the ordinary build, with the wheel's program and so Debian 11's curl, OpenSSL and librdkafka."""
+    """The tests of the ordinary build, with the wheel's program and so its own curl, OpenSSL and librdkafka."""
     (directory / "sparkc").symlink_to(install_with_target(directory) / "bin/sparkc")
     tests = [ROOT / "tests/python" / name for name in ("test_store_credentials.py", "test_streaming_kafka_trust.py")]
     pytest = [sys.executable, "-m", "pytest", "-q", "-pno:cacheprovider", "-k", "authorities or bundle"]

@@ -68,4 +68,5 @@ def all_checks(seed):
     for name in "connect", "connect-cluster", "thrift", "thrift-http", "delta", "iceberg", "applications":
         yield make(f"longevity-{name}", "longevity", f"ONLY={name}")
     yield from (make(f"package-{name}", name) for name in ("deb", "wheel"))
-    yield from (make(f"package-{name}", name, needs_root=True) for name in ("deb-test", "systemd-test"))
+    yield from (make(f"package-{name}", name, needs_root=True) for name in ("deb-test", "systemd-test", "release"))
+    yield make("docs")
