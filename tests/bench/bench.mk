@@ -177,3 +177,7 @@ $(BUILD)/bench_locks.so: tests/bench/bench_locks.c
 bench-locks: $(BIN) $(BUILD)/bench_locks.so ## the longest held mutex's share of ordinary jobs on 16 cores; ONLY='join sort' WHERE=local|cluster ROWS=
 	set -f; python3 tests/bench/bench_locks.py $(BIN) $(BUILD)/bench_locks.so $(ONLY) --where $(or $(WHERE),local$(comma)cluster) \
 	    --rows $(or $(ROWS),10000000)
+
+.PHONY: bench-record
+bench-record: all ## run the benchmarks of docs/performance.md on an idle machine, for `make docs`; ONLY='tpch-1 etl'
+	python3 tests/bench/record.py $(BUILD) $(ONLY)
