@@ -28,6 +28,8 @@ portable-wheel: portable
 ARCHIVE_NAME := sparkc-$(VERSION)-linux-$(shell uname -m)
 ifneq ($(filter portable-parts,$(MAKECMDGOALS)),)
 $(BIN) $(LIB_SO): private LDFLAGS += $(BUNDLED_RPATH)
+# A user's linker follows the library's search path only to what it needs directly.
+$(LIB_SO): private LIBS += -Wl,--no-as-needed -lbrotlicommon
 # Not bundled, because it must match the running systemd.
 $(BUILD)/lazy.so: private LAZY_LIBS := $(filter-out -lsystemd,$(LAZY_LIBS))
 endif

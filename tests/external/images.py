@@ -10,6 +10,7 @@ set -e
 root=$1 directory=$2 user=$3
 shift 3
 ip link set lo up
+hostname localhost # an engine makes the name resolvable, which a JVM requires
 mount --bind "$root" "$root"
 mount -o remount,bind,ro "$root"
 mount -t proc proc "$root/proc"
@@ -40,6 +41,6 @@ def unpack(archive, root):
 def command(root, config, entrypoint=None, user=None):
     """To be followed by the entry point's arguments. It requires root, for the namespaces."""
     variables = [*config["Env"], "AWS_EC2_METADATA_DISABLED=true", "NO_GCE_CHECK=true"]
-    namespaces = "unshare --mount --net --pid --fork --kill-child".split()
+    namespaces = "unshare --mount --uts --net --pid --fork --kill-child".split()
     arguments = [root, config["WorkingDir"], user or config["User"], *(entrypoint or config["Entrypoint"])]
     return ["env", f"IMAGE_ENV={' '.join(variables)}", *namespaces, "sh", "-c", ENTER, "sh", *arguments]
