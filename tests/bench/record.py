@@ -18,7 +18,6 @@ ROOT = HERE.parents[1]
 BENCHMARKS = {
     "tpch-1": "bench RUNS=2 ENGINES=sparkc,duckdb,polars,sail,spark",
     "tpch-10": "bench SCALE=10 RUNS=2 ENGINES=sparkc,duckdb,polars",
-    "tpch-shuffled": "bench SUITE=shuffled RUNS=2 ENGINES=sparkc,duckdb,polars",
     "tpch-256m": "bench SCALE=10 RUNS=2 ENGINES=sparkc MEMORY=256m",
     "tpch-cluster": "bench SCALE=10 RUNS=1 ROUNDS=2 ENGINES=cluster,sparkc",
     "tpcds": "bench SUITE=tpcds RUNS=2",
@@ -30,11 +29,8 @@ BENCHMARKS = {
     "small": "bench-small",
     "lakehouse": "bench SUITE=lakehouse RUNS=2 ENGINES=sparkc,polars,sail QUERIES=planning",
     "merge": "bench SUITE=lakehouse RUNS=1 QUERIES=merge,iceberg_merge",
-    "connect": "bench SUITE=connect RUNS=2 ENGINES=sparkc,sail",
     "python": "bench SUITE=python RUNS=1 ENGINES=sparkc,sail,spark",
-    "programs": "bench SUITE=programs RUNS=1",
     "streaming": "bench SUITE=streaming RUNS=1",
-    "ml": "bench SUITE=ml RUNS=1",
 }
 # Through these, `make bench-record` would pass its own arguments on.
 OWN_VARIABLES = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "ONLY")

@@ -2,7 +2,7 @@
 
 usage: tpcds.py SPARKC DATA [QUERY…]
 
-The queries are not part of this repository. TPCDS_QUERIES names the directory that has them (docs/performance.md).
+The queries are not part of this repository. TPCDS_QUERIES names the directory that has them (README.md).
 """
 
 import os
@@ -30,7 +30,7 @@ def texts():
     directory = Path(os.environ.get("TPCDS_QUERIES") or ROOT.parent / "shared/spark/tpcds")
     files = [(m, f) for f in directory.glob("q*.sql") if (m := re.fullmatch(r"q(\d+)([ab]?)", f.stem))]
     if not files:
-        sys.exit(f"tpcds: no q1.sql to q99.sql in {directory}. Set TPCDS_QUERIES; see docs/performance.md.")
+        sys.exit(f"tpcds: no q1.sql to q99.sql in {directory}. Set TPCDS_QUERIES; see tests/bench/README.md.")
     files.sort(key=lambda found: (int(found[0][1]), found[0][2]))
     # The generator follows a later version of the specification, which has renamed a column of q30.
     return {
