@@ -100,6 +100,7 @@ systemctl daemon-reload || :
 %files
 %if %{with portable}
 %license %{_datadir}/licenses/sparkc
+%dir %{_datadir}/doc/sparkc
 %doc %{_datadir}/doc/sparkc/*.md
 /usr/libexec/sparkc
 %else
