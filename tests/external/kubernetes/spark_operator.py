@@ -28,7 +28,7 @@ CONTROLLER_RULES = [
 def install():
     """Its go.mod has replacements, which `go install` refuses. Without optimization it builds in half the time."""
     script = (
-        f'cd "$(go env GOMODCACHE)" && go mod download {MODULE} && cd {MODULE} && mkdir -p {HOME} && '
+        f'mkdir -p {HOME} && cd {HOME} && go mod download {MODULE} && cd "$(go env GOMODCACHE)"/{MODULE} && '
         f"install -m 644 charts/spark-operator-chart/crds/*.yaml {HOME} && "
         f"go build -gcflags=all='-N -l' -ldflags='-s -w' -o {HOME}/operator ./cmd/operator"
     )
