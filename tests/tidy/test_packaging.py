@@ -38,16 +38,21 @@ def run(*words, **kw):
     return r.stdout + r.stderr
 
 
+def built_commit():
+    return (BUILD / "gen/commit.h").read_text().split('"')[1]
+
+
 def make(*words):
-    return run("make", "-s", "-C", ROOT, f"BUILD={os.path.relpath(BUILD, ROOT)}", *words)
+    """A commit or an edit since the build must not link the program again, because other tests are running it."""
+    return run("make", "-s", "-C", ROOT, f"BUILD={os.path.relpath(BUILD, ROOT)}", f"COMMIT={built_commit()}", *words)
 
 
 def installed_files_work(tmp):
     make("install", f"DESTDIR={tmp}", "PREFIX=/opt/sparkc")
     home = tmp / "opt/sparkc"
     version = (ROOT / "VERSION").read_text().strip()
-    commit = run("bash", PACKAGING / "commit.sh").strip()
-    assert run(home / "bin/sparkc", "version").strip() == f"sparkc {version} (commit {commit})"
+    assert re.fullmatch(r"[0-9a-f]{12}(-modified)?|unknown", built_commit())
+    assert run(home / "bin/sparkc", "version").strip() == f"sparkc {version} (commit {built_commit()})"
     for link in ("spark-submit", "spark-sql", "pyspark", "spark-shell"):
         assert (home / "lib/sparkc/bin" / link).samefile(home / "bin/sparkc")
     (tmp / "a.c").write_text("#include <sparkc.h>\n#include <stdio.h>\nint main(void) { return puts(sparkc_version()) < 0; }\n")
