@@ -104,3 +104,20 @@ def test_a_value_does_not_depend_on_other_rows(server):
     print(f"{compared} expressions compared")
     if failures:
         pytest.fail("\n".join([f"{len(failures)} failures", *sorted(failures, key=len)[:20]]), pytrace=False)
+
+
+@pytest.mark.parametrize(
+    ("sql", "expected"),
+    [
+        ("schema_of_variant(to_variant_object(transform(numbers, x -> struct(x))))", "ARRAY<OBJECT<x: BIGINT>>"),
+        ("array_distinct(transform(numbers, x -> schema_of_variant(to_variant_object(array(x)))))", ["ARRAY<BIGINT>"]),
+        ("size(variant_get(to_variant_object(numbers), '$', 'array<string>'))", 200),
+        ("size(CAST(to_variant_object(numbers) AS ARRAY<STRING>))", 200),
+        ("size(try_variant_get(to_variant_object(numbers), '$', 'array<string>'))", 200),
+    ],
+)
+def test_a_batch_that_exceeds_its_memory_is_not_taken_for_bad_values(server, sql, expected):
+    with SparkSession.builder.remote(server.url).create() as spark:
+        rows = spark.range(0, 2048, 1, 1).selectExpr("sequence(id, id + 199) AS numbers")
+        counts = rows.selectExpr(f"{sql} AS value").groupBy("value").count().collect()
+        assert list(map(tuple, counts)) == [(expected, 2048)]

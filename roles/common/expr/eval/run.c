@@ -31,7 +31,10 @@ struct sc_error *sc_call_overflow(const struct sc_call *c, const char *message, 
 
 static bool bank_take(struct sc_arena_bank *base, size_t bytes) {
     struct run_bank *b = (struct run_bank *)base;
-    if (bytes > base->left || (b->from && !b->from->take(b->from, bytes))) return false;
+    if (bytes > base->left || (b->from && !b->from->take(b->from, bytes))) {
+        b->has_refused = true;
+        return false;
+    }
     base->left -= bytes;
     return true;
 }
@@ -265,7 +268,7 @@ static void bind_args(struct sc_call *c) {
 
 /* Runs the kernel over `rows` rows of which `sel` count. valid: bits for the result, holding where no argument is null;
  * not_null: NULL if all of them are set, else scratch for sel->n rows. */
-static struct sc_error *call_kernel(const struct step *s, struct sc_call *c, const struct selection *sel, uint32_t rows, uint32_t *not_null) {
+static struct sc_error *apply_kernel(const struct step *s, struct sc_call *c, const struct selection *sel, uint32_t rows, uint32_t *not_null) {
     bool dense = s->kernel.flags & SC_K_DENSE;
     bind_args(c);
     c->total = rows;
@@ -284,6 +287,21 @@ static struct sc_error *call_kernel(const struct step *s, struct sc_call *c, con
     c->exact = true;
     drop_nulls(sel, s->kernel.flags & SC_K_NULLS ? NULL : not_null, c);
     return s->kernel.run(c);
+}
+
+/* The same, but fails for lack of memory whenever the bank refused some. A kernel may take such a refusal for a bad value,
+ * and return another error or a null, where fewer rows at a time would succeed. */
+static struct sc_error *call_kernel(const struct step *s, struct sc_call *c, const struct selection *sel, uint32_t rows, uint32_t *not_null) {
+    struct run_bank *bank = (struct run_bank *)c->heap->bank;
+    if (!bank) return apply_kernel(s, c, sel, rows, not_null);
+    const bool had_refused = bank->has_refused; /* the call whose lambda this is */
+    bank->has_refused = false;
+    struct sc_error *e = apply_kernel(s, c, sel, rows, not_null);
+    const bool has_refused = bank->has_refused;
+    bank->has_refused = had_refused;
+    if (!has_refused || (e && e->cls == SC_E_VALUE_MEMORY)) return e;
+    sc_error_free(e);
+    return sc_error_no_memory();
 }
 
 /* ANDs the validity of the arguments; false when there are no nulls. */

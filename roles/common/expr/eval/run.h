@@ -55,6 +55,7 @@ struct cost {
 struct run_bank {
     struct sc_arena_bank base; /* first */
     struct sc_arena_bank *from;
+    bool has_refused; /* since the innermost running kernel began */
 };
 
 struct sc_run {
