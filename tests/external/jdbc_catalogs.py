@@ -39,6 +39,7 @@ def catalog_of_tables_like_sparks(f):
         return answer
 
     for kind in databases.PostgreSQL, databases.MySQL:
+        f.server(kind).sql("DROP TABLE IF EXISTS t")  # the cases share a server
         arguments = f"like_{kind.__name__.lower()}", f.server(kind).options
         ours, theirs = probe(f.ours, *arguments), probe(f.theirs, *arguments)
         assert ours == theirs, (ours, theirs)
