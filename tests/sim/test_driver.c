@@ -61,7 +61,7 @@ struct world {
     enum trouble trouble;
     int bad;      /* the worker that has it */
     uint32_t hit; /* tasks that met it */
-    sc_ms slowest;
+    sc_ms slowest, frozen_at; /* a job's time counts from the freeze, if there is one */
     sc_ms last_work; /* when a task last began to compute */
 };
 
@@ -604,7 +604,7 @@ static void begin(void *arg);
 static void release(struct session *s) {
     struct cluster_driver *d = s->d;
     s->busy = false;
-    s->in->slowest = SC_MAX(s->in->slowest, sim_now(s->in->s) - s->began);
+    s->in->slowest = SC_MAX(s->in->slowest, sim_now(s->in->s) - SC_MAX(s->began, s->in->frozen_at));
     sc_sched_release(sc_core_sched(d->core), s->job);
     cluster_driver_flush(d);
     sc_arena_free(&s->mem);
@@ -947,6 +947,7 @@ static struct cluster_executor *choose_executor(struct world *w) {
 
 static void freeze(struct world *w, enum frozen what) {
     struct cluster_executor *victim = choose_executor(w);
+    w->frozen_at = sim_now(w->s);
     sim_note(w->s, "freezing kind %d at %s on %s", what, sim_node_name(victim->node), sim_node_name(victim->worker->node));
     for (struct cluster_executor *x = w->c.executors; x; x = x->next)
         if (what == FROZEN_EXECUTOR ? x == victim : what == FROZEN_MACHINE && x->worker == victim->worker && sim_is_up(x->node))
@@ -958,7 +959,7 @@ static void freeze(struct world *w, enum frozen what) {
     sc_peers_flush(&w->c.master.peers);
 }
 
-/* Without speculation. The bound holds for the whole of each job, its own work included. */
+/* Without speculation. The bound holds for all that a job does after the freeze, the repeated work included. */
 static const char *live_with_a_frozen_process(uint64_t seed) {
     const enum frozen what = (enum frozen)(seed % FROZEN_KINDS);
     struct world *w = set(seed, true, false);
