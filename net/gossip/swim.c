@@ -9,7 +9,7 @@
 
 #include "members.h"
 
-enum { ASKED_MAX = 3, RELAYS = 32, SEEDS_MAX = 16, HEALTH_MAX = 8, TRIES = 3, LEAVE_TELLS = 8, RECALLED_MAX = 4 };
+enum { ASKED_MAX = 3, RELAYS = 32, SEEDS_MAX = 16, HEALTH_MAX = 8, TRIES = 3, LEAVE_TELLS = 8, RECALLED_MAX = 4, WARNED_MAX = 4 };
 #define LATE_MS 150          /* a tick that comes later than this means that we did not run */
 #define HOLD_MS 50           /* after that, for what came meanwhile to be heard first */
 #define JUDGE_MS 100         /* suspects are looked at no more often */
@@ -59,11 +59,12 @@ struct sc_swim {
     sc_ms now, lost, seen; /* our own time: the real one, `seen`, less what was lost while we did not run */
     sc_ms wake, probe_at, relay_at, judge_at, dead_at, seed_at, sweep_at, seed_wait, compare_at, compare_wait;
     bool held, joining, left;
+    bool is_accused; /* by the message being read */
     unsigned health, agreed; /* agreed: so many in a row had our digest */
     uint32_t number;
     struct probe probe;
     struct relay relays[RELAYS];
-    uint32_t next_relay;
+    uint32_t next_relay, next_warned;
     struct seed seeds[SEEDS_MAX];
     uint32_t n_seeds, next_seed, seeds_told;
     struct exchange sync;
@@ -152,6 +153,7 @@ static void finish(struct sc_swim *s, const struct sc_gossip_address *at, const 
 static void answer(struct sc_swim *s, enum sc_gossip_kind kind, uint32_t of, const struct sc_gossip_address *at, const struct member *to) {
     begin(s, kind);
     put(s, of, 4);
+    if (s->is_accused) put_rumour(s, self(s), SC_GOSSIP_DENIAL); /* the sender may have missed an earlier denial */
     finish(s, at, to);
 }
 
@@ -183,6 +185,7 @@ static void end_member(struct sc_swim *s, struct member *m, enum sc_member_state
 
 /* Somebody doubts us. */
 static void deny(struct sc_swim *s, uint32_t incarnation) {
+    s->is_accused = true;
     if (incarnation < self(s)->incarnation || incarnation == UINT32_MAX) return;
     set_incarnation(s, self(s), incarnation + 1);
     rumour_begin(&s->t, self(s));
@@ -474,9 +477,21 @@ static void end_probe(struct sc_swim *s) {
     m->doubted = false;
 }
 
+/* Pings a few of the suspects whose time is nearly over. After a partition, hundreds are accused at once, and rumours do
+ * not bring every denial to everybody in time. */
+static void warn_suspects(struct sc_swim *s) {
+    for (uint32_t i = 0, warned = 0; i < s->t.n_suspects && warned < WARNED_MAX; i++) {
+        const struct suspicion *x = &s->t.suspects[s->next_warned++ % s->t.n_suspects];
+        if (x->until - s->now > s->o.suspect_min_ms / 2) continue;
+        ping(s, x->m->id[0], &x->m->at, x->m);
+        warned++;
+    }
+}
+
 static void begin_probe(struct sc_swim *s) {
     struct probe *p = &s->probe;
     end_probe(s);
+    warn_suspects(s);
     *p = (struct probe){.ask_at = SC_NEVER};
     s->probe_at = s->now + s->o.probe_ms * (s->health + 1);
     if (!s->t.live) return;
@@ -674,6 +689,7 @@ bool sc_swim_receive(struct sc_swim *s, sc_ms now, const unsigned char from[SC_G
     if (s->left) return true;
     advance(s, now);
     bool ok = receive(s, id, &r);
+    s->is_accused = false;
     settle(s);
     return ok;
 }

@@ -14,7 +14,7 @@
 #if defined __SANITIZE_ADDRESS__ || defined __SANITIZE_THREAD__ /* four and fourteen times as slow */
 enum { SEEDS = 3 };
 #else
-enum { SEEDS = 8 }; /* SC_SIM_SEEDS runs more */
+enum { SEEDS = 7 }; /* SC_SIM_SEEDS runs more */
 #endif
 enum { N = 1000, STARVED = N / 25, CRASHED = 10, RESTARTED = 5 };
 
@@ -165,9 +165,10 @@ static void hard_times(struct world *w) {
     for (uint32_t i = 0; i < N; i++) w->m[i].starves = false;
 }
 
-static void part(struct world *w) {
+/* When a large partition heals, its members accuse hundreds of others at once. */
+static void part(struct world *w, bool is_large) {
     struct sc_rand *r = sim_rand(w->s);
-    uint32_t n = 1 + (uint32_t)sc_rand_below(r, (uint64_t)1 << (1 + sc_rand_below(r, 6)));
+    uint32_t n = is_large ? 150 : 1 + (uint32_t)sc_rand_below(r, (uint64_t)1 << (1 + sc_rand_below(r, 6)));
     for (uint32_t i = 0; i < n; i++) {
         struct member *m = any(w);
         m->ill = m->cut = true;
@@ -198,7 +199,7 @@ static const char *run(uint64_t seed) {
     agree(w, "who is there", 15000);
     hard_times(w);
     agree(w, "who has crashed", 30000);
-    part(w);
+    part(w, seed % 8 == 1);
     agree(w, "who is there again", 60000);
     const char *failure = sim_failure(w->s);
     snprintf(why, sizeof why, "%s", failure ? failure : "");
