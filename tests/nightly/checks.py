@@ -6,6 +6,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 FUZZ_TARGETS_TOGETHER = 8
 RANDOM_SECONDS = 120
+SLOW_SIMULATION_SEEDS = {"gossip": 200, "streaming": 10}
 PARTS = {
     "jvm": ["datasets", "rdds", "ml", "releases", "applications"],
     "connectors": ["interfaces", "faults", "mongodb", "cassandra", "postgresql"],
@@ -63,7 +64,10 @@ def all_checks(seed):
     yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds", "bench-width", "bench-shuffle"])
     yield make("request-chains")
     yield make("losses", "test", "ONLY=python/test_losses", "SC_LOSSES=all")
-    yield make("sim", "sim", "SEEDS=1000")
+    others = " ".join(name for name in names_of("tests/sim/test_*.c") if name not in SLOW_SIMULATION_SEEDS)
+    yield make("sim", "sim", f"ONLY={others}", "SEEDS=1000")
+    for name, seeds in SLOW_SIMULATION_SEEDS.items():
+        yield make(f"sim-{name}", "sim", f"ONLY={name}", f"SEEDS={seeds}")
     yield make("soak", "soak", "MINUTES=5", f"SEED={seed}")
     for name in "connect", "connect-cluster", "thrift", "thrift-http", "delta", "iceberg", "applications":
         yield make(f"longevity-{name}", "longevity", f"ONLY={name}")

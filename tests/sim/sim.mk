@@ -1,8 +1,8 @@
 SEEDS ?=
 SIM_BIN := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard tests/sim/test_*.c)))
 .PHONY: sim
-sim: $(SIM_BIN) ## simulated clusters: make sim SEEDS=n; without it as many as `make test` runs
-	@for t in $(SIM_BIN); do echo "$$t"; SC_SIM_SEEDS=$(SEEDS) $$t || exit 1; done
+sim: $(SIM_BIN) ## simulated clusters: make sim SEEDS=n; without it as many as `make test` runs; ONLY='driver gossip' picks some
+	@for t in $(if $(ONLY),$(ONLY:%=$(BUILD)/tests/sim/test_%),$(SIM_BIN)); do echo "$$t"; SC_SIM_SEEDS=$(SEEDS) $$t || exit 1; done
 .PHONY: scale
 scale: $(BUILD)/tests/sim/test_scale $(BUILD)/tests/unit/net/block/test_block ## the driver with 1,000 simulated executors, the reads of a shuffle of 10 TB, and a block server with 1,000 clients
 	@SC_SIM_SCALE=full $<
