@@ -7,8 +7,11 @@ ROOT = Path(__file__).resolve().parents[2]
 GOLDEN = Path(os.environ.get("SC_BUILD", "build")) / "tests/sql/golden"
 SHARED = Path(os.environ.get("SC_BUILD", "build")) / "spark-files"
 # A correlated LIMIT without ORDER BY may take any rows, and takes others from smaller batches. A file has more splits
-# there too, so a sum of doubles is exact and not rounded row by row.
-UNORDERED = "subquery/in-subquery/in-limit.sql 21\npostgreSQL/aggregates_part3.sql 3" if os.environ.get("SC_TEST_CHECKED") else ""
+# there too, so a sum of doubles is exact and not rounded row by row. The smallest window frames merge partial moments there,
+# which changes the last digit of a standard deviation.
+DIFFERENT = ["subquery/in-subquery/in-limit.sql 21", "postgreSQL/aggregates_part3.sql 3"]
+DIFFERENT += [f"postgreSQL/window_part4.sql {n}" for n in range(24, 28)]
+UNORDERED = "\n".join(DIFFERENT) if os.environ.get("SC_TEST_CHECKED") else ""
 
 
 def run(name, failures, directory):
