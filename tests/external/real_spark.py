@@ -1,9 +1,16 @@
 """A local Spark on loopback, which keeps its files in a directory of the caller's."""
 
 import os
+import subprocess
 from pathlib import Path
+from unittest import mock
 
 from pyspark.sql import SparkSession
+
+
+def spawn(*arguments, preexec_fn=None, **options):
+    """With `preexec_fn`, Python forks, and the fork handlers of a Connect session's gRPC at times abort the child."""
+    return subprocess.Popen(*arguments, **options)
 
 
 def start(directory, settings=None, hive=False):
@@ -22,4 +29,5 @@ def start(directory, settings=None, hive=False):
         "spark.sql.session.timeZone": "UTC",
     }
     builder = SparkSession.builder.master("local[1]").config(map={**defaults, **(settings or {})})
-    return (builder.enableHiveSupport() if hive else builder).getOrCreate()
+    with mock.patch("pyspark.java_gateway.Popen", spawn):
+        return (builder.enableHiveSupport() if hive else builder).getOrCreate()
