@@ -12,7 +12,9 @@ sys.path.append(str(ROOT / "tests/support"))
 import mock_glue
 from mock_metastore import MockMetastore
 
-OF_SESSION = re.compile(r"(SET|RESET|USE|CACHE|UNCACHE|DECLARE|CREATE (OR REPLACE )?TEMP|CALL \S+\.create_changelog_view)")
+OF_SESSION = re.compile(
+    r"(SET|RESET|USE|CACHE|UNCACHE|DECLARE|CREATE (OR REPLACE )?TEMP|CALL \S+\.create_changelog_view)"
+)
 CONTENTS = ("objects", "directories", "uploads", "databases", "schemas", "namespaces", "tables", "views", "partitions")
 
 
