@@ -17,14 +17,20 @@ static bool can_pair(const struct diff *d) {
 /* Many rows with several numbers crowd the line of a projection, and rounding scrambles their order on it. A grid keeps
  * them apart, but also separates some partners, so the two kinds of rounds alternate. */
 static struct sc_error *pair_within_tolerance(struct diff *d) {
+    struct texts provisional = {0};
     for (uint32_t i = 0, in_vain = 0; i < TOLERANT_ROUNDS_MAX && in_vain < 2 && can_pair(d); i++) {
-        struct round r = {.variant = i, .has_grid = i % 2};
+        struct round r = {.variant = i, .has_grid = i % 2, .provisional = &provisional};
         SC_TRY(diff_run_round(d, &r));
         in_vain = r.paired ? 0 : in_vain + 1;
         if (!r.may_have_missed)
             break;
     }
-    return NULL;
+    if (!provisional.n)
+        return NULL;
+    const char *pairs = diff_sql(d, "(%s)", diff_fold(d, &provisional, "UNION ALL", ""));
+    if (can_pair(d))
+        SC_TRY(diff_exchange_partners(d, &pairs));
+    return diff_collect_cells(d, pairs);
 }
 
 static const char *column_hash(struct diff *d, uint32_t i) {

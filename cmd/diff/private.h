@@ -108,16 +108,26 @@ struct round {
     bool allows_one;      /* pairs rows whose numbers are roughly equal, if only one column has changed */
     bool has_grid;        /* pairs only rows whose numbers each lie in the same cell of a grid */
     uint32_t variant;     /* of the projection and the grid */
+    const char *partners; /* a map from ids of A to ids of B; pairs only those */
+    /* If set, receives a query for the pairs, and the caller collects their cells. */
+    struct texts *provisional;
     uint64_t paired;      /* out */
     bool may_have_missed; /* out: another variant, or a less strict round, may pair more */
 };
 
 struct sc_error *diff_run_round(struct diff *d, struct round *r);
+/* The rows of both sides, in the form of the rest, of those of a round's candidates that meet a condition. */
+const char *diff_rows_of(struct diff *d, const char *view, const char *condition);
 /* The enum sc_diff_class of a_c<i> and b_c<i>, which with arrays also takes a_d<i> and b_d<i>. */
 const char *diff_class_of(struct diff *d, uint32_t i);
 /* Adds the counts and examples of the pairs that are `ok` to the result's columns. Each has those values, their class
  * k<i>, an a_id and its number of copies, n. */
 struct sc_error *diff_collect_cells(struct diff *d, const char *view);
+
+/* ---- exchange.c ---- */
+
+/* Pairs more of the rest at the cost of provisional pairs. *pairs, for FROM, loses those. */
+struct sc_error *diff_exchange_partners(struct diff *d, const char **pairs);
 
 /* ---- bulk.c ---- */
 

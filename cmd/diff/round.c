@@ -25,6 +25,9 @@ static bool is_possible(const struct shape *t, unsigned class) {
 /* The rest with e, p and g. */
 static const char *clustered(struct diff *d, struct round *r) {
     struct texts hashed = {0}, projected = {0};
+    if (r->partners)
+        return diff_sql(d, "(SELECT *, coalesce(try_element_at(%s, id), id) AS e, h AS p, 0 AS g FROM %s)", r->partners,
+                        d->rest);
     diff_add(d, &hashed, "0");
     for (uint32_t i = 0; i < d->n_columns; i++) {
         const struct shape *t = &d->columns[i].shape;
@@ -113,15 +116,15 @@ static const char *judged(struct diff *d, struct round *r) {
         candidates(d, r));
 }
 
-static const char *rejected_rows(struct diff *d, const char *view) {
+const char *diff_rows_of(struct diff *d, const char *view, const char *condition) {
     const struct texts names = carried(d);
     struct texts values = {0};
     for (size_t i = 0; i < names.n; i++)
         diff_add(d, &values, diff_sql(d, "if(s = 0, a_%s, b_%s) AS %s", names.v[i], names.v[i], names.v[i]));
     return diff_sql(d,
                     "(SELECT s, %s FROM %s LATERAL VIEW explode(array(0, 1)) AS s "
-                    "WHERE NOT ok AND if(s = 0, a_id, b_id) IS NOT NULL)",
-                    diff_join(d, &values), view);
+                    "WHERE %s AND if(s = 0, a_id, b_id) IS NOT NULL)",
+                    diff_join(d, &values), view, condition);
 }
 
 /* ---- what was found ---- */
@@ -279,6 +282,9 @@ struct sc_error *diff_run_round(struct diff *d, struct round *r) {
             return diff_inputs_changed();
         d->result->sides[s].unpaired -= r->paired;
     }
-    d->rest = rejected_rows(d, view);
-    return diff_collect_cells(d, view);
+    d->rest = diff_rows_of(d, view, "NOT ok");
+    if (!r->provisional)
+        return diff_collect_cells(d, view);
+    diff_add(d, r->provisional, diff_sql(d, "SELECT * FROM %s WHERE ok", view));
+    return NULL;
 }

@@ -120,6 +120,15 @@ CASES = {
         1,
         "rounding=39999 missing=1 a.rounding=39999 b.rounding=39999",
     ),
+    "rows that are also close to another's partner": (
+        [
+            select("id DIV 2 n, if(id % 2 = 0, 9.82D, 10D) x, if(id % 2 = 0, 11.12D, 10D) y, array(1, 2) z", 201),
+            select("id DIV 2 n, if(id % 2 = 0, 9.56D, 10.35D) x, if(id % 2 = 0, 11.11D, 10.15D) y, array(2, 1) z", 200),
+            "--absolute-tolerance=1",
+        ],
+        1,
+        "array_order=200 missing=1 x.rounding=200 y.rounding=200 z.array_order=200",
+    ),
     "single cells among rounded rows": (
         [
             select("id, id % 7 n, id + 0.5D x, id + 1D y", 500),
