@@ -254,7 +254,7 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME")
     parser.add_argument("-k", default="", metavar="REGEX", help="only the tests whose names match")
-    parser.add_argument("-v", "--verbose", action="store_true", help="show why tests fail, expected failures too")
+    parser.add_argument("-v", "--verbose", action="store_true", help="show the expected failures too")
     parser.add_argument("-j", "--jobs", type=int, help="modules at once; by default one a core, or 1 with --remote")
     parser.add_argument("--remote", metavar="URL", help="use this server")
     parser.add_argument("--submit", metavar="MASTER", help="run through sparkc submit, with this master")
@@ -291,7 +291,7 @@ def main():
             if outcome == "later" and args.verbose:
                 print(f"LATER {test}: {missing_feature(result)[0]}", flush=True)
             if outcome == "failed" and (args.verbose or test not in expected):
-                print(f"FAILED {test}" + ("\n" + shorten(result["detail"]) if args.verbose else ""), flush=True)
+                print(f"FAILED {test}\n{shorten(result['detail'])}", flush=True)
     print_table(counts)
     if args.record_spark:
         rewrite(SPARK_FAILURES, spark_failures - ran | failed)
@@ -300,6 +300,7 @@ def main():
     if args.update:
         rewrite(EXPECTED, expected - ran | failed)
         return 0
+    print("".join(f"no longer fails: {test}\n" for test in sorted(expected & ran - failed)), end="")
     print(f"{len(failed - expected)} regressions; {len(expected & ran - failed)} expected failures no longer fail")
     return 1 if failed - expected or not ran else 0
 
