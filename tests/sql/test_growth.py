@@ -118,7 +118,8 @@ def large_values():
     grouped = f"SELECT k, left(last(s), 2), left(min(s), 2), sum(id) FROM {keyed} GROUP BY k"
     expect("large_states", grouped, "0" * 13 + "\t47\t00\t1128", most_mib=45)
     numbered = f"SELECT s, monotonically_increasing_id() n FROM (SELECT * FROM {rows} ORDER BY s DESC)"
-    expect("large_sort", f"SELECT left(min_by(s, n), 2) FROM ({numbered})", "47", "--driver-memory", "12m")
+    memory = "13m" if SANITIZED else "12m"  # values get a quarter of it, and three blocks of 1 MiB have red zones
+    expect("large_sort", f"SELECT left(min_by(s, n), 2) FROM ({numbered})", "47", "--driver-memory", memory)
     windowed = f"SELECT s, lag(s) IGNORE NULLS OVER w p, count(s) OVER w n FROM {rows} WINDOW w AS (ORDER BY -id)"
     wanted = "SELECT left(min(s), 2), left(min(p), 2), sum(n)"
     expect("large_window", f"{wanted} FROM ({windowed})", "00\t01\t1176", "--driver-memory", "24m")
