@@ -452,6 +452,11 @@ void sc_executor_enqueue(struct sc_executor *x, struct task *t) {
 void sc_executor_plan_unref(struct sc_executor *x, struct plan *p) {
     (void)x;
     if (--p->refs) return;
+    if (p->files && --p->files->plans == 0) {
+        sc_file_cache_free(p->files->cache);
+        free(p->files);
+    }
+    sc_broadcasts_free(p->broadcasts);
     sc_arena_free(&p->mem);
     free(p);
 }

@@ -14,6 +14,7 @@
 #include "net/hadoop/credentials.h"
 #include "net/loop/socket.h"
 #include "net/loop/loop.h"
+#include "tests/support/sasl_leaks.h"
 
 static void secrets_of_every_length_round_trip(void **state) {
     static const char secret[70000] = "s";

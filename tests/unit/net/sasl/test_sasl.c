@@ -8,6 +8,7 @@
 
 #include "net/sasl/kerberos.h"
 #include "net/sasl/sasl.h"
+#include "tests/support/sasl_leaks.h"
 
 #define ALL (SC_SASL_AUTH | SC_SASL_AUTH_INT | SC_SASL_AUTH_CONF)
 
