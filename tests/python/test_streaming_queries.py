@@ -246,6 +246,25 @@ def test_a_metric_that_fails_is_left_out(spark):
     assert observed(bad.writeStream.format("noop").trigger(**ONE_BATCH).start()) == [{"good": {"sum": 3}}]
 
 
+def test_a_batch_that_is_stopped_in_its_metrics_runs_again_and_reports_them(spark, tmp_path):
+    reached = tmp_path / "reached"
+
+    @F.udf("long")
+    def slow_at_first(value):
+        if not reached.exists():
+            reached.touch()
+            time.sleep(WAIT_S)
+        return value
+
+    writer = numbers(spark).observe("seen", F.sum(slow_at_first("value")).alias("sum")).writeStream.format("noop")
+    writer = writer.option("checkpointLocation", str(tmp_path / "checkpoint")).trigger(**ONE_BATCH)
+    query = writer.start()
+    until("the metrics to begin", reached.exists)
+    query.stop()
+    assert observed(query) == []
+    assert observed(writer.start()) == [{"seen": {"sum": 3}}]
+
+
 def test_a_streaming_dataframe_is_explained(spark, capsys):
     df = spark.readStream.format("rate").load().withWatermark("timestamp", "1 second").dropDuplicates(["value"])
     df.where("1 = 1").explain(True)

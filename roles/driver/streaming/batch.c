@@ -230,6 +230,8 @@ static struct sc_error *run_batch(struct sc_run *x, struct sc_stream_trigger *t)
     sc_run_close_reads(x);
     SC_TRY(sc_stateful_begin(q->stateful, x, &q->at.batch, &plan));
     struct sc_error *e = write_to_sink(x, t, plan);
+    if (!e)
+        e = sc_stream_observe(t);
     if (e) {
         sc_error_free(sc_stateful_end(q->stateful, x, NULL));
         return e;

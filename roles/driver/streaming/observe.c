@@ -21,6 +21,7 @@ struct sc_error *sc_stream_fire(struct sc_stream_trigger *t, struct sc_str text)
         e = sc_session_statement(q->session, &q->cancel, text, sc_stream_run_trigger, t);
     sc_action_end(&action);
     t->action = NULL;
+    sc_buf_free(&t->observed);
     return e;
 }
 
@@ -53,16 +54,19 @@ static struct sc_error *put_member(struct sc_stream_query *q, const struct sc_ob
     return e;
 }
 
-/* The batch is committed, so metrics that fail are only left out. Their plan still has the unbound sources, which
+/* The sink has the rows, so metrics that fail are only left out. Their plan still has the unbound sources, which
  * refuse to be read if the rows are not held: the sink has skipped the batch, or an executor was lost since. */
-void sc_stream_put_observations(const struct sc_stream_trigger *t, struct sc_buf *b) {
+struct sc_error *sc_stream_observe(struct sc_stream_trigger *t) {
     struct sc_stream_query *q = t->query;
-    if (t->action)
-        sc_action_seal(t->action);
-    for (uint32_t i = 0; t->action && i < q->spec.df->n_observations; i++) {
+    if (!t->action)
+        return NULL;
+    sc_action_seal(t->action);
+    for (uint32_t i = 0; i < q->spec.df->n_observations; i++) {
         const struct sc_observation *o = &q->spec.df->observations[i];
-        struct sc_error *e = put_member(q, o, b);
-        if (e && e->cls != SC_E_STREAM_PLAN && !sc_cancelled(&q->cancel)) {
+        struct sc_error *e = put_member(q, o, &t->observed);
+        if (e && sc_cancelled(&q->cancel))
+            return e;
+        if (e && e->cls != SC_E_STREAM_PLAN) {
             char reason[REASON_BYTES_MAX];
             sc_error_message(e, reason, sizeof reason);
             sc_warn(q->session->env.warner, "A progress report lacks the observed metrics " SC_STR_FMT ": [%s] %s",
@@ -70,4 +74,5 @@ void sc_stream_put_observations(const struct sc_stream_trigger *t, struct sc_buf
         }
         sc_error_free(e);
     }
+    return NULL;
 }

@@ -129,6 +129,7 @@ struct sc_stream_trigger {
     sc_ms duration_ms; /* these two as reported */
     struct sc_stream_rates rates;
     struct sc_action *action; /* holds the observed rows; NULL: the query observes none */
+    struct sc_buf observed;   /* the members of `observedMetrics` */
 };
 
 struct sc_error *sc_stream_run_trigger(struct sc_run *x, void *trigger);
@@ -137,8 +138,9 @@ struct sc_error *sc_stream_run_trigger(struct sc_run *x, void *trigger);
 
 /* sc_stream_run_trigger in a new statement, with the rows that the query observes held until its report. */
 struct sc_error *sc_stream_fire(struct sc_stream_trigger *t, struct sc_str text);
-/* The members of `observedMetrics`, after the trigger's batch. */
-void sc_stream_put_observations(const struct sc_stream_trigger *t, struct sc_buf *b);
+/* Fills t->observed once the sink has the batch. Fails only if the query is stopped; the batch must then stay
+ * uncommitted, so that no report lacks its metrics. */
+struct sc_error *sc_stream_observe(struct sc_stream_trigger *t);
 
 /* ---- events.c ---- */
 

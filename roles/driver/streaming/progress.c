@@ -98,7 +98,7 @@ static void put_source(struct sc_buf *b, const struct sc_stream_trigger *t, uint
     sc_json_close(b, '}');
 }
 
-static void put_progress(struct sc_buf *b, struct sc_stream_trigger *t, const struct sc_buf *observed) {
+static void put_progress(struct sc_buf *b, struct sc_stream_trigger *t) {
     static const char *const phases[SC_PHASE_OF_TRIGGER_COUNT] = {"addBatch",     "commitOffsets", "getBatch",
                                                                   "latestOffset", "queryPlanning", "walCommit"};
     const struct sc_stream_query *q = t->query;
@@ -132,7 +132,7 @@ static void put_progress(struct sc_buf *b, struct sc_stream_trigger *t, const st
     sc_json_literal(b, "metrics", "{}");
     sc_json_close(b, '}');
     sc_json_open(b, "observedMetrics", '{');
-    sc_json_splice(b, observed);
+    sc_json_splice(b, &t->observed);
     sc_json_close(b, '}');
     sc_json_close(b, '}');
 }
@@ -202,14 +202,10 @@ static void update_metrics(const struct sc_stream_trigger *t) {
 struct sc_error *sc_stream_report(struct sc_stream_trigger *t) {
     struct sc_stream_query *q = t->query;
     struct sc_buf json = {0};
-    struct sc_buf observed = {0};
     bool is_due = t->has_batch || !q->at.has_reported || t->began.ms - q->at.reported_at >= q->idle_report_ms;
-    if (t->has_batch)
-        sc_stream_put_observations(t, &observed);
     update_metrics(t);
     if (is_due)
-        put_progress(&json, t, &observed);
-    sc_buf_free(&observed);
+        put_progress(&json, t);
     q->at.last_trigger_us = t->began.of_day;
     if (!is_due)
         return NULL;
