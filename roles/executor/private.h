@@ -113,6 +113,7 @@ struct sc_executor {
 
 /* slots.c */
 void sc_executor_enqueue(struct sc_executor *x, struct task *t);
+/* release.c */
 void sc_executor_task_free(struct task *t); /* not under x->lock */
 void sc_executor_plan_unref(struct sc_executor *x, struct plan *p);
 /* task_run.c: runs it and fills its status. */

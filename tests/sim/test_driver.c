@@ -449,27 +449,6 @@ void sc_executor_enqueue(struct sc_executor *x, struct task *t) {
     pump(b);
 }
 
-void sc_executor_plan_unref(struct sc_executor *x, struct plan *p) {
-    (void)x;
-    if (--p->refs) return;
-    if (p->files && --p->files->plans == 0) {
-        sc_file_cache_free(p->files->cache);
-        free(p->files);
-    }
-    sc_broadcasts_free(p->broadcasts);
-    sc_arena_free(&p->mem);
-    free(p);
-}
-
-void sc_executor_task_free(struct task *t) {
-    for (uint32_t i = 0; t->places && i < t->n_places; i++) sc_places_unref(t->places[i]);
-    for (size_t i = 0; i < t->suspension.superseded.n; i++) sc_places_unref(t->suspension.superseded.v[i]);
-    if (t->plan) sc_executor_plan_unref(t->x, t->plan);
-    sc_account_unref(t->account);
-    sc_arena_free(&t->mem);
-    free(t);
-}
-
 /* ---- in place of roles/executor/transfer.c ----------------------------------------------------------------------------- */
 
 static uint32_t outputs_merged; /* over all seeds */
