@@ -45,6 +45,5 @@ interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/externa
 ifdef PART
 	$(RUN_TESTS) --no-network --command $(SPARK_VENV)/bin/python tests/external/check_$(ONLY).py $(PART)
 else
-	$(RUN_TESTS) --no-network --jobs 1 $(INTEROP:%=tests/external/check_%.py) \
-	    $(if $(filter delta,$(INTEROP)),tests/external/delta_writes.py tests/external/delta_turns.py)
+	$(RUN_TESTS) --no-network --jobs 1 $(INTEROP:%=tests/external/check_%.py)
 endif

@@ -44,6 +44,8 @@ INSTALLERS = {
     ],
     "delta": [servers.delta_class_path, servers.delta_pyspark],
     "delta_tracking": [servers.delta_class_path, servers.delta_pyspark],
+    "delta_turns": [servers.delta_class_path, servers.delta_pyspark],
+    "delta_writes": [servers.delta_class_path, servers.delta_pyspark, servers.minio_program],
     "gcs": [servers.fake_gcs_program],
     "ha": [released_binary],
     "hdfs": [servers.hadoop_jars],

@@ -1,6 +1,6 @@
-"""The part of `make interop ONLY=delta` about writing. By itself, it takes the names of some of its checks.
+"""Writing Delta tables, beside Spark and on MinIO. It takes the names of some of its checks.
 
-`delta_writes.py --record` writes Spark's answers into tests/support/delta_scenarios.txt.
+`check_delta_writes.py --record` writes Spark's answers into tests/support/delta_scenarios.txt.
 """
 
 import itertools

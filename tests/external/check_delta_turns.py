@@ -1,4 +1,4 @@
-"""The part of `make interop ONLY=delta` in which sparkc and Spark take turns at random changes."""
+"""sparkc and Spark take turns at random changes of a Delta table."""
 
 import sys
 from pathlib import Path
@@ -6,7 +6,7 @@ from pathlib import Path
 import check_delta
 import delta_model
 import servers
-from delta_writes import assert_same_rows, sparkc, start_spark
+from check_delta_writes import assert_same_rows, sparkc, start_spark
 
 LAYOUTS = {"plain": delta_model.PLAIN, "vectors": delta_model.VECTORS}
 
