@@ -191,7 +191,7 @@ include $(sort $(wildcard tests/*/*.mk contrib/*/*.mk)) packaging/package.mk $(s
 .PHONY: unit test tests-built
 tests-built: $(UNIT_BIN)
 unit: tests-built ## the unit tests and simulations only
-	$(RUN_TESTS) unit
+	$(RUN_TESTS) $(if $(SHARD),--shard $(SHARD)) unit
 
 test: DEPS += $(DEPS_TEST)
 test: deps ## the tests that CI runs; CHECKED=1 [SAN=address,undefined] [SLOTS=64]: those of the engine, on the checked build

@@ -27,8 +27,8 @@ def make(name, *arguments, needs_root=False):
     return Check(name, ["make", *(arguments or [name])], needs_root)
 
 
-def sharded(name, count, *variables):
-    return [make(f"{name}-{k}", "test", "CHECKED=1", *variables, f"SHARD={k}/{count}") for k in range(1, count + 1)]
+def sharded(name, count, *arguments):
+    return [make(f"{name}-{k}", *arguments, f"SHARD={k}/{count}") for k in range(1, count + 1)]
 
 
 def names_of(pattern):
@@ -37,9 +37,10 @@ def names_of(pattern):
 
 def all_checks(seed):
     """The random ones use the seed, so that each night tries other inputs."""
-    yield from sharded("checked", 4)
-    yield from sharded("checked-64-slots", 4, "SLOTS=64")
-    yield from sharded("checked-asan", 8, "SAN=address,undefined")
+    yield from sharded("checked", 4, "test", "CHECKED=1")
+    yield from sharded("checked-64-slots", 4, "test", "CHECKED=1", "SLOTS=64")
+    yield from sharded("checked-asan", 8, "test", "CHECKED=1", "SAN=address,undefined")
+    yield from sharded("tsan", 3, "tsan")
     for name in "expressions", "merging", "equivalence", "diff_random":
         variables = [f"ONLY=test_{name}.", f"SC_SEED={seed}", f"SC_SECONDS={RANDOM_SECONDS}"]
         yield make(f"random-{name}", "test", *variables)
@@ -61,7 +62,7 @@ def all_checks(seed):
         yield make(f"fuzz-{group[0]}-to-{group[-1]}", "fuzz", f"FUZZ={' '.join(group)}")
     for part in "files", "delta", "iceberg", "catalogs":
         yield make(f"sweep-{part}", "sweep", f"ONLY={part}", f"SWEEP_SECONDS={RANDOM_SECONDS}", f"SEED={seed}")
-    yield from map(make, ["asan", "tsan", "mutations", "scale", "check-tpcds", "bench-width", "bench-shuffle"])
+    yield from map(make, ["asan", "mutations", "scale", "check-tpcds", "bench-width", "bench-shuffle"])
     yield make("request-chains")
     yield make("losses", "test", "ONLY=python/test_losses", "SC_LOSSES=all")
     others = " ".join(name for name in names_of("tests/sim/test_*.c") if name not in SLOW_SIMULATION_SEEDS)

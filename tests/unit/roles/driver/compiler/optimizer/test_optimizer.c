@@ -142,24 +142,31 @@ static void tpch(uint32_t executors) {
 }
 
 /* Finishes the stages in any order and with any sizes. */
-static void run_adaptively(struct sc_query *q, struct sc_rand *random, const char *what) {
-    struct sc_adaptive *a = q->adaptive;
-    struct sc_stage_output *outputs = SC_NEW_N(&c.a, struct sc_stage_output, a->max_stages);
+static void run_adaptively(const struct sc_logical *plan, struct sc_topology topology, unsigned seed, const char *what) {
+    struct sc_arena mem = {0};
+    struct sc_query q;
+    struct sc_rand random;
+    sc_rand_seed(&random, seed);
+    assert_null(sc_plan_physical(&mem, plan, &c.env, &topology, &q));
+    struct sc_adaptive *a = q.adaptive;
+    assert_non_null(a);
+    struct sc_stage_output *outputs = SC_NEW_N(&mem, struct sc_stage_output, a->max_stages);
     for (uint32_t n_complete = 0;; n_complete++) {
         struct sc_error *e = a->advance(a, &c.conf, outputs);
         if (e) fail_msg("%s: %s", what, message(e));
         if (a->submitted.stages[a->submitted.n_stages - 1].output == SC_OUT_RESULT) break;
         if (a->submitted.n_stages == n_complete) fail_msg("%s: nothing runs, and the plan is not final", what);
-        uint32_t i = (uint32_t)sc_rand_below(random, a->submitted.n_stages);
+        uint32_t i = (uint32_t)sc_rand_below(&random, a->submitted.n_stages);
         while (outputs[i].is_complete) i = (i + 1) % a->submitted.n_stages;
-        uint64_t rows = sc_rand_below(random, (uint64_t)1 << sc_rand_below(random, 34));
-        outputs[i] = (struct sc_stage_output){true, rows, rows * (1 + sc_rand_below(random, 100))};
+        uint64_t rows = sc_rand_below(&random, (uint64_t)1 << sc_rand_below(&random, 34));
+        outputs[i] = (struct sc_stage_output){true, rows, rows * (1 + sc_rand_below(&random, 100))};
     }
     for (const struct sc_stage *s = a->submitted.stages; s < a->submitted.stages + a->submitted.n_stages; s++)
         if (sc_stage_check(s)) fail_msg("%s, stage %u: %s", what, s->id, sc_stage_check(s));
     const struct sc_schema *out = &a->submitted.stages[a->submitted.n_stages - 1].root->out;
-    assert_int_equal(out->n, q->out.n);
-    for (uint32_t i = 0; i < out->n; i++) assert_int_equal(out->fields[i].nullable, q->out.fields[i].nullable);
+    assert_int_equal(out->n, q.out.n);
+    for (uint32_t i = 0; i < out->n; i++) assert_int_equal(out->fields[i].nullable, q.out.fields[i].nullable);
+    sc_arena_free(&mem);
 }
 
 static void tpch_is_planned_again_whatever_its_stages_return(void **state) {
@@ -168,14 +175,8 @@ static void tpch_is_planned_again_whatever_its_stages_return(void **state) {
         const struct sc_logical *plan;
         assert_null(sql_catalog_run(&c, read_file(SC_F("tests/sql/tpch/q%02u.sql", n)).p, &plan));
         assert_null(sc_optimize(&c.a, plan, &c.env, &plan));
-        for (unsigned seed = 0; seed < 40; seed++) {
-            struct sc_query q;
-            struct sc_rand random;
-            sc_rand_seed(&random, seed);
-            assert_null(sc_plan_physical(&c.a, plan, &c.env, &(struct sc_topology){2 + seed % 4 * 30, 2}, &q));
-            assert_non_null(q.adaptive);
-            run_adaptively(&q, &random, SC_F("q%u, seed %u", n, seed));
-        }
+        for (unsigned seed = 0; seed < 40; seed++)
+            run_adaptively(plan, (struct sc_topology){2 + seed % 4 * 30, 2}, seed, SC_F("q%u, seed %u", n, seed));
     }
 }
 
@@ -189,13 +190,8 @@ static void joins_without_keys_are_planned_again_whatever_their_stages_return(vo
         const struct sc_logical *plan;
         assert_null(sql_catalog_run(&c, sql, &plan));
         assert_null(sc_optimize(&c.a, plan, &c.env, &plan));
-        for (unsigned seed = 0; seed < 40; seed++) {
-            struct sc_query q;
-            struct sc_rand random;
-            sc_rand_seed(&random, seed);
-            assert_null(sc_plan_physical(&c.a, plan, &c.env, &(struct sc_topology){4, 2}, &q));
-            run_adaptively(&q, &random, SC_F("%s, seed %u", sql, seed));
-        }
+        for (unsigned seed = 0; seed < 40; seed++)
+            run_adaptively(plan, (struct sc_topology){4, 2}, seed, SC_F("%s, seed %u", sql, seed));
     }
 }
 
