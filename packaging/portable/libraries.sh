@@ -11,12 +11,15 @@ set -euo pipefail
 SUITE=trixie
 SOURCES=(openssl nettle gnutls28 libmicrohttpd cyrus-sasl2 curl librdkafka postgresql-17 mariadb libbpf)
 CONFIGURE=(./configure --prefix=/usr/local --libdir=/usr/local/lib --sysconfdir=/etc)
+# Nothing links a plug-in, so auditwheel follows only its own search path to the bundled OpenSSL.
+PLUGIN_RUN_PATH='$ORIGIN/..'
 
 # ---- recipes: each runs in the unpacked source and installs below $DESTDIR ----
 
 build_openssl() {
     ./Configure --prefix=/usr/local --libdir=lib --openssldir=/usr/lib/ssl shared no-apps no-docs no-tests
-    make build_sw
+    make build_libs
+    LD_RUN_PATH=$PLUGIN_RUN_PATH make build_sw
     make DESTDIR="$DESTDIR" install_sw
 }
 
@@ -45,10 +48,12 @@ build_cyrus-sasl2() {
     autoreconf -fi
     "${CONFIGURE[@]}" --disable-{static,sample,otp,gssapi} --with-{dblib=none,saslauthd=no,sphinx-build=no} \
         --with-plugindir=/usr/local/lib/sasl2
-    for directory in include common lib plugins; do
+    for directory in include common lib; do
         make -C $directory
         make -C $directory install
     done
+    LD_RUN_PATH=$PLUGIN_RUN_PATH make -C plugins
+    make -C plugins install
 }
 
 build_curl() {
