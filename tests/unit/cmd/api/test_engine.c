@@ -178,6 +178,10 @@ static void sessions_share_the_engine_and_are_cancelled_at_any_moment(void **s) 
     }
     assert_int_equal(whole + cancelled, CLIENTS * JOBS);
     assert_true(whole > 0);
+    /* On a slow machine every large job above is cancelled, and only a stored result creates the directory. */
+    int64_t sum = 0;
+    ok(run_range(e, 1000000, &(struct sc_cancel){0}, &sum));
+    assert_int_equal(sum, (int64_t)1000000 * 999999 / 2);
     glob_t ours;
     snprintf(path, sizeof path, "%s/*/%s", local_dir, sc_engine_app_id(e));
     assert_int_equal(glob(path, 0, NULL, &ours), 0);
