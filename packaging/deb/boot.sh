@@ -65,8 +65,9 @@ StandardOutput=file:/root/units.log
 UNIT
 
 # The capabilities are those with which the launcher loads its eBPF programs.
+# A passive console has no reader, and systemd blocks for ever once its messages have filled that.
 status=0
-SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 "${nspawn[@]}" --boot -D "$root" --private-network --console=passive \
+SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 "${nspawn[@]}" --boot -D "$root" --private-network --console=read-only \
     --capability=CAP_BPF,CAP_PERFMON --system-call-filter=bpf --bind-ro="$pyspark:/opt/pyspark" \
     systemd.unit=units-test.service </dev/null >"$packages/console.log" 2>&1 || status=$?
 cat "$root/root/units.log"
