@@ -9,7 +9,8 @@ Each job of width_jobs.py runs on 16 executors of one core, and on local[16] wit
   driver    the driver's CPU time, over that of the job
 
 An even share is 6 %. The status is 1 if a job fails, or if `largest` or `driver` exceeds 20 % and the job is not listed
-as serial.
+as serial. Such a job is first measured again with four times the generated rows: in a job of a tenth of a second, fixed
+costs exceed that share too, but theirs shrinks with the size and a serial step's does not.
 """
 
 import argparse
@@ -37,6 +38,7 @@ MASTERS = {
     "local": [f"local[{WIDTH}]", "--driver-memory", "512m"],
 }
 LOCAL_ROWS_FACTOR = 3
+SECOND_ROWS_FACTOR = 4
 
 
 class Meter:
@@ -172,6 +174,21 @@ def report(figures):
     return verdict != "SERIAL"
 
 
+def judge(options, where, names):
+    """Returns whether each job passes. One that ends in an error gets no second measurement."""
+    passes = {}
+    for rows in options.rows, options.rows * SECOND_ROWS_FACTOR:
+        print(f"{MASTERS[where][0]:26} tasks    rows largest  driver   CPU s  with ROWS={rows}", flush=True)
+        serial = []
+        for figures in measure(options.sparkc, where, names, rows, options.tpch, options.etl):
+            passes[figures["name"]] = report(figures)
+            if not passes[figures["name"]] and "error" not in figures:
+                serial.append(figures["name"])
+        if not (names := serial):
+            break
+    return passes.values()
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("sparkc", type=os.path.abspath)
@@ -186,8 +203,7 @@ def main():
         parser.error("no job has such a name")
     results = []
     for where in options.where.split(","):
-        print(f"{MASTERS[where][0]:26} tasks    rows largest  driver   CPU s", flush=True)
-        results += map(report, measure(options.sparkc, where, names, options.rows, options.tpch, options.etl))
+        results += judge(options, where, names)
     print(f"{sum(results)} passed, {results.count(False)} failed")
     return not all(results)
 
