@@ -37,7 +37,7 @@ interop: DEPS += $(if $(filter proxy,$(INTEROP)),nginx)
 interop: DEPS += $(if $(filter ui,$(INTEROP)),chromium chromium-driver)
 interop: deps ## compare with a real Spark and JVM; ONLY=name runs tests/external/check_name.py, and PART=word is its argument
 	@$(MAKE) --no-print-directory all $(SPARK_VENV)/ready $(BUILD)/tests/unit/roles/common/value/test_regex \
-	    $(patsubst %,$(BUILD)/%-venv/ready,$(sort $(if $(filter pyspark35,$(INTEROP)),connect) $(if $(filter projects,$(INTEROP)),projects35) \
+	    $(patsubst %,$(BUILD)/%-venv/ready,$(sort $(if $(filter pyspark35,$(INTEROP)),connect demo) $(if $(filter projects,$(INTEROP)),projects35) \
 	        $(filter $(OWN_VENVS),$(INTEROP)) $(if $(filter kubernetes yarn,$(INTEROP)),airflow)))
 	$(if $(filter kubernetes image,$(INTEROP)),@$(MAKE) --no-print-directory $(if $(filter kubernetes,$(INTEROP)),java-image,image))
 	$(if $(filter wheel,$(INTEROP)),@$(MAKE) --no-print-directory portable-wheel)
