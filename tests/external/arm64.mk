@@ -4,7 +4,7 @@ ARM64_SYSROOT := $(abspath $(BUILD)/arm64-sysroot)
 ARM64_TOOLS   := gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user
 ARM64_LIBS    := $(filter %-dev %-modules,$(DEPS_BUILD))
 ARM64_XML     := -isystem $(ARM64_SYSROOT)/usr/include/libxml2
-ARM64_GOALS   ?= all tests-built $(ARM64_BUILD)/tests/sql/golden
+ARM64_GOALS   ?= all tests-built $(ARM64_BUILD)/tests/sql/golden $(ARM64_BUILD)/spark-files/ready
 
 $(BUILD)/arm64-sysroot/ready: tests/external/arm64_sysroot.sh FORCE | deps
 	$(call cached,$$(cat $< /etc/os-release | sha256sum) $(ARM64_LIBS),bash $< "$$1" $(ARM64_LIBS))
