@@ -12,6 +12,7 @@ BATCHES = 10_000
 BATCHES_PER_ROUND = 100
 ROWS_PER_FILE = 20
 SECONDS_PER_ROUND = 60
+BATCHES_PER_SNAPSHOT = 10  # of a small state; only a snapshot purges the old deltas
 OPEN_WINDOWS = 3  # the watermark's delay, and the round that it lags behind
 SETTINGS = {
     "spark.sql.shuffle.partitions": 1,  # one file for each batch
@@ -102,4 +103,7 @@ def streams(share, parts, table_format):
                 batches = rounds * BATCHES_PER_ROUND
                 done = [query.lastProgress["batchId"] + 1 for query in queries]
                 assert min(done) >= batches, f"{done} batches instead of {batches}"
-                yield {"server": measure(server, rounds // rounds_per_part, batches, [server.scratch, checkpoints])}
+                usage = measure(server, rounds // rounds_per_part, batches, [server.scratch, checkpoints])
+                # Iceberg's skipped snapshots add empty batches, so the parts end at any distance from a purge.
+                usage.held["files"] -= sum(count % BATCHES_PER_SNAPSHOT for count in done)
+                yield {"server": usage}
