@@ -77,6 +77,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     p->compress = !compress || strcmp(compress, "false") != 0;
     p->fetch = fetch_limits(x, m);
     p->bytes = sc_arena_str(&p->mem, (struct sc_str){(char *)m->plan.data, m->plan.len});
+    p->n_to_download = m->plan_size;
     if (m->hash.len == sizeof p->hash) memcpy(p->hash, m->hash.data, sizeof p->hash);
     pthread_mutex_init(&p->lock, NULL);
     p->next = x->plans;
@@ -85,6 +86,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     SC_TRY(share_files(x, p));
     SC_TRY_ALLOC(p->barrier_addresses = sc_arena_strdup(&p->mem, m->barrier_addresses));
     SC_TRY(bind_storage(x->o.storage, m, p));
+    if (m->plan_size > SC_STAGE_BYTES_MAX) return protocol("a plan is too large");
     if (m->hash.len != sizeof p->hash) return protocol("a plan's hash has the wrong length");
     return p->bytes.p && (!zone || p->time_zone) ? take_retention(x, m, p) : sc_error_no_memory();
 }

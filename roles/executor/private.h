@@ -30,7 +30,8 @@ struct plan {
     unsigned char hash[16];
     struct sc_arena mem;
     struct sc_str bytes;
-    pthread_mutex_t lock;  /* of stage */
+    uint64_t n_to_download; /* not 0: a task has yet to download `bytes`, which are that many */
+    pthread_mutex_t lock;  /* of those two and stage */
     struct sc_stage *stage;
     const char *time_zone;
     const char *barrier_addresses;

@@ -9,14 +9,28 @@
 #include "roles/common/shuffle/sizes.h"
 #include "roles/executor/dataset/writer.h"
 #include "roles/executor/python/accumulators.h"
+#include "roles/executor/python/artifacts.h"
 #include "roles/executor/python/pool.h"
 #include "roles/executor/task/splits.h"
 
+/* Under p->lock. A task that fails leaves the download to the next one, which uses the same memory. */
+static struct sc_error *download_plan(struct task *t, struct plan *p) {
+    if (!p->bytes.n) {
+        const char *room = sc_arena_alloc(&p->mem, p->n_to_download);
+        SC_TRY_ALLOC(room);
+        p->bytes = (struct sc_str){room, p->n_to_download};
+    }
+    SC_TRY(sc_artifact_store_get_plan(t->x->artifacts, p->wire, &t->cancel, (char *)(uintptr_t)p->bytes.p, p->bytes.n));
+    p->n_to_download = 0;
+    return NULL;
+}
+
 /* The stage, decoded once for all tasks of this executor. */
-static struct sc_error *stage_of(struct plan *p, const struct sc_stage **ret) {
-    struct sc_error *e = NULL;
+static struct sc_error *stage_of(struct task *t, const struct sc_stage **ret) {
+    struct plan *p = t->plan;
     pthread_mutex_lock(&p->lock);
-    if (!p->stage) e = sc_stage_decode(&p->mem, p->bytes.p, p->bytes.n, &p->stage);
+    struct sc_error *e = p->n_to_download ? download_plan(t, p) : NULL;
+    if (!e && !p->stage) e = sc_stage_decode(&p->mem, p->bytes.p, p->bytes.n, &p->stage);
     *ret = p->stage;
     pthread_mutex_unlock(&p->lock);
     return e;
@@ -215,7 +229,7 @@ static struct sc_error *run(struct task *t) {
     const struct sc_executor_options *o = &t->x->o;
     const struct sc_stage *st = NULL;
     SC_TRY(sc_cancel_check(&t->cancel));
-    SC_TRY(stage_of(t->plan, &st));
+    SC_TRY(stage_of(t, &st));
     SC_TRY(sc_storage_with_conf(&t->mem, t->plan->storage, NULL, &t->cancel, &t->storage));
     if (t->plan->group)
         return run_retained(t, st);

@@ -179,11 +179,11 @@ def test_small_partitions_are_spread_over_a_cluster(remote, tmp_path):
     assert sorted(rows(df.mapInArrow(meet, "id long"))) == [(0,), (1,)]
 
 
-def test_a_function_too_large_for_a_plan_is_refused(spark):
-    large = bytes(70 << 20)
-    size = F.udf(lambda _: len(large), "long")
-    with pytest.raises(PySparkException, match="broadcast variables"):
-        spark.range(1).select(size("id")).collect()
+def test_a_plan_may_be_larger_than_a_message(anywhere):
+    large = bytes(range(251)) * 280_000
+    places = [0, 1 << 20, len(large) - 1]
+    byte_at = F.udf(lambda i: large[places[i]], "long")
+    assert rows(anywhere.range(3, numPartitions=3).select(byte_at("id"))) == [(place % 251,) for place in places]
 
 
 def test_a_limit_ends_an_endless_function(spark):

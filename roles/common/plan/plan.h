@@ -300,6 +300,8 @@ struct sc_topology {
     uint32_t attempts; /* that a task has if a user's function raises exceptions */
 };
 
+#define SC_STAGE_BYTES_MAX ((size_t)1 << 30) /* of one that runs */
+
 /* One stage as bytes: magic "SCP1", version, length, XXH3 checksum, then nodes in pre-order. Splits of scans are included
  * only for gang stages. Decoding validates everything (ordinals, types, depth, counts) and never trusts a length. */
 struct sc_error *sc_stage_encode(struct sc_buf *b, const struct sc_stage *s);

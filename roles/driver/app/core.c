@@ -105,6 +105,9 @@ static bool on_executor_message(struct sc_roster *r, uint64_t peer, uint32_t typ
     case SC_MSG_BarrierCall:
         if (x) sc_sched_barrier_call(r->sched, r->now.ms, x->id, (const Sc__BarrierCall *)m);
         return true;
+    case SC_MSG_FetchPlan:
+        if (x) sc_sched_serve_plan(r->sched, x->id, (const Sc__FetchPlan *)m);
+        return true;
     case SC_MSG_ExecutorDecommissioning:
         if (x && r->decommission) sc_decommission_executor(r->decommission, x);
         return true;

@@ -104,23 +104,7 @@ bool sc_sched_prepare(struct sc_sched *s, struct job *j, struct stage *st, uint3
     }
     uint32_t *sent = BY_EXECUTOR(&j->mem, &st->plan_sent, exec);
     if (!sent) return false;
-    if (!*sent) {
-        Sc__StagePlan m = SC__STAGE_PLAN__INIT;
-        m.job = j->id;
-        m.stage = st->wire;
-        m.stage_attempt = st->attempt;
-        m.hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};
-        m.conf = j->conf;
-        m.n_conf = j->n_conf;
-        if (st->is_barrier) m.barrier_addresses = (char *)(uintptr_t)st->barrier.addresses;
-        if (st == &j->stages[j->n_stages - 1]) {
-            m.retention = j->retention.level;
-            if (j->retention.directory)
-                m.retention_directory = (char *)(uintptr_t)j->retention.directory;
-        }
-        m.plan = (ProtobufCBinaryData){st->bytes.n, (uint8_t *)(uintptr_t)st->bytes.p};
-        s->act.send(s->act.arg, s->execs.v[exec].id, SC_MSG_StagePlan, &m.base);
-    }
+    if (!*sent) sc_sched_send_plan(s, j, st, exec);
     *sent = 1;
     return true;
 }

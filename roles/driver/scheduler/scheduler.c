@@ -3,12 +3,9 @@
 
 #include <xxhash.h>
 
-#include "net/rpc/rpc.h"
 #include "roles/common/proto/messages.h"
 #include "roles/common/plan/explain.h"
 #include "state.h"
-
-#define STAGE_BYTES_MAX (SC_RPC_MESSAGE_MAX - ((size_t)64 << 10)) /* the settings share its message */
 
 struct sc_error *sc_sched_new(const struct sc_sched_limits *limits, const struct sc_sched_actions *actions, const struct sc_bus *bus,
                               struct sc_sched **ret) {
@@ -100,14 +97,14 @@ static struct sc_error *init_stage(struct job *j, struct stage *st, const struct
         st->n_splits = plan->splits ? plan->n_splits : scan->scan.n_splits;
         st->dataset = sc_plan_is_dataset_scan(scan) ? scan : NULL;
     }
-    struct sc_buf b = {0};
+    struct sc_buf b = {.limit = UINT32_MAX};
     struct sc_error *e = sc_stage_encode(&b, plan);
-    if (!e && b.n > STAGE_BYTES_MAX)
+    if (!e && b.n > SC_STAGE_BYTES_MAX)
         e = SC_ERR(UNSUPPORTED_FEATURE,
                    {"feature", SC_F("a stage whose plan takes %zu MiB, above the limit of %zu MiB (put large values "
                                     "of Python functions in broadcast variables, and large constants in a table)",
-                                    b.n >> 20, SC_RPC_MESSAGE_MAX >> 20)});
-    st->bytes = sc_arena_str(&j->mem, (struct sc_str){(char *)b.p, b.n});
+                                    b.n >> 20, SC_STAGE_BYTES_MAX >> 20)});
+    if (!e) st->bytes = sc_arena_str(&j->mem, (struct sc_str){(char *)b.p, b.n});
     sc_buf_free(&b);
     if (e) return e;
     SC_TRY_ALLOC(st->bytes.p);

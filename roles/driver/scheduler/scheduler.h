@@ -197,6 +197,7 @@ void sc_sched_status(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc_
 void sc_sched_heartbeat(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__ExecutorHeartbeat *m);
 void sc_sched_merged(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__OutputsMerged *reply);
 void sc_sched_barrier_call(struct sc_sched *s, sc_ms now, uint32_t executor, const Sc__BarrierCall *call);
+void sc_sched_serve_plan(struct sc_sched *s, uint32_t executor, const Sc__FetchPlan *request);
 
 /* Files of stages with a lower number than this one are needed by nobody. */
 uint32_t sc_sched_oldest_stage(const struct sc_sched *s);

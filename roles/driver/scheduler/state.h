@@ -536,6 +536,9 @@ uint32_t sc_sched_find_place(const struct sc_sched *s, const char *storage_id); 
 struct stage *sc_sched_stage_by_wire(struct sc_sched *s, uint32_t wire, struct job **ret_job);
 const struct sc_plan *sc_sched_find_scan(const struct sc_plan *p);
 
+/* plans.c */
+void sc_sched_send_plan(struct sc_sched *s, const struct job *j, struct stage *st, uint32_t exec);
+
 /* express.c */
 bool sc_sched_is_small(const struct sc_query *q);
 /* For a task that has found no free slot: the executor that may run it beyond its slots, or SC_NO_EXECUTOR. */

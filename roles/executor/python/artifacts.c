@@ -25,7 +25,8 @@ enum chunk_state { CHUNK_NONE, CHUNK_WANTED, CHUNK_REQUESTED, CHUNK_ARRIVED };
 /* On the stack of the task that downloads. The loop's thread fills it while its state is CHUNK_REQUESTED. */
 struct download {
     struct download *next;
-    struct sc_artifact_digest digest;
+    struct sc_artifact_digest digest; /* empty: it is the plan of `stage` */
+    uint32_t stage;
     uint64_t number, offset;
     enum chunk_state state;
     struct sc_buf chunk;
@@ -74,16 +75,23 @@ static bool next_request(struct sc_artifact_store *s, struct download *ret) {
     return d != NULL;
 }
 
+static bool send_request(struct sc_link *driver, struct download *d) {
+    Sc__FetchArtifact artifact = SC__FETCH_ARTIFACT__INIT;
+    Sc__FetchPlan plan = SC__FETCH_PLAN__INIT;
+    artifact.download = plan.download = d->number;
+    artifact.offset = plan.offset = d->offset;
+    artifact.digest = d->digest.text;
+    plan.stage = d->stage;
+    return d->digest.text[0] ? sc_msg_send(driver, SC_MSG_FetchArtifact, &artifact.base)
+                             : sc_msg_send(driver, SC_MSG_FetchPlan, &plan.base);
+}
+
 /* A link that takes nothing more is as good as lost, and its end cancels the tasks. */
 static void send_requests(void *arg) {
     struct sc_artifact_store *s = arg;
     for (struct download d; next_request(s, &d);) {
-        Sc__FetchArtifact m = SC__FETCH_ARTIFACT__INIT;
         struct sc_link *driver = *s->o.driver;
-        m.download = d.number;
-        m.digest = d.digest.text;
-        m.offset = d.offset;
-        if (driver && !sc_msg_send(driver, SC_MSG_FetchArtifact, &m.base))
+        if (driver && !send_request(driver, &d))
             driver->close(driver);
     }
 }
@@ -165,7 +173,7 @@ static struct sc_error *await_chunk(struct sc_artifact_store *s, struct download
     if (!is_posted)
         return sc_error_no_memory();
     return SC_ERR(PEER_LOST, {"peer", "the driver"},
-                  {"reason", SC_F("it has sent no part of an artifact for %d s", CHUNK_TIMEOUT_MS / 1000)});
+                  {"reason", SC_F("it has sent no part of a download for %d s", CHUNK_TIMEOUT_MS / 1000)});
 }
 
 static struct sc_error *copy_chunks(struct sc_artifact_store *s, struct download *d, const struct sc_cancel *cancel,
@@ -208,21 +216,33 @@ static struct sc_error *write_copy(struct sc_artifact_store *s, struct download 
     return NULL;
 }
 
+/* Releases the lock. */
+static void begin_download(struct sc_artifact_store *s, struct download *d) {
+    d->number = ++s->n_downloads;
+    d->next = s->downloads;
+    s->downloads = d;
+    pthread_mutex_unlock(&s->lock);
+}
+
+/* Takes the lock. */
+static void end_download(struct sc_artifact_store *s, struct download *d) {
+    pthread_mutex_lock(&s->lock);
+    struct download **link = &s->downloads;
+    while (*link != d)
+        link = &(*link)->next;
+    *link = d->next;
+    sc_buf_free(&d->chunk);
+    pthread_cond_broadcast(&s->changed);
+}
+
 /* With the lock, which it releases meanwhile. A copy that the driver has dropped on its way is not kept. */
 static struct sc_error *download(struct sc_artifact_store *s, const struct sc_artifact_digest *digest,
                                  const struct sc_cancel *cancel, bool *ret_is_unknown) {
-    struct download d = {.next = s->downloads, .digest = *digest, .number = ++s->n_downloads};
+    struct download d = {.digest = *digest};
     char *path;
-    s->downloads = &d;
-    pthread_mutex_unlock(&s->lock);
+    begin_download(s, &d);
     struct sc_error *e = write_copy(s, &d, cancel, &path);
-    pthread_mutex_lock(&s->lock);
-    struct download **link = &s->downloads;
-    while (*link != &d)
-        link = &(*link)->next;
-    *link = d.next;
-    sc_buf_free(&d.chunk);
-    pthread_cond_broadcast(&s->changed);
+    end_download(s, &d);
     *ret_is_unknown = d.is_unknown;
     if (!e && !d.is_unknown && !d.is_dropped) {
         if (sc_map_put(&s->mem, &s->copies, sc_str_c(digest->text), path))
@@ -256,6 +276,32 @@ struct sc_error *sc_artifact_store_get(struct sc_artifact_store *s, struct sc_st
     }
     if (path)
         sc_put_bytes(ret_path, path, strlen(path));
+    pthread_mutex_unlock(&s->lock);
+    return e;
+}
+
+static struct sc_error *read_plan(struct sc_artifact_store *s, struct download *d, const struct sc_cancel *cancel,
+                                  char *to, size_t n) {
+    SC_TRY(sc_cancel_check(cancel));
+    while (d->offset < n) {
+        SC_TRY(await_chunk(s, d, cancel));
+        if (d->is_unknown)
+            return SC_ERR(CANCELLED, {"reason", "the task's job has ended"});
+        if (!d->chunk.n || d->chunk.n > n - d->offset)
+            return invalid("the driver", "a plan does not have the announced size");
+        memcpy(to + d->offset, d->chunk.p, d->chunk.n);
+        d->offset += d->chunk.n;
+    }
+    return NULL;
+}
+
+struct sc_error *sc_artifact_store_get_plan(struct sc_artifact_store *s, uint32_t stage, const struct sc_cancel *cancel,
+                                            char *to, size_t n) {
+    struct download d = {.stage = stage};
+    pthread_mutex_lock(&s->lock);
+    begin_download(s, &d);
+    struct sc_error *e = read_plan(s, &d, cancel, to, n);
+    end_download(s, &d);
     pthread_mutex_unlock(&s->lock);
     return e;
 }

@@ -32,6 +32,9 @@ void sc_artifact_store_describe(const struct sc_artifact_store *s, struct sc_str
 /* Appends the path of a read-only file with that content, or nothing if the driver has no such artifact. */
 struct sc_error *sc_artifact_store_get(struct sc_artifact_store *s, struct sc_str digest,
                                        const struct sc_cancel *cancel, struct sc_buf *ret_path);
+/* Downloads the n bytes of a stage's plan in the same way, but into memory. */
+struct sc_error *sc_artifact_store_get_plan(struct sc_artifact_store *s, uint32_t stage, const struct sc_cancel *cancel,
+                                            char *to, size_t n);
 
 /* ---- the loop's thread; errors are PROTOCOL ---- */
 
