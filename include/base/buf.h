@@ -18,6 +18,7 @@ struct sc_buf {
     size_t n, cap;
     size_t limit; /* bytes; 0 means 1 GiB */
     bool failed;
+    bool is_full; /* it has failed at its limit, and not for lack of memory */
 };
 
 static inline void sc_buf_free(struct sc_buf *b) {
@@ -30,7 +31,7 @@ __attribute__((noinline, unused)) static unsigned char *sc_buf_grow_(struct sc_b
     size_t need, limit = b->limit ? b->limit : (size_t)1 << 30;
     if (b->failed) return NULL;
     if (!sc_size_add(b->n, n, &need) || need > limit) {
-        b->failed = true;
+        b->failed = b->is_full = true;
         return NULL;
     }
     if (need > b->cap || !b->p) { /* room for nothing is a place too */

@@ -16,6 +16,7 @@ import networkx as nx
 import pytest
 from graphframes import GraphFrame
 from pyspark import StorageLevel
+from pyspark.errors import PySparkException
 from pyspark.sql import SparkSession
 from pyspark.sql import functions as F
 
@@ -98,6 +99,26 @@ def hub():
         holds_for_all(g.pageRank(maxIter=5).vertices, f"(pagerank > {N / 4}) = (id = 0)")
 
 
+def stars():
+    """A double for each vertex exceeds both a message and a batch. One thread has all of them in one result."""
+    n, hubs = 35_000_000, 1000
+    edges = f"TABLE(SELECT id AS src, id % {hubs} AS dst FROM range({n}))"
+    with session("--master", "local[1]", "--driver-memory", "4g") as spark:
+        for call, condition in (
+            (f"page_rank({edges}, 1)", f"abs(pagerank / (0.15 + if(id < {hubs}, 0.85 * {n // hubs}, 0)) - 1) < 1e-6"),
+            (f"connected_components({edges})", f"component = id % {hubs}"),
+            (f"label_propagation({edges}, 1)", f"id < {hubs} OR label = id % {hubs}"),
+        ):
+            assert spark.sql(f"SELECT count(*), count_if({condition}) FROM {call}").first() == (n, n), call
+
+
+def more_vertices_than_memory():
+    edges = "TABLE(SELECT id AS src, id % 1000 AS dst FROM range(20000000))"
+    refusal = pytest.raises(PySparkException, match=r"UNABLE_TO_ACQUIRE_MEMORY.*spark.driver.memory")
+    with session("--master", "local[16]", "--driver-memory", "256m") as spark, refusal:
+        spark.sql(f"SELECT count(*) FROM connected_components({edges})").collect()
+
+
 def three_executors():
     graphs = [
         random_graph(random.Random(1).sample(range(10**15), 5000), 7000, 1),
@@ -158,7 +179,8 @@ def killed_in_pregel():
             assert tokens == {v: (v - 150) % 1000 for v in range(1000)}
 
 
-CASES = [chain, hub, three_executors, killed_in_page_rank, killed_with_values_in_scratch_memory, killed_in_pregel]
+CASES = [chain, hub, stars, more_vertices_than_memory, three_executors]
+CASES += [killed_in_page_rank, killed_with_values_in_scratch_memory, killed_in_pregel]
 
 
 def run(case):

@@ -159,6 +159,7 @@ static void put_lists(struct sc_buf *b, const struct sc_vec *v, const struct row
         for (uint32_t i = 0; i < v->n_child; i++) put_vec(b, &v->child[i], &(struct rows){sel, k});
     } else {
         b->failed = true;
+        b->is_full |= total >= SC_BLOCK_MAX;
     }
     free(lengths);
     free(sel);
@@ -208,7 +209,7 @@ static void put_vec(struct sc_buf *b, const struct sc_vec *v, const struct rows 
 }
 
 static struct sc_error *too_large(void) {
-    return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot serialize a batch"}, {"reason", "it is larger than 256 MiB; reduce spark.sparkc.batchSize"});
+    return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot serialize a batch"}, {"reason", "it is larger than 256 MiB; make its values smaller, or reduce spark.sparkc.batchSize"});
 }
 
 /* Compresses raw into out; *ret_codec is NONE when that did not pay. */
@@ -240,7 +241,7 @@ static struct sc_error *write_block(struct sc_buf *out, const struct sc_batch *b
     struct rows r = {b->sel, sc_batch_count(b)};
     size_t start = out->n;
     for (uint32_t i = 0; i < b->n_cols; i++) put_vec(raw, &b->cols[i], &r);
-    if (raw->failed) return raw->n > SC_BLOCK_MAX / 2 ? too_large() : sc_error_no_memory();
+    if (raw->failed) return raw->is_full ? too_large() : sc_error_no_memory();
     unsigned char h[SC_BLOCK_HEADER] = {0};
     sc_put_bytes(out, h, sizeof h);
     SC_TRY(put_body(out, raw, raw->n < COMPRESSED_BYTES_MIN ? SC_CODEC_NONE : codec, &codec));

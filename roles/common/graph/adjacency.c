@@ -238,15 +238,14 @@ static struct sc_error *emit_forest(struct sc_native_call *c, bool *ret_more) {
     for (uint32_t v = 0; v < n; v++)
         n_pairs += parents[v] != v;
     *ret_more = false;
-    if (!n_pairs)
-        return NULL;
-    uint64_t *pairs = sc_build_array_slots(c->out, n_pairs);
-    SC_TRY_ALLOC(pairs);
-    for (uint32_t v = 0; v < n; v++)
-        if (parents[v] != v)
-            *pairs++ = sc_graph_pair(parents[v], v);
-    if (parents[n])
-        *pairs = sc_graph_pair(n, n);
+    for (uint32_t from = 0, v = 0, length; from < n_pairs; from += length) {
+        length = sc_graph_row_length(from, n_pairs);
+        uint64_t *pairs = sc_build_array_slots(c->out, length);
+        SC_TRY_ALLOC(pairs);
+        for (const uint64_t *end = pairs + length; pairs < end; v++)
+            if (v == n || parents[v] != v)
+                *pairs++ = sc_graph_pair(v == n ? n : parents[v], v);
+    }
     return NULL;
 }
 

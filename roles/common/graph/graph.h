@@ -10,6 +10,7 @@
 #ifndef SC_COMMON_GRAPH_H
 #define SC_COMMON_GRAPH_H
 
+#include "roles/common/column/sizes.h"
 #include "roles/common/native/native.h"
 
 #define SC_GRAPH_VERTICES_MAX 50000000u
@@ -26,6 +27,12 @@ static inline uint32_t sc_graph_high(uint64_t pair) {
 }
 static inline uint32_t sc_graph_low(uint64_t pair) {
     return (uint32_t)pair;
+}
+
+/* Results with a value for each vertex are divided into rows, since a batch is limited to 256 MiB. This is the length
+ * of the row that begins at `from` of n values. */
+static inline uint32_t sc_graph_row_length(uint32_t from, uint32_t n) {
+    return (uint32_t)SC_MIN((uint64_t)n - from, SC_SIZE(GRAPH_ROW_VALUES, n));
 }
 
 /* The neighbors of a vertex in a block. */
@@ -80,7 +87,7 @@ static inline void sc_graph_unite(uint32_t *parents, uint32_t u, uint32_t v) {
  * vertices and one of their values. Without vertices the values are those of all n; others have 0. */
 extern const struct sc_native sc_graph_sum_neighbors;
 
-/* These keep a value for every vertex in scratch memory, and return a row of updates for each block, or NULL if that
+/* These keep a value for every vertex in scratch memory, and return rows of updates for each block, or NULL if that
  * memory is not of the expected version. Model: n, the step, the expected version (0: none), the new version, the
  * arrays of all values and of all classes (empty unless the expected version is 0; classes are optional), whether there
  * are classes, and the array of the last round's updates. */

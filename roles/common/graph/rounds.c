@@ -43,14 +43,18 @@ static struct sc_error *sum_neighbors(struct sc_native_call *c, const struct sc_
     const double *values = c->model;
     for (uint32_t row = 0; row < in->n; row++) {
         const struct block b = block_at(in, row);
-        double *sums = sc_build_array_slots(&c->out[1], b.n_owned);
-        SC_TRY_ALLOC(sums);
-        SC_BUILD_PUT(&c->out[0], uint32_t, b.first);
-        for (uint32_t i = 0; i < b.n_owned; i++) {
-            double sum = 0;
-            for (uint32_t k = b.offsets[i]; k < b.offsets[i + 1]; k++)
-                sum += values[b.neighbors[k]];
-            sums[i] = sum;
+        for (uint32_t from = 0, n; from < b.n_owned; from += n) {
+            n = sc_graph_row_length(from, b.n_owned);
+            const uint32_t *offsets = b.offsets + from;
+            double *sums = sc_build_array_slots(&c->out[1], n);
+            SC_TRY_ALLOC(sums);
+            SC_BUILD_PUT(&c->out[0], uint32_t, b.first + from);
+            for (uint32_t i = 0; i < n; i++) {
+                double sum = 0;
+                for (uint32_t k = offsets[i]; k < offsets[i + 1]; k++)
+                    sum += values[b.neighbors[k]];
+                sums[i] = sum;
+            }
         }
     }
     return NULL;
@@ -115,7 +119,10 @@ static struct sc_error *run_block(struct sc_native_call *c, struct work *w, stru
     scratch->version = m->version;
     SC_TRY_ALLOC(w->updates = sc_arena_alloc(w->arena, m->n * sizeof *w->updates));
     SC_TRY(fn(w));
-    sc_build_array(c->out, w->updates, w->n_updates);
+    for (uint32_t from = 0, n; from < w->n_updates; from += n) {
+        n = sc_graph_row_length(from, w->n_updates);
+        sc_build_array(c->out, w->updates + from, n);
+    }
     return NULL;
 }
 

@@ -71,6 +71,15 @@ void sc_native_thread_init(struct sc_native_thread *t, struct sc_node *node, str
     t->call.scratch = scratch;
 }
 
+/* An arena does not tell why it has refused. */
+static struct sc_error *explain_refusal(const struct sc_native_thread *t, struct sc_error *e) {
+    if (!e || e->cls != SC_E_OUT_OF_MEMORY)
+        return e;
+    sc_error_free(e);
+    return SC_ERR(NATIVE_MEMORY, {"functionName", t->call.function->name},
+                  {"limitBytes", SC_F("%zu", t->partition_mem.bank->most)});
+}
+
 struct sc_error *sc_native_thread_push(struct sc_native_thread *t, const struct sc_batch *b) {
     const struct sc_schema *schema = &t->op->node.plan->children[0]->out;
     struct sc_batch typed = *b;
@@ -90,7 +99,7 @@ struct sc_error *sc_native_thread_push(struct sc_native_thread *t, const struct 
         typed.cols[c].type = schema->fields[c].type;
     }
     SC_TRY(sc_native_view(&t->batch_mem, t->call.function, &typed, &in));
-    return t->call.function->push(&t->call, &in);
+    return explain_refusal(t, t->call.function->push(&t->call, &in));
 }
 
 struct sc_error *sc_native_thread_end(struct sc_native_thread *t, bool *ret_more) {
@@ -98,7 +107,7 @@ struct sc_error *sc_native_thread_end(struct sc_native_thread *t, bool *ret_more
     sc_arena_reset(&t->batch_mem);
     SC_TRY(sc_cancel_check(t->call.cancel));
     if (t->call.function->end)
-        SC_TRY(t->call.function->end(&t->call, ret_more));
+        SC_TRY(explain_refusal(t, t->call.function->end(&t->call, ret_more)));
     t->is_open = *ret_more;
     if (!t->is_open)
         release_leases(t, true);

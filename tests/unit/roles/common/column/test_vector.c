@@ -195,6 +195,21 @@ static void damaged_blocks_are_refused(void **s) {
     sc_arena_free(&a);
 }
 
+static void a_value_beyond_the_limit_of_a_block_is_no_lack_of_memory(void **s) {
+    (void)s;
+    char *bytes = calloc(SC_BLOCK_MAX, 1);
+    assert_non_null(bytes);
+    struct sc_strv value = sc_strv_make(bytes, SC_BLOCK_MAX);
+    struct sc_vec column = {sc_type_of(SC_T_STRING), SC_P_STR, SC_FLAT, &value};
+    struct sc_buf out = {0};
+    struct sc_error *e = sc_block_write(&out, &(struct sc_batch){.rows = 1, .n_cols = 1, .cols = &column}, SC_CODEC_NONE);
+    assert_non_null(e);
+    assert_int_equal(e->cls, SC_E_INVALID_ARGUMENT);
+    sc_error_free(e);
+    sc_buf_free(&out);
+    free(bytes);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(flatten_keeps_every_value),
@@ -204,6 +219,7 @@ int main(void) {
         cmocka_unit_test(order_is_that_of_sql),
         cmocka_unit_test(blocks_give_back_what_was_written),
         cmocka_unit_test(damaged_blocks_are_refused),
+        cmocka_unit_test(a_value_beyond_the_limit_of_a_block_is_no_lack_of_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
