@@ -151,8 +151,8 @@ bench-ebpf: all $(BENCH_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready ## the eBPF pro
 	$(BENCH_VENV)/bin/python tests/bench/bench_ebpf.py $(BIN) $(BUILD)/tpch-$(SCALE) $(or $(EXECUTORS),2) $(RUNS)
 
 .PHONY: bench-width
-# At scale 1, most queries of TPC-H end before 16 threads have begun.
-WIDTH_TPCH := $(BUILD)/tpch-$(if $(filter file,$(origin SCALE)),4,$(SCALE))
+# At a smaller scale, the short queries of TPC-H end before two cores have begun 16 threads.
+WIDTH_TPCH := $(BUILD)/tpch-$(if $(filter file,$(origin SCALE)),10,$(SCALE))
 bench-width: all $(BUILD)/connect-venv/ready $(WIDTH_TPCH)/ready $(BUILD)/bench-etl-$(SCALE)/ready ## the largest task's and thread's share of ordinary jobs on 16 cores; ONLY='sort-* tpch-q1' WHERE=cluster|local ROWS= SCALE=
 	set -f; $(BUILD)/connect-venv/bin/python tests/bench/bench_width.py $(BIN) $(ONLY) --where $(or $(WHERE),cluster$(comma)local) \
 	    --rows $(or $(ROWS),1000000) --tpch $(WIDTH_TPCH) --etl $(BUILD)/bench-etl-$(SCALE)

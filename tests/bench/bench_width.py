@@ -5,12 +5,12 @@ Each job of width_jobs.py runs on 16 executors of one core, and on local[16] wit
 
   tasks     that the job ran
   rows      the most rows of one task, over those of the largest stage
-  largest   the CPU time of the largest task, or on local[16] of the busiest thread, over that of the job
+  largest   the CPU time of the largest task, or on local[16] of the busiest thread, over that of the job;
+            on local[16] it is the median of three runs
   driver    the driver's CPU time, over that of the job
 
 An even share is 6 %. The status is 1 if a job fails, or if `largest` or `driver` exceeds 20 % and the job is not listed
-as serial. Such a job is first measured again with four times the generated rows: in a job of a tenth of a second, fixed
-costs exceed that share too, but theirs shrinks with the size and a serial step's does not.
+as serial.
 """
 
 import argparse
@@ -38,7 +38,8 @@ MASTERS = {
     "local": [f"local[{WIDTH}]", "--driver-memory", "512m"],
 }
 LOCAL_ROWS_FACTOR = 3
-SECOND_ROWS_FACTOR = 4
+SHORT_ROWS_FACTOR = 4
+RUNS = {"cluster": 1, "local": 3}  # on few cores, the kernel's scheduler decides which thread takes the next morsel
 
 
 class Meter:
@@ -161,6 +162,12 @@ def measure(sparkc, where, names, rows=USUAL_ROWS, tpch="", etl=""):
             raise SystemExit(log.read()[-2000:])
 
 
+def median_run(runs):
+    """Of one job. An error in any run counts."""
+    failed = [figures for figures in runs if "error" in figures]
+    return failed[0] if failed else sorted(runs, key=lambda figures: figures["largest"])[len(runs) // 2]
+
+
 def report(figures):
     """Prints a line, and returns whether the job passes."""
     name = figures["name"]
@@ -172,21 +179,6 @@ def report(figures):
     verdict = "" if is_spread else width_jobs.INDIVISIBLE.get(name, "SERIAL")
     print(f"{name:26}{figures.get('tasks', ''):6}{shares}{figures['seconds']:8.2f}  {verdict}", flush=True)
     return verdict != "SERIAL"
-
-
-def judge(options, where, names):
-    """Returns whether each job passes. One that ends in an error gets no second measurement."""
-    passes = {}
-    for rows in options.rows, options.rows * SECOND_ROWS_FACTOR:
-        print(f"{MASTERS[where][0]:26} tasks    rows largest  driver   CPU s  with ROWS={rows}", flush=True)
-        serial = []
-        for figures in measure(options.sparkc, where, names, rows, options.tpch, options.etl):
-            passes[figures["name"]] = report(figures)
-            if not passes[figures["name"]] and "error" not in figures:
-                serial.append(figures["name"])
-        if not (names := serial):
-            break
-    return passes.values()
 
 
 def main():
@@ -201,9 +193,15 @@ def main():
     names = [name for name in all_jobs(vars(options)) if any(fnmatch.fnmatch(name, p) for p in options.patterns or "*")]
     if not names:
         parser.error("no job has such a name")
-    results = []
+    usual = options.rows, [name for name in names if name not in width_jobs.SHORT]
+    short = options.rows * SHORT_ROWS_FACTOR, [name for name in names if name in width_jobs.SHORT]
+    sizes, results = [size for size in (usual, short) if size[1]], []
     for where in options.where.split(","):
-        results += judge(options, where, names)
+        for rows, group in sizes:
+            print(f"{MASTERS[where][0]:26} tasks    rows largest  driver   CPU s  with ROWS={rows}", flush=True)
+            arguments = options.sparkc, where, group, rows, options.tpch, options.etl
+            runs = [list(measure(*arguments)) for _ in range(RUNS[where])]
+            results += [report(median_run(of_job)) for of_job in zip(*runs, strict=True)]
     print(f"{sum(results)} passed, {results.count(False)} failed")
     return not all(results)
 

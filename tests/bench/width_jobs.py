@@ -31,6 +31,21 @@ INDIVISIBLE = {
     "limit": "one task counts the rows of a limit",
     "median": "one task selects the middle value",
 }
+# These get more rows, because fixed costs would be most of what is measured. The positions of the deleted rows would
+# also fit in the least input of a task, which no setting shrinks.
+SHORT = {
+    "approx_percentile",
+    "components",
+    "delta-delete-vectors",
+    "infer-json",
+    "ml-als",
+    "ml-forest",
+    "ml-kmeans",
+    "ml-logistic",
+    "tail",
+    "window-global-top-k",
+    "window-top-k",
+}
 
 
 class Data:
@@ -300,7 +315,7 @@ JOBS = {
         lambda d: d.sql("SELECT amount rawPrediction, double(day % 2) label FROM sales"),
         lambda d, scores: ml("evaluation", "BinaryClassificationEvaluator").evaluate(scores),
     ),
-    "components": written("SELECT * FROM connected_components(TABLE(SELECT id AS src, customer AS dst FROM sales))"),
+    "components": written("SELECT * FROM connected_components(TABLE(SELECT id DIV 4 src, customer dst FROM sales))"),
 }
 
 
