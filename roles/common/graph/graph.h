@@ -10,7 +10,6 @@
 #ifndef SC_COMMON_GRAPH_H
 #define SC_COMMON_GRAPH_H
 
-#include "roles/common/column/sizes.h"
 #include "roles/common/native/native.h"
 
 #define SC_GRAPH_VERTICES_MAX 50000000u
@@ -29,11 +28,9 @@ static inline uint32_t sc_graph_low(uint64_t pair) {
     return (uint32_t)pair;
 }
 
-/* Results with a value for each vertex are divided into rows, since a batch is limited to 256 MiB. This is the length
+/* Results with a value for each vertex are divided into rows, since a row is limited to 256 MiB. This is the length
  * of the row that begins at `from` of n values. */
-static inline uint32_t sc_graph_row_length(uint32_t from, uint32_t n) {
-    return (uint32_t)SC_MIN((uint64_t)n - from, SC_SIZE(GRAPH_ROW_VALUES, n));
-}
+uint32_t sc_graph_row_length(uint32_t from, uint32_t n);
 
 /* The neighbors of a vertex in a block. */
 enum sc_graph_direction {

@@ -1,5 +1,6 @@
 /* One round of an algorithm over each block. */
 #include "graph.h"
+#include "roles/common/column/sizes.h"
 
 #define BLOCK_COLUMNS "iII"
 
@@ -19,6 +20,10 @@ static struct block block_at(const struct sc_native_batch *in, uint32_t row) {
 
 static bool owns(const struct block *b, uint32_t v) {
     return v - b->first < b->n_owned;
+}
+
+uint32_t sc_graph_row_length(uint32_t from, uint32_t n) {
+    return (uint32_t)SC_MIN((uint64_t)n - from, SC_SIZE(GRAPH_ROW_VALUES, n));
 }
 
 /* ---- sums ---- */

@@ -32,10 +32,8 @@ void sc_sched_serve_plan(struct sc_sched *s, uint32_t executor, const Sc__FetchP
     m.download = request->download;
     m.unknown = !st || request->offset >= st->bytes.n;
     if (!m.unknown) {
-        const uint64_t left = st->bytes.n - request->offset;
-        const size_t n = SC_MIN(left, SC_SIZE(PLAN_CHUNK_BYTES, st->bytes.n));
+        const size_t n = SC_MIN(st->bytes.n - request->offset, SC_SIZE(PLAN_CHUNK_BYTES, st->bytes.n));
         m.data = (ProtobufCBinaryData){n, (uint8_t *)(uintptr_t)st->bytes.p + request->offset};
-        m.last = n == left;
     }
     s->act.send(s->act.arg, executor, SC_MSG_ArtifactChunk, &m.base);
 }

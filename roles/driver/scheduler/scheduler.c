@@ -97,13 +97,15 @@ static struct sc_error *init_stage(struct job *j, struct stage *st, const struct
         st->n_splits = plan->splits ? plan->n_splits : scan->scan.n_splits;
         st->dataset = sc_plan_is_dataset_scan(scan) ? scan : NULL;
     }
-    struct sc_buf b = {.limit = UINT32_MAX};
+    struct sc_buf b = {.limit = SC_STAGE_BYTES_MAX};
     struct sc_error *e = sc_stage_encode(&b, plan);
-    if (!e && b.n > SC_STAGE_BYTES_MAX)
+    if (b.is_full) {
+        sc_error_free(e);
         e = SC_ERR(UNSUPPORTED_FEATURE,
-                   {"feature", SC_F("a stage whose plan takes %zu MiB, above the limit of %zu MiB (put large values "
+                   {"feature", SC_F("a stage whose plan exceeds the limit of %zu MiB (put large values "
                                     "of Python functions in broadcast variables, and large constants in a table)",
-                                    b.n >> 20, SC_STAGE_BYTES_MAX >> 20)});
+                                    SC_STAGE_BYTES_MAX >> 20)});
+    }
     if (!e) st->bytes = sc_arena_str(&j->mem, (struct sc_str){(char *)b.p, b.n});
     sc_buf_free(&b);
     if (e) return e;

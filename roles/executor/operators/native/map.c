@@ -1,6 +1,5 @@
 /* Maps: what a call has appended to its builders leaves in batches. */
 #include "native.h"
-#include "roles/common/column/sizes.h"
 
 struct map_state {
     struct sc_native_thread t;
@@ -46,26 +45,8 @@ static struct sc_error *end_builders(struct map_state *s) {
     return NULL;
 }
 
-/* How many of the next n rows of that column go into one batch. */
-static uint32_t count_fitting(const struct map_state *s, uint32_t column, uint32_t n) {
-    const struct sc_build *b = &s->t.call.out[column];
-    if (b->phys != SC_P_LIST)
-        return n;
-    const uint64_t most = SC_SIZE(MAP_BATCH_ELEMENTS, b->child->n);
-    const struct sc_listv *lists = (const struct sc_listv *)b->data + s->n_sent;
-    uint64_t elements = 0;
-    for (uint32_t i = 0; i < n && b->child->n > most; i++) {
-        elements += lists[i].n;
-        if (i && elements > most)
-            return i;
-    }
-    return n;
-}
-
 static struct sc_error *next_batch(struct map_state *s, struct sc_batch **ret) {
-    uint32_t n = SC_MIN(s->n_built - s->n_sent, s->t.w->exec->batch_rows);
-    for (uint32_t c = 0; n && c < s->out.n_cols; c++)
-        n = count_fitting(s, c, n);
+    const uint32_t n = SC_MIN(s->n_built - s->n_sent, s->t.w->exec->batch_rows);
     for (uint32_t i = 0; s->n_sent && i < n; i++)
         s->rows[i] = s->n_sent + i;
     for (uint32_t c = 0; c < s->out.n_cols; c++) {
