@@ -1,6 +1,6 @@
 # `make rpm` packs the portable build with its libraries (--with portable). To compile for one distribution instead:
 # rpmbuild -bb --define "_sourcedir $PWD" --define "version_ $(cat VERSION)" packaging/rpm/sparkc.spec, with the source as sparkc-VERSION.tar.gz
-%{!?version_: %global version_ 0.4.0}
+%{!?version_: %global version_ 0.5.0}
 # Flame graphs need the symbol table.
 %global _find_debuginfo_opts -g
 # Not every distribution has ZooKeeper's C client; --with zookeeper adds that recovery mode.

@@ -51,6 +51,7 @@ def write_state(binary, sample):
         workspace.output(*workspace.sql_command(), "--file", sample / "input/create.sql")
         run_stored(workspace, sample, "write")
         interrupt(workspace, sample / "input/interrupted.txt")
+        workspace.output(binary, "token", "--users-file", "users", "--user", "ada")
         workspace.output(binary, "keygen")
         workspace.output(binary, "keygen", "--add")
         workspace.type_in_shell(HISTORY["statement"] + "\n", HISTORY["result"])

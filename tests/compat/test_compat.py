@@ -20,6 +20,8 @@ SETTINGS_KNOWN_BY_EFFECT = {"spark.app.name", "spark.sparkc.keyFile"}
 SETTINGS_KNOWN_BY_EFFECT |= {"spark.sparkc.ui.tls.certificateFile", "spark.sparkc.ui.tls.keyFile"}
 # And for these, which declared_names_stay covers.
 SETTINGS_KNOWN_BY_EFFECT |= {"spark.sparkc.connect.tls.certificateFile", "spark.sparkc.connect.tls.keyFile"}
+SETTINGS_KNOWN_BY_EFFECT |= {"spark.sparkc.thriftServer.tls.certificateFile", "spark.sparkc.thriftServer.tls.keyFile"}
+SETTINGS_KNOWN_BY_EFFECT |= {"spark.sparkc.packages.resolved", "spark.sparkc.usersFile"}
 SETTINGS_KNOWN_BY_EFFECT |= {"spark.scheduler.pool", "spark.sparkc.storage.caFile"}
 SETTINGS_KNOWN_BY_EFFECT |= {"spark.home", "spark.sparkc.driverId", "spark.sparkc.mainClass"}
 SETTINGS_KNOWN_BY_EFFECT |= {"spark.driver.extraLibraryPath"} | {
@@ -141,6 +143,12 @@ def the_stored_tables_can_be_changed(sample, workspace):
 def the_model_predicts_and_the_stream_continues(sample, workspace):
     output = run_stored(workspace, sample)
     assert output == expected(sample)["stored"], output
+
+
+def the_stored_user_is_known_until_revoked(sample, workspace):
+    revoke = [SPARKC, "token", "--users-file", "users", "--revoke", "ada"]
+    assert workspace.execute(*revoke).returncode == 0
+    assert workspace.execute(*revoke).returncode != 0
 
 
 def each_stored_key_authenticates_and_no_other(sample, workspace):
@@ -302,10 +310,11 @@ TESTS = [
     a_client_built_with_the_released_header_runs,
     the_same_client_builds_with_the_current_header,
 ]
-# For the samples that have this input file.
+# For the samples that have this file.
 PROGRAM_TESTS = {
-    "application.py": [declared_names_stay, python_names_pages_and_rest_apis_stay],
-    "stored.py": [the_model_predicts_and_the_stream_continues],
+    "state/users": [the_stored_user_is_known_until_revoked],
+    "input/application.py": [declared_names_stay, python_names_pages_and_rest_apis_stay],
+    "input/stored.py": [the_model_predicts_and_the_stream_continues],
 }
 PLANTED_FAULTS = [a_corrupt_or_missing_file_is_noticed, a_missing_name_is_noticed]  # one sample shows that
 
@@ -315,7 +324,7 @@ def main():
     assert samples, f"no sample in {HERE}"
     failed = False
     for sample in samples:
-        more = [test for name, tests in PROGRAM_TESTS.items() if (sample / "input" / name).exists() for test in tests]
+        more = [test for name, tests in PROGRAM_TESTS.items() if (sample / name).exists() for test in tests]
         for test in TESTS + more + (PLANTED_FAULTS if sample == samples[-1] else []):
             name = f"{sample.name}: {test.__name__.replace('_', ' ')}"
             try:
