@@ -3,7 +3,6 @@
 #include "base/buf.h"
 #include "collation.h"
 
-#define TYPE_DEPTH_MAX 64u
 
 const struct sc_type *sc_type_of(enum sc_type_id id) {
     static const struct sc_type table[] = {
@@ -208,6 +207,16 @@ void sc_type_encode(struct sc_buf *b, const struct sc_type *t) {
     }
 }
 
+static bool fits(const struct sc_type *t, unsigned depth) {
+    bool does = depth > 0;
+    for (uint32_t i = 0; i < t->n_fields && does; i++) does = fits(t->fields[i].type, depth - 1);
+    return does;
+}
+
+struct sc_error *sc_type_check_depth(const struct sc_type *t) {
+    return fits(t, SC_TYPE_DEPTH_MAX) ? NULL : SC_ERR(TYPE_DEPTH, {"limit", SC_F("%u", SC_TYPE_DEPTH_MAX)});
+}
+
 static const struct sc_type *decode(struct sc_arena *a, struct sc_reader *r, unsigned depth);
 
 static struct sc_field *decode_fields(struct sc_arena *a, struct sc_reader *r, uint32_t *ret_n, unsigned depth) {
@@ -265,11 +274,11 @@ static const struct sc_type *decode(struct sc_arena *a, struct sc_reader *r, uns
     return p;
 }
 
-const struct sc_type *sc_type_decode(struct sc_arena *a, struct sc_reader *r) { return decode(a, r, TYPE_DEPTH_MAX); }
+const struct sc_type *sc_type_decode(struct sc_arena *a, struct sc_reader *r) { return decode(a, r, SC_TYPE_DEPTH_MAX); }
 
 void sc_schema_encode(struct sc_buf *b, const struct sc_schema *s) { encode_fields(b, s->fields, s->n); }
 
 bool sc_schema_decode(struct sc_arena *a, struct sc_reader *r, struct sc_schema *ret) {
-    ret->fields = decode_fields(a, r, &ret->n, TYPE_DEPTH_MAX);
+    ret->fields = decode_fields(a, r, &ret->n, SC_TYPE_DEPTH_MAX);
     return ret->fields && !r->failed;
 }

@@ -77,6 +77,7 @@ struct sc_schema {
 };
 
 #define SC_DECIMAL_MAX 38
+#define SC_TYPE_DEPTH_MAX 64u
 #define SC_SRID_ANY UINT32_MAX /* each value has its own */
 
 /* The constant for an id; for a parameterised type the one with Spark's defaults (decimal(10,0), timestamp, …). */
@@ -96,7 +97,10 @@ const struct sc_type *sc_type_copy(struct sc_arena *a, const struct sc_type *t);
 
 struct sc_buf;
 struct sc_reader;
-/* Binary form, used by plans, blocks and files of our own. Reading bounds the depth at 64. */
+/* An error if t has more than SC_TYPE_DEPTH_MAX levels. */
+struct sc_error *sc_type_check_depth(const struct sc_type *t);
+
+/* Binary form, used by plans, blocks and files of our own. Reading bounds the depth likewise. */
 void sc_type_encode(struct sc_buf *b, const struct sc_type *t);
 const struct sc_type *sc_type_decode(struct sc_arena *a, struct sc_reader *r); /* NULL: r->failed, or out of memory */
 void sc_schema_encode(struct sc_buf *b, const struct sc_schema *s);

@@ -27,7 +27,7 @@ static void *got(struct decode *d, void *p) {
 
 static bool get_exprs(struct decode *d, const struct sc_expr ***ret, uint32_t *ret_n) {
     size_t n = sc_get_count(&d->r, 5);
-    if (n > UINT16_MAX || !(*ret = got(d, SC_NEW_N(d->a, const struct sc_expr *, n)))) return false;
+    if (n > UINT32_MAX || !(*ret = got(d, SC_NEW_N(d->a, const struct sc_expr *, n)))) return false;
     for (size_t i = 0; i < n; i++)
         if (!((*ret)[i] = sc_expr_decode(d->a, &d->r))) return false;
     *ret_n = (uint32_t)n;

@@ -224,7 +224,15 @@ struct sc_error *sc_stage_digest(const struct sc_stage *s, unsigned char ret[SC_
     return failed ? sc_error_no_memory() : NULL;
 }
 
+/* Those of computed values have been checked by the analyzer. */
+static struct sc_error *check_leaf_types(const struct sc_plan *n) {
+    for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(check_leaf_types(n->children[i]));
+    for (uint32_t i = 0; !n->n_children && i < n->out.n; i++) SC_TRY(sc_type_check_depth(n->out.fields[i].type));
+    return NULL;
+}
+
 struct sc_error *sc_stage_encode(struct sc_buf *b, const struct sc_stage *s) {
+    SC_TRY(check_leaf_types(s->root));
     size_t start = b->n;
     sc_put_bytes(b, SC_PLAN_MAGIC, 4);
     sc_put_u32(b, SC_PLAN_VERSION);

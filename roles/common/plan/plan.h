@@ -255,6 +255,9 @@ struct sc_task_sizing {
     uint32_t skew_root;            /* 1 + the id of the operator below which a skewed partition may be divided among tasks; 0: none */
     uint64_t skew_bytes;           /* a partition is skewed above this size; 0: above what a task is meant to read */
     double skew_factor;            /* and above so many times the median */
+    /* Forced distribution (compiler/choices.h) sets these, whatever the sizes. */
+    uint32_t forced_tasks;         /* about so many tasks; 0: by size */
+    bool forces_merges;            /* of its outputs, wherever two lie together */
 };
 
 enum sc_order_use { /* what a task makes of the order of its input rows */

@@ -97,6 +97,7 @@ static void on_closed(struct sc_link *l, struct sc_error *why) {
 static const struct sc_link_events link_events = {on_message, on_closed};
 
 const struct sc_link_events *sc_peers_add(struct sc_peers *p, struct sc_link *l, uint64_t *ret_id) {
+    if (p->is_closed) return NULL;
     if (p->n == p->cap) {
         size_t cap = p->cap ? p->cap * 2 : 16;
         struct sc_peer **v = realloc(p->v, cap * sizeof *v);
@@ -113,6 +114,14 @@ const struct sc_link_events *sc_peers_add(struct sc_peers *p, struct sc_link *l,
     return &link_events;
 }
 
+static void close_links(struct sc_peers *p) {
+    uint64_t below = UINT64_MAX;
+    for (size_t at; (at = position(p, below)) > 0;) { /* a closed link may leave the list at once */
+        below = p->v[at - 1]->id;
+        p->v[at - 1]->link->close(p->v[at - 1]->link);
+    }
+}
+
 static void send_all(struct sc_peers *p, struct sc_outbox *o) {
     for (const struct sc_out *out = o->first; out; out = out->next) {
         size_t at = position(p, out->peer);
@@ -121,7 +130,7 @@ static void send_all(struct sc_peers *p, struct sc_outbox *o) {
         if (!out->type || !l->send(l, out->type, out->msg, out->n)) l->close(l);
     }
     if (o->n_lost > SC_COUNTOF(o->lost)) {
-        sc_peers_close_all(p);
+        close_links(p);
         return;
     }
     for (uint32_t i = 0; i < o->n_lost; i++) {
@@ -155,12 +164,10 @@ void sc_peers_flush(struct sc_peers *p) {
     } while (p->outbox->first || p->outbox->n_lost || p->ended);
     p->flushing = false;
 }
+
 void sc_peers_close_all(struct sc_peers *p) {
-    uint64_t below = UINT64_MAX;
-    for (size_t at; (at = position(p, below)) > 0;) { /* a closed link may leave the list at once */
-        below = p->v[at - 1]->id;
-        p->v[at - 1]->link->close(p->v[at - 1]->link);
-    }
+    p->is_closed = true;
+    close_links(p);
 }
 
 void sc_peers_free(struct sc_peers *p) {

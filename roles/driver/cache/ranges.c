@@ -5,6 +5,7 @@
 #include "repair.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/functions/misc/partition.h"
+#include "roles/driver/compiler/choices.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/shuffle.h"
 #include "roles/driver/session/run.h"
@@ -304,7 +305,7 @@ static struct sc_error *count_sort_ranges(const struct walk *w, const struct sc_
         SC_TRY(add_source_bytes(&o, sort, &unfiltered));
     const double advisory = (double)sc_conf_int(conf, SC_K_ADVISORY_PARTITION_BYTES);
     const double least = cheap ? CHEAP_SORT_TASKS * (double)sc_conf_int(conf, SC_K_MIN_PARTITION_BYTES) : advisory;
-    if (bytes > least || unfiltered > advisory)
+    if (sc_choose(sc_choices_seed(conf, sort), SC_CHOICE_SAMPLED_SORT, 0, bytes > least || unfiltered > advisory))
         *ret = sc_plan_partitions_for_slots(conf, (uint64_t)w->topology->executors * w->topology->slots_each,
                                             SC_MAX(bytes, unfiltered));
     return NULL;

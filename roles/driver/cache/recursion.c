@@ -1,6 +1,7 @@
 #include "recursion.h"
 
 #include "private.h"
+#include "roles/driver/compiler/choices.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 
 #define LARGE_TASKS 16 /* a large input is worth so many tasks of the least size */
@@ -11,6 +12,7 @@ struct walk {
     struct sc_opt o;
     struct sc_topology topology;
     double large_bytes;
+    uint64_t seed, n_choices; /* compiler/choices.h */
 };
 
 struct recursion {
@@ -41,7 +43,7 @@ static bool can_be_job(const struct sc_logical *step) {
 static struct sc_error *is_large(struct walk *w, const struct sc_logical *n, bool *ret) {
     double bytes;
     SC_TRY(sc_stats_bytes(&w->o, n, &bytes));
-    *ret = bytes >= w->large_bytes;
+    *ret = sc_choose(w->seed, SC_CHOICE_RECURSION_JOBS, w->n_choices++, bytes >= w->large_bytes);
     return NULL;
 }
 
@@ -232,6 +234,7 @@ struct sc_error *sc_run_recursions(struct sc_run *x, enum sc_read_mode mode, con
     if (w.topology.executors <= 1 && w.topology.slots_each <= 1)
         return NULL;
     w.large_bytes = LARGE_TASKS * (double)sc_conf_int(x->env.conf, SC_K_MIN_PARTITION_BYTES);
+    w.seed = sc_choices_seed(x->env.conf, *plan);
     SC_TRY(sc_opt_init(&w.o, x->a, &x->env, *plan));
     return visit(&w, 0, plan);
 }

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "reuse.h"
+#include "roles/driver/compiler/choices.h"
 #include "roles/driver/compiler/optimizer/reuse/reuse.h"
 
 #define EXAMINED_MAX 64u
@@ -33,6 +34,7 @@ struct search {
     struct sc_map by_node;
     uint32_t n_nodes;
     bool has_references;
+    uint64_t seed; /* compiler/choices.h */
 };
 
 /* ---- finding repeats ---- */
@@ -116,7 +118,7 @@ static struct sc_error *examine(const struct search *s, struct sc_arena *a, cons
     SC_TRY(sc_opt_init(&o, a, s->env, r->first));
     SC_TRY(sc_opt_plan_outer(&o, r->first, &outer));
     SC_TRY(sc_cost_of_plan(&o, r->first, &cost));
-    *ret = sc_ids_empty(&outer) && (o.has_references || cost * (r->count - 1) > COST_MIN);
+    *ret = sc_ids_empty(&outer) && (s->seed || o.has_references || cost * (r->count - 1) > COST_MIN);
     return NULL;
 }
 
@@ -196,12 +198,12 @@ static struct sc_error *choose(struct search *s, const struct sc_cancel *cancel,
         SC_TRY(sc_cancel_check(cancel));
         if (best < 0)
             best = estimate(s);
-        if (best < COST_MIN)
+        if (best < COST_MIN && !s->seed)
             break;
         n_trials--;
         r->is_shared = true;
         double cost = estimate(s);
-        r->is_shared = cost < best * (1 - SAVING_MIN);
+        r->is_shared = isfinite(cost) && sc_choose(s->seed, SC_CHOICE_REUSE_SUBPLAN, i, cost < best * (1 - SAVING_MIN));
         best = r->is_shared ? cost : best;
         *ret_any |= r->is_shared;
     }
@@ -212,7 +214,7 @@ struct sc_error *sc_share_repeats(struct sc_arena *a, const struct sc_logical *p
                                   const struct sc_cancel *cancel, const struct sc_logical **ret,
                                   bool *ret_had_references) {
     struct sc_compile_env quiet = *env;
-    struct search s = {.env = &quiet, .plan = plan};
+    struct search s = {.env = &quiet, .plan = plan, .seed = sc_choices_seed(env->conf, plan)};
     bool is_any_shared = false;
     quiet.warner = NULL;
     *ret = plan;

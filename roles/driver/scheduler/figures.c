@@ -2,7 +2,7 @@
 #include "roles/common/plan/explain.h"
 #include "state.h"
 
-static const Sc__OpFigures *find_figures(const Sc__TaskStatus *status, uint32_t op) {
+const Sc__OpFigures *sc_sched_find_figures(const Sc__TaskStatus *status, uint32_t op) {
     size_t low = 0;
     size_t high = status->n_figures;
     while (low < high) { /* they ascend by operator */
@@ -17,7 +17,7 @@ static const Sc__OpFigures *find_figures(const Sc__TaskStatus *status, uint32_t 
 
 uint64_t sc_sched_input_rows(const struct sc_plan *root, const Sc__TaskStatus *status) {
     bool is_input = root->op == SC_OP_SCAN || (root->op == SC_OP_READ && !root->read.whole);
-    const Sc__OpFigures *figures = is_input ? find_figures(status, root->id) : NULL;
+    const Sc__OpFigures *figures = is_input ? sc_sched_find_figures(status, root->id) : NULL;
     uint64_t rows = figures ? figures->rows : 0;
     for (uint32_t i = 0; i < root->n_children; i++)
         rows += sc_sched_input_rows(root->children[i], status);

@@ -23,6 +23,8 @@ static uint32_t group_size(const struct sc_sched *s, const struct stage *st, uin
     const uint64_t map_bytes = m->bytes / m->n_outputs;
     const uint64_t read_bytes = SC_MAX(map_bytes / SC_MAX(readers, (uint64_t)1), (uint64_t)1);
     const bool is_cached = (double)map_bytes * st->n_tasks / m->n_places <= (double)CACHED_BYTES;
+    if (st->plan->sizing.forces_merges)
+        return 2 + st->plan->id % 2;
     if (read_bytes >= SC_MAX(s->limits.merge.read_bytes, is_cached ? 0 : DISK_READ_BYTES))
         return 0;
     return (uint32_t)SC_MIN(SC_MAX(WANTED_READ_BYTES / read_bytes, (uint64_t)2), (uint64_t)SC_MERGE_INPUTS_MAX);
@@ -142,7 +144,9 @@ static bool merge_at(struct sc_sched *s, struct job *j, struct stage *st, uint32
 }
 
 /* The fewest outputs whose merging saves enough reads. */
-static uint64_t worthwhile_count(const struct sc_sched *s, uint64_t readers) {
+static uint64_t worthwhile_count(const struct sc_sched *s, const struct stage *st, uint64_t readers) {
+    if (st->plan->sizing.forces_merges)
+        return 2;
     return 2 + (SC_MAX(s->limits.merge.saved_reads, 1U) - 1) / SC_MAX(readers, (uint64_t)1);
 }
 
@@ -150,7 +154,7 @@ static void merge_full_groups(struct sc_sched *s, struct job *j, struct stage *s
     const uint64_t readers = expected_readers(s, st);
     const uint32_t size = group_size(s, st, readers);
     if (!st->was_read && readers > 1)
-        merge_at(s, j, st, place, SC_MAX((uint64_t)size, worthwhile_count(s, readers)), size);
+        merge_at(s, j, st, place, SC_MAX((uint64_t)size, worthwhile_count(s, st, readers)), size);
 }
 
 void sc_sched_offer_for_merging(struct sc_sched *s, struct job *j, struct stage *st, const struct task *t) {
@@ -191,7 +195,7 @@ bool sc_sched_awaits_merges(struct sc_sched *s, struct job *j, const struct stag
         const uint32_t size =
             readers < 2 || is_being_read(j, reader->inputs[i]) ? 0 : group_size(s, st, reader->n_tasks);
         for (uint32_t place = 0; size && place < st->merging.by_place.n; place++)
-            waits |= merge_at(s, j, st, place, worthwhile_count(s, readers), size);
+            waits |= merge_at(s, j, st, place, worthwhile_count(s, st, readers), size);
         waits |= st->merging.running != NULL;
     }
     return waits;

@@ -23,6 +23,7 @@ void sc_sched_restart(struct sc_sched *s, sc_ms now, struct job *j, struct stage
     sc_sched_emit_stage_cancelled(s, now, j, st, reason);
     sc_sched_reset_barrier(st);
     for (uint32_t i = 0; i < st->n_tasks; i++) undo(st, &st->tasks[i]);
+    st->audit.is_void = false;
     st->attempt++;
     st->generation++;
     st->state = STAGE_WAITING;

@@ -50,6 +50,8 @@ static struct sc_error *pack(const struct packing *p, uint32_t from, uint32_t to
 static double target_bytes(const struct sc_sched *s, const struct job *j, const struct stage *st, uint64_t total,
                            uint64_t least, uint64_t most) {
     const struct sc_plan *root = st->plan->root;
+    if (st->plan->sizing.forced_tasks)
+        return (double)SC_MAX(total, (uint64_t)1) / st->plan->sizing.forced_tasks;
     bool retains = st->plan->output == SC_OUT_RESULT && j->retention.level != SC_RETAIN_NOTHING &&
                    (sc_plan_partition_count(root) || sc_plan_morsel_source(root)->is_pinned);
     least = (retains || sc_sched_runs_python(root)) && !st->plan->sizing.size_first ? 1 : least;
@@ -269,6 +271,8 @@ static struct sc_error *share_branch(struct division *d, const struct sc_skew_br
         from = p + 1;
     }
     SC_TRY(coalesce(&whole, d->st, from, n));
+    if (!b->inputs.n && !b->has_scan) /* constants and broadcasts, for which no other task is made */
+        SC_TRY_ALLOC(sc_vec_push(whole.a, whole.shares, (struct sc_share){0}));
     for (size_t i = first; i < whole.shares->n; i++)
         whole.shares->v[i].piece.branch = b->node;
     return NULL;

@@ -93,6 +93,7 @@ static struct sc_error *add_branches(const struct search *s, const struct sc_pla
     if (branch.node)
         SC_TRY(sc_plan_keep_branch(s->a, n->id, &root));
     SC_TRY(add_inputs(s, root, root, false, &branch));
+    branch.has_scan = sc_plan_count_scans(root) > 0;
     SC_TRY_ALLOC(sc_vec_push(s->a, s->found, branch));
     return NULL;
 }

@@ -14,6 +14,7 @@ struct sc_skew_branch_input {
 struct sc_skew_branch {
     uint32_t node;                              /* 1 + the id of its root; 0: it is all of the stage */
     SC_VEC(struct sc_skew_branch_input) inputs; /* that it reads by partitions */
+    bool has_scan;                              /* whose splits come with the tasks */
 };
 
 struct sc_skew_branches {

@@ -75,6 +75,17 @@ struct setbacks { /* of one kind, since the job last got further than ever */
     uint32_t n, progress;
 };
 
+struct task_audit { /* of its latest success (audit/audit.h) */
+    uint64_t rows;     /* that it has read from shuffles */
+    bool is_cut_short; /* the plan has wanted no more of them */
+    uint64_t output;   /* a hash of its output's sizes */
+};
+
+struct stage_audit {
+    uint32_t *passes; /* by input: how often the tasks together read it by partitions */
+    bool is_void;     /* an input has changed while this attempt was reading it */
+};
+
 struct task {
     struct pin pin;
     const struct sc_split *moved_splits; /* in place of the stage's (relocation.c); else NULL */
@@ -110,6 +121,7 @@ struct task {
     struct failure failed[SC_FAILURES_KEPT]; /* the latest first */
     uint8_t n_failed;
     uint64_t rows, data_bytes, input_rows;
+    struct task_audit audit;
     bool may_have_committed; /* from its launch, until it fails and reports that it has not */
     bool has_finished; /* ever: the accumulator updates of later attempts do not count */
 };
@@ -198,6 +210,7 @@ struct stage {
     struct barrier barrier;
     struct locations locations;
     struct merging merging;
+    struct stage_audit audit;
     SC_VEC(uint32_t) plan_sent;   /* by executor: 1 when it has the plan */
     SC_VEC(uint32_t) places_sent; /* by executor: generation + 1 that it knows */
 };
@@ -391,6 +404,7 @@ void sc_sched_reset_barrier(struct stage *st);
 struct sc_error *sc_sched_adapt(struct sc_sched *s, struct job *j);
 
 /* figures.c */
+const Sc__OpFigures *sc_sched_find_figures(const Sc__TaskStatus *status, uint32_t op); /* NULL: it has not run */
 uint64_t sc_sched_input_rows(const struct sc_plan *root, const Sc__TaskStatus *status);
 /* An attempt has succeeded. Called once for each, whether or not the bus has subscribers. */
 void sc_sched_record_task(struct job *j, struct stage *st, const struct sc_task_info *task, sc_ms duration_ms);

@@ -1,4 +1,5 @@
 /* What executors report of their tasks. */
+#include "audit/audit.h"
 #include "roles/common/proto/messages.h"
 #include "roles/common/plan/explain.h"
 #include "state.h"
@@ -46,6 +47,11 @@ static struct sc_error *keep_accumulator_updates(struct job *j, struct task *t, 
 
 static void finish_stage(struct sc_sched *s, sc_ms now, struct job *j, struct stage *st) {
     uint64_t bytes = 0;
+    struct sc_error *e = sc_audit_rows(j, st);
+    if (e) {
+        sc_sched_end(s, now, j, e);
+        return;
+    }
     st->state = STAGE_DONE;
     st->was_read = true;
     for (uint32_t p = 0; p < st->plan->n_partitions; p++) bytes += st->part_bytes[p];
@@ -85,8 +91,11 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     st->scan_from = scan_from; /* it is not pending: or every status would walk all tasks that run */
     st->wrote = wrote; /* this one told all */
     t->place = stored ? place : SC_NO_PLACE;
+    t->rows = u->result_rows;
+    t->data_bytes = u->data_bytes;
     struct sc_error *e = keep_result(j, t, u);
     if (!e) e = sc_sched_add_sizes(j, st, t, u);
+    if (!e) e = sc_audit_task(j, st, t, u);
     if (!e) e = keep_accumulator_updates(j, t, u);
     if (!e && st->plan->output == SC_OUT_RESULT && (j->retention.level == SC_RETAIN_MEMORY || j->retention.level == SC_RETAIN_DISK))
         e = sc_sched_add_shard(&s->execs.v[t->executor], st->wire);
@@ -100,8 +109,6 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     sc_sched_keep_affinity(s, t);
     t->duration_ms = (uint32_t)SC_MIN(now - t->started, (sc_ms)UINT32_MAX);
     t->state = TASK_DONE;
-    t->rows = u->result_rows;
-    t->data_bytes = u->data_bytes;
     st->input_bytes += u->n_metrics > SC_TM_INPUT_BYTES ? u->metrics[SC_TM_INPUT_BYTES] : 0;
     t->input_rows = sc_sched_input_rows(st->plan->root, u);
     t->result.executor = s->execs.v[t->executor].id;

@@ -1,4 +1,5 @@
 /* The tasks of a stage: each has a share of its splits and one of its shuffle partitions (shares.h). */
+#include "audit/audit.h"
 #include "shares.h"
 
 bool sc_sched_runs_python(const struct sc_plan *p) {
@@ -30,6 +31,7 @@ uint64_t sc_sched_wanted_tasks(const struct sc_sched *s, const struct stage *st)
 }
 
 uint64_t sc_sched_task_bytes(const struct sc_sched *s, const struct stage *st, uint64_t total, uint64_t least) {
+    if (st->plan->sizing.forced_tasks) return total / st->plan->sizing.forced_tasks + 1;
     uint64_t share = total / SC_MAX(sc_sched_wanted_tasks(s, st), (uint64_t)1) + 1;
     return sc_sched_runs_python(st->plan->root) || runs_native(st->plan->root) ? share : SC_MAX(share, least);
 }
@@ -115,5 +117,5 @@ struct sc_error *sc_sched_cut(struct sc_sched *s, struct job *j, struct stage *s
         sc_sched_pin(st, t);
         sc_sched_find_affinity(s, st, t);
     }
-    return NULL;
+    return sc_audit_shares(j, st);
 }

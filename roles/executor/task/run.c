@@ -64,6 +64,7 @@ struct chain {
     uint64_t partition; /* among the pipeline's own */
     void *source, *sink, **ops;
     bool metered;
+    bool is_cut_short; /* as in sc_op_metrics; written with the lock */
     uint64_t clock_ns, settled_ns;
     _Atomic double position;       /* the share of the current morsel that is done */
     uint32_t python;               /* sc_pipe_find_python */
@@ -219,9 +220,10 @@ static struct sc_error *push(struct chain *c, uint32_t i, struct sc_batch *b, en
     return NULL;
 }
 
-static void leave_morsel(struct chain *c) {
+static void leave_morsel(struct chain *c, enum sc_flow flow) {
     struct run *r = c->run;
     pthread_mutex_lock(&r->lock);
+    c->is_cut_short |= flow >= SC_MORSEL_DONE;
     c->pipe->done_morsels += r->thread[c->w.thread].morsel != NONE;
     r->thread[c->w.thread].morsel = NONE;
     atomic_store_explicit(&c->position, 0, memory_order_relaxed);
@@ -260,7 +262,7 @@ static struct sc_error *drain(struct chain *c, uint32_t i, uint64_t m, enum sc_f
 
 static struct sc_error *end_morsel(struct chain *c, enum sc_flow *flow) {
     const struct sc_pipe *p = c->pipe;
-    leave_morsel(c);
+    leave_morsel(c, *flow);
     return p->sink->sink->morsel_end ? p->sink->sink->morsel_end(c->sink, flow) : NULL;
 }
 
@@ -332,6 +334,7 @@ static void add_figures(const struct chain *c, struct sc_op_metrics *ops) {
         to->rows += peek(&c->figures[i].rows);
         to->batches += peek(&c->figures[i].batches);
         to->cpu_ns += peek(&c->figures[i].cpu_ns);
+        to->is_cut_short |= i == 0 && c->is_cut_short;
     }
 }
 
@@ -365,7 +368,7 @@ static struct sc_error *join_pipe(struct run *r, struct sc_pipe *p, uint32_t thr
     charge(&c, p->n_ops + 1, NULL);
     chain_close(&c);
     pthread_mutex_lock(&r->lock);
-    if (flow == SC_DONE) p->stop = true;
+    if (flow == SC_DONE) p->stop = c.is_cut_short = true;
     add_figures(&c, r->x.spec->metrics);
     r->thread[thread].chain = NULL;
     pthread_mutex_unlock(&r->lock);

@@ -295,6 +295,7 @@ struct sc_call {
     enum sc_fn fn;
     uint8_t mode;            /* enum sc_expr_mode */
     bool takes_lambda;
+    bool is_wrapped;         /* for sc_an_unwrap_collected */
     uint32_t n;
     struct sc_typed *args;   /* typing rules replace args[i].e by casts; labels stay */
     bool collated;           /* its strings have been brought to … */

@@ -65,7 +65,8 @@ static bool same_set(const struct sc_expr *a, const struct sc_expr *b) {
 }
 
 static bool has_halves(const struct sc_expr *e) {
-    if (e->mode == SC_TRY || (e->fn == SC_F_AVG && e->type->id != SC_T_DOUBLE && e->type->id != SC_T_DECIMAL)) return false;
+    if (sc_opt_overflows_to_null(e)) return false;
+    if (e->fn == SC_F_AVG && e->type->id != SC_T_DOUBLE && (e->type->id != SC_T_DECIMAL || e->args[0]->type->precision + 10u > SC_DECIMAL_MAX)) return false;
     return e->fn == SC_F_COUNT || e->fn == SC_F_SUM || e->fn == SC_F_MIN || e->fn == SC_F_MAX || (e->fn == SC_F_ANY_VALUE && e->n_args == 1) || e->fn == SC_F_AVG;
 }
 
@@ -98,14 +99,18 @@ struct halves {
 static struct sc_error *half(struct sc_opt *o, struct halves *h, const struct sc_expr *part, enum sc_fn fn, const struct sc_expr **ret) {
     const struct sc_expr *column;
     SC_TRY(add_new(o, &h->below, part, &column));
-    SC_TRY_ALLOC(column = sc_expr_call(o->a, fn, part->type, &column, 1));
-    return add_new(o, &h->above, column, ret);
+    struct sc_expr *merge = sc_expr_call(o->a, fn, part->type, &column, 1);
+    SC_TRY_ALLOC(merge);
+    sc_expr_set_mode(merge, (enum sc_expr_mode)part->mode);
+    merge->at = part->at;
+    return add_new(o, &h->above, merge, ret);
 }
 
 static struct sc_error *partial(struct sc_opt *o, const struct sc_expr *like, enum sc_fn fn, const struct sc_type *t, const struct sc_expr *arg,
                                 const struct sc_expr **ret) {
     struct sc_expr *x = arg ? sc_expr_call(o->a, fn, t, &arg, 1) : sc_expr_call(o->a, fn, t, like->args, like->n_args);
     SC_TRY_ALLOC(x);
+    sc_expr_set_mode(x, (enum sc_expr_mode)like->mode);
     x->filter = like->filter;
     x->at = like->at;
     *ret = x;

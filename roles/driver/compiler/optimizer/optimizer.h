@@ -18,6 +18,7 @@ struct sc_opt {
     uint32_t next_id;        /* the next free attribute id */
     struct sc_stats *stats;  /* stats.h; made on first use */
     bool has_references;     /* to shared subplans, when sc_opt_init saw the plan */
+    uint64_t pattern_nodes;  /* that NotInByNulls has added to the statement */
 };
 
 /* Ready for the rules and their helpers on this plan; refuses plans beyond the limits below. */
@@ -159,6 +160,8 @@ bool sc_opt_rejects_null(const struct sc_expr *e, uint32_t id);
 struct sc_error *sc_opt_is_unique(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *ids, bool *ret);
 /* distinct.c: the x of count(DISTINCT x) or of count(DISTINCT CASE WHEN c THEN x END), if such calls may share its values; else NULL. */
 const struct sc_expr *sc_opt_distinct_value(const struct sc_opt *o, const struct sc_expr *call);
+/* sums.c: may this sum or avg be null although it has had values? Then no rule may take its null for that of no rows. */
+bool sc_opt_overflows_to_null(const struct sc_expr *call);
 bool sc_opt_calls_python(const struct sc_expr *e); /* python.c */
 bool sc_opt_is_plain_key(const struct sc_type *t);  /* keys.c */
 bool sc_opt_is_one_row(const struct sc_logical *n); /* exactly one, always */

@@ -11,6 +11,13 @@ struct sums {
     bool any;
 };
 
+bool sc_opt_overflows_to_null(const struct sc_expr *call) {
+    if ((call->fn != SC_F_SUM && call->fn != SC_F_AVG) || call->mode == SC_ANSI) return false;
+    const struct sc_type *t = call->args[0]->type;
+    if (t->id == SC_T_DECIMAL) return t->precision + 10u > SC_DECIMAL_MAX; /* else the sum has ten further digits */
+    return call->mode == SC_TRY && call->type->id != SC_T_DOUBLE;
+}
+
 /* x without casts that only widen it: sums of both are the same, of the same type. */
 static const struct sc_expr *narrow(const struct sc_expr *x) {
     while (x->kind == SC_X_CAST && sc_type_is_integral(x->type) && sc_type_is_integral(x->args[0]->type) && x->args[0]->type->id <= x->type->id)

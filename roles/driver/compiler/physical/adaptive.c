@@ -20,6 +20,7 @@ struct replanner {
     struct sc_topology topology;
     struct sc_submissions submissions;
     uint32_t iterations_left, excluded;
+    uint64_t seed;
     bool writes;
     struct sc_write write;
     struct sc_buckets buckets;
@@ -92,6 +93,7 @@ static struct sc_error *advance(struct sc_adaptive *adaptive, const struct sc_co
     do {
         struct sc_planner p = {
             .o = r->o, .env = &r->env, .topology = r->topology, .submissions = s, .excluded = r->excluded};
+        p.seed = r->seed;
         s->is_last = r->iterations_left-- <= 1;
         s->is_outdated = false;
         SC_TRY(iterate(&p, r->plan));
@@ -123,6 +125,8 @@ static bool copy_env(struct sc_arena *a, const struct sc_compile_env *env, struc
 static struct sc_error *make_adaptive(const struct sc_planner *p, const struct sc_logical *plan, struct sc_query *q) {
     struct sc_arena *a = p->o.a;
     uint64_t iterations = REPLANNING_MAX / (p->n_columns + (uint64_t)p->n_lowered * NODE_WEIGHT);
+    if (p->seed && !sc_choose_below(p->seed, SC_CHOICE_REPLANNING, 0, 3))
+        iterations = sc_choose_below(p->seed, SC_CHOICE_ITERATIONS, 0, 6);
     if (!p->settings.is_adaptive || q->n_stages < 2 || iterations < 2 ||
         !sc_optimizes(p->excluded, SC_OPTIMIZE_REPLANNING))
         return NULL;
@@ -130,6 +134,7 @@ static struct sc_error *make_adaptive(const struct sc_planner *p, const struct s
     SC_TRY_ALLOC(r);
     *r = (struct replanner){.plan = plan, .o = p->o, .topology = p->topology, .iterations_left = (uint32_t)iterations};
     r->excluded = p->excluded;
+    r->seed = p->seed;
     uint32_t max_stages = p->n_lowered * STAGES_PER_NODE + SC_KEY_STAGES_MAX + 1;
     struct sc_submissions *s = &r->submissions;
     s->n_attributes = p->submissions->n_attributes;
@@ -172,6 +177,7 @@ struct sc_error *sc_plan_physical(struct sc_arena *a, const struct sc_logical *p
     }
     struct sc_submissions all = {.n_attributes = p.o.next_id, .is_last = true};
     p.submissions = &all;
+    p.seed = sc_choices_seed(env->conf, plan);
     SC_TRY(iterate(&p, plan));
     *ret = (struct sc_query){.n_stages = (uint32_t)all.stages.n, .stages = all.stages.v};
     ret->out = all.stages.v[all.stages.n - 1].root->out;

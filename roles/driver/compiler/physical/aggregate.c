@@ -166,7 +166,7 @@ static bool merges_in_tree(const struct sc_planner *p, const struct sc_logical *
     for (uint32_t i = 0; i < n->n_out; i++) has_sketch |= n->exprs.exprs[i]->fn == SC_F_APPROX_PERCENTILE;
     for (uint32_t i = 0; i < n->n_out; i++)
         if (n->exprs.exprs[i]->fn != SC_F_APPROX_PERCENTILE && !sc_node_ignores_order(n->exprs.exprs[i], NULL)) return false;
-    return has_sketch && sc_physical_slots(p) >= TREE_SLOTS_MIN && input_rows >= TREE_ROWS_MIN;
+    return has_sketch && sc_physical_choose(p, SC_CHOICE_MERGE_TREE, sc_physical_slots(p) >= TREE_SLOTS_MIN && input_rows >= TREE_ROWS_MIN);
 }
 
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
@@ -183,11 +183,11 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     if (!from_states) SC_TRY(sc_frag_keep_together(p, f, n->exprs.exprs, n_groups, &together));
     p->groups_positions = false;
     rows = SC_MIN(rows * SC_MAX(sc_frag_correction(f), 1), p->gang ? rows : f->rows);
-    if (!together && !from_states && n_groups && rows > PARTIAL_MOST * f->rows) { /* hardly two rows a group */
+    if (!together && !from_states && n_groups && sc_physical_choose(p, SC_CHOICE_NO_PARTIAL, rows > PARTIAL_MOST * f->rows)) { /* hardly two rows a group */
         enum sc_sharing sharing;
         SC_TRY(sc_physical_share_shuffle(p, p->aggregate, n, groups, f, &sharing));
         together = sharing == SC_SHARING_TOGETHER;
-        if (sharing == SC_SHARING_NONE && keys_are_counted(f->root, groups, n_groups)) {
+        if (sharing == SC_SHARING_NONE && (p->seed || keys_are_counted(f->root, groups, n_groups))) {
             SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_exchange_parts(p, f->bytes)));
             together = true;
         }

@@ -26,7 +26,8 @@ bool sc_division_is_due(const struct sc_planner *p, const struct sc_frag *f, dou
     if (p->division || !draft->has_size || draft->rows < 2 || sc_exchange_parts(p, f->bytes) < 2)
         return false;
     const double even = SC_MAX(1 / (double)sc_physical_slots(p), 1.0 / draft->stage.n_partitions);
-    return f->bytes * share > threshold && (share > 0.5 || share > SKEWED_SHARES * even);
+    const bool pays = f->bytes * share > threshold && (share > 0.5 || share > SKEWED_SHARES * even);
+    return sc_physical_choose(p, SC_CHOICE_DIVISION, pays);
 }
 
 /* ---- plans over the leaf ---- */

@@ -32,7 +32,7 @@ uint32_t sc_plan_partitions_for_slots(const struct sc_conf *conf, uint64_t slots
 }
 
 uint32_t sc_exchange_parts(const struct sc_planner *p, double bytes) {
-    return sc_plan_partitions_for_slots(p->env->conf, sc_physical_slots(p), bytes);
+    return p->seed ? sc_forced_parts(p) : sc_plan_partitions_for_slots(p->env->conf, sc_physical_slots(p), bytes);
 }
 
 /* ---- cutting ---- */

@@ -185,6 +185,8 @@ static struct sc_error *lower_for_cluster(struct sc_planner *p, struct join *j) 
         SC_TRY(sc_physical_lower(p, j->child[i], &j->input[i].f));
         SC_TRY(sc_join_resume_exchanges(p, j, i));
         j->weight[i] = j->input[i].f.bytes + j->input[i].f.rows * ROW_WEIGHT;
+        if (p->seed) /* anew once its size is known */
+            j->weight[i] = 1 << sc_choose_below(p->seed + sc_physical_has_sizes(p, j->input[i].f.root), SC_CHOICE_BUILD_SIDE, 2 * (uint64_t)p->key.node + i, 5);
     }
     orient(p, j);
     return NULL;

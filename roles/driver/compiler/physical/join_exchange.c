@@ -132,6 +132,8 @@ static bool is_worth_broadcasting(const struct sc_planner *p, const struct join 
     const struct sc_frag *build = &j->input[1].f;
     bool is_measured = build->root->op == SC_OP_READ && sc_physical_has_sizes(p, build->root);
     int64_t limit = is_measured ? s->measured_limit : s->estimated_limit;
+    if (p->seed && build->spread != SC_SPREAD_FIXED)
+        return sc_choose(p->seed + is_measured, SC_CHOICE_BROADCAST, p->key.node, false);
     if (build->spread == SC_SPREAD_FIXED || (limit >= 0 && build->bytes <= (double)limit))
         return true;
     return !j->input[0].hashing.n && build->bytes <= (double)s->cheaper_limit &&

@@ -69,7 +69,8 @@ int sc_join_preserved_smaller_side(struct sc_planner *p, const struct join *j) {
     if (resumed >= 0)
         return resumed;
     const struct sc_frag *larger = &j->input[is_full ? 0 : 1].f;
-    if (sc_frag_is_one(larger) || larger->bytes <= (double)p->settings.sizing.min_bytes)
+    if (sc_frag_is_one(larger) ||
+        !sc_physical_choose(p, SC_CHOICE_DIVIDED_JOIN, larger->bytes > (double)p->settings.sizing.min_bytes))
         return -1;
     if (is_full)
         return 1;

@@ -125,6 +125,8 @@ static int by_least_key(const void *left, const void *right) {
 
 static double count_tasks(const struct sc_planner *p, double bytes) {
     uint64_t slots = (uint64_t)p->topology.executors * p->topology.slots_each;
+    if (p->seed)
+        return (double)slots;
     return (double)sc_task_count((uint64_t)bytes, SC_FILE_TASK_BYTES_MIN, p->settings.sizing.file_bytes, slots);
 }
 
@@ -166,6 +168,10 @@ static struct sc_error *cut(const struct sc_planner *p, struct ranges *r) {
 static struct sc_error *judge(const struct sc_planner *p, struct ranges *r, bool *ret) {
     size_t n = r->cuts.n + 1;
     double read = 0;
+    if (p->seed) {
+        *ret = n > 1 && sc_physical_choose(p, SC_CHOICE_KEY_RANGES, false);
+        return NULL;
+    }
     for (const struct piece *piece = r->pieces.v; piece < r->pieces.v + r->pieces.n; piece++)
         read += piece->bytes * (piece->last - piece->first + 1);
     *ret = n > 1 && r->fewest_splits > 1 && read <= r->bytes * REPEATED_MAX;

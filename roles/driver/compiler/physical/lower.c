@@ -232,7 +232,7 @@ static struct sc_error *leaf(struct sc_planner *p, const struct sc_logical *n, d
     if (n->op == SC_L_RELATION) return scan(p, n, rows, ret);
     const uint64_t count = n->op == SC_L_RANGE && !p->gang ? sc_range_count(n->range.start, n->range.end, n->range.step) : 0;
     const uint32_t pieces = count > 1 ? sc_range_morsels(count, n->range.partitions) : 1;
-    if (count > RANGE_TASK_ROWS || (pieces > 1 && (p->spreads_ranges || sc_fanout_tasks(p, count, pieces) > 1)))
+    if (count > RANGE_TASK_ROWS || (pieces > 1 && (p->spreads_ranges || sc_physical_choose(p, SC_CHOICE_LEAF, sc_fanout_tasks(p, count, pieces) > 1))))
         return range_scan(p, n, count, rows, ret);
     SC_TRY(sc_physical_node(p, n->op == SC_L_VALUES ? SC_OP_VALUES : SC_OP_RANGE, n->out, n->n_out, NULL, 0, rows, ret));
     if (n->op == SC_L_VALUES) {
@@ -245,7 +245,7 @@ static struct sc_error *leaf(struct sc_planner *p, const struct sc_logical *n, d
         ret->root->range.partitions = n->range.partitions;
     }
     ret->spread = SC_SPREAD_FIXED;
-    return NULL;
+    return sc_forced_leaf(p, n, ret);
 }
 
 /* ---- one input ---- */
@@ -309,7 +309,7 @@ static struct sc_error *exchange_by_statistics(struct sc_planner *p, const struc
     uint32_t parts = sc_exchange_parts(p, f->bytes);
     struct sc_sort_key *keys;
     bool range = s && s->has_range && s->min < s->max && isfinite(s->max - s->min) && first->type->id != SC_T_BOOLEAN; /* two values are none */
-    if (!range || parts < 2 || f->bytes <= (double)p->settings.sizing.min_bytes)
+    if (!range || parts < 2 || !sc_physical_choose(p, SC_CHOICE_EVEN_RANGES, f->bytes > (double)p->settings.sizing.min_bytes))
         return sc_exchange_single(p, f);
     SC_TRY(sort_keys(p, n, f, &keys));
     double unit = first->type->id == SC_T_DECIMAL ? pow(10, first->type->scale) : 1; /* values are compared without their point */
@@ -498,7 +498,8 @@ static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical
     case SC_L_PIN: return p->division ? sc_division_read(p, ret) : sc_physical_lower(p, n->children[0], ret);
     case SC_L_POSITION:
         SC_TRY(sc_physical_lower(p, n->children[0], ret));
-        return append_position(p, n, ret);
+        SC_TRY(append_position(p, n, ret));
+        return is_pinned ? NULL : sc_forced_positions(p, ret);
     case SC_L_HINT: return sc_physical_hint(p, n, ret);
     }
     return leaf(p, n, rows, ret);

@@ -8,6 +8,7 @@
 
 #include "base/hash_index.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/driver/compiler/choices.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "stages.h"
 
@@ -28,6 +29,7 @@ struct sc_planner {
     bool spreads_ranges; /* even a small range may be much work: its rows go to Python or to a cache */
     struct sc_fanout fanout;
     uint32_t excluded; /* as in sc_stage */
+    uint64_t seed;     /* choices.h; 0 in a gang */
     struct sc_planner *cluster; /* inside a recursion on several executors: the planner of its stage; else NULL */
     uint32_t next_id; /* of plan nodes */
     struct sc_cluster_settings settings; /* unless it is a gang */
@@ -113,6 +115,20 @@ struct sc_error *sc_physical_keep_hashing(struct sc_planner *p, const struct sc_
 static inline uint64_t sc_physical_slots(const struct sc_planner *p) {
     return (uint64_t)SC_MAX(p->topology.executors, 1u) * SC_MAX(p->topology.slots_each, 1u);
 }
+
+/* A choice at the node that is being lowered. */
+static inline bool sc_physical_choose(const struct sc_planner *p, enum sc_choice kind, bool by_size) {
+    return sc_choose(p->seed, kind, p->key.node, by_size);
+}
+
+/* forced.c: the rest of forced distribution. These do nothing without a seed. */
+/* Spreads f, the constant leaf n, over tasks as a table's rows would be, in their order; or has one task read it. */
+struct sc_error *sc_forced_leaf(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f);
+/* Deals out rows that have their position in a column, on which alone their order depends from here on. */
+struct sc_error *sc_forced_positions(struct sc_planner *p, struct sc_frag *f);
+void sc_forced_sizing(const struct sc_planner *p, const struct sc_draft *d, struct sc_task_sizing *sizing);
+/* The partitions of the next exchange. The seed is not 0. */
+uint32_t sc_forced_parts(const struct sc_planner *p);
 
 /* adaptive.c: makes the final plan end with this write. */
 void sc_physical_defer_write(struct sc_adaptive *adaptive, const struct sc_write *w, const struct sc_buckets *b);

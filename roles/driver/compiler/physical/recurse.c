@@ -6,6 +6,7 @@ static struct sc_error *part(struct sc_planner *p, const struct sc_logical *n, s
     struct sc_frag f;
     own.cluster = p->gang ? p->cluster : p;
     own.gang = true;
+    own.seed = 0;
     own.topology.executors = 1;
     memset(&own.drafts, 0, sizeof own.drafts);
     memset(&own.grouped, 0, sizeof own.grouped);

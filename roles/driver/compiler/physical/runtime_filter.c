@@ -94,7 +94,8 @@ static struct sc_error *consider(const struct filter *f, uint32_t draft, struct 
     const struct sc_draft *source = &p->drafts.v[f->source];
     struct sc_draft *target = &p->drafts.v[draft];
     const struct sc_logical *relation = sc_physical_relation(p, scan);
-    if (draft == f->join_draft || !relation || !is_large(p, relation, scan->est_rows) ||
+    if (draft == f->join_draft || !relation ||
+        !sc_choose(p->seed, SC_CHOICE_RUNTIME_FILTER, target->key.node, is_large(p, relation, scan->est_rows)) ||
         !sc_type_eq(scan->out.fields[col].type, source->stage.root->out.fields[f->source_col].type) ||
         sc_physical_is_volatile(target->stage.root))
         return NULL;
@@ -103,9 +104,9 @@ static struct sc_error *consider(const struct filter *f, uint32_t draft, struct 
         return NULL;
     }
     bool needs_key_stage = source->stage.output != SC_OUT_BROADCAST && source->stage.root->out.n > 1;
-    if (source->rows > (double)p->settings.filter_keys_max ||
-        source->rows > sc_stats_attr(&p->o, relation->out[col].id)->distinct * SELECTIVITY_MAX ||
-        source->rows * p->topology.executors > scan->est_rows * KEYS_PER_ROW_MAX ||
+    const bool pays = source->rows <= sc_stats_attr(&p->o, relation->out[col].id)->distinct * SELECTIVITY_MAX &&
+                      source->rows * p->topology.executors <= scan->est_rows * KEYS_PER_ROW_MAX;
+    if (source->rows > (double)p->settings.filter_keys_max || !(pays || p->seed) ||
         (needs_key_stage && p->n_key_stages == SC_KEY_STAGES_MAX))
         return NULL;
     p->n_key_stages += needs_key_stage;

@@ -46,8 +46,9 @@ static bool is_counted(const struct sc_planner *p, const struct sc_plan *n, uint
 
 static bool is_skewed(const struct sc_planner *p, const struct sc_frag *f) {
     const struct sc_draft *d = sc_exchange_draft(p, f);
-    return d->has_size && d->largest_share * f->bytes > (double)p->settings.sizing.min_bytes &&
-           d->largest_share * SC_MIN(slots(p), (double)f->n_parts) > SLOT_SHARES_MAX;
+    const bool is = d->largest_share * f->bytes > (double)p->settings.sizing.min_bytes &&
+                    d->largest_share * SC_MIN(slots(p), (double)f->n_parts) > SLOT_SHARES_MAX;
+    return d->has_size && sc_physical_choose(p, SC_CHOICE_SHARED_SKEW, is);
 }
 
 struct sc_error *sc_physical_share_shuffle(struct sc_planner *p, const struct sc_logical *outer,
@@ -72,11 +73,12 @@ struct sc_error *sc_physical_share_shuffle(struct sc_planner *p, const struct sc
         null_share = SC_MIN(null_share, sc_stats_attr(&p->o, inner->out[i].id)->null_share);
     }
     for (uint32_t i = 0; i < inner->exprs.n_groups; i++)
-        if (groups[i]->kind != SC_X_COLUMN || !is_counted(p, f->root, groups[i]->col))
+        if (groups[i]->kind != SC_X_COLUMN || !(p->seed || is_counted(p, f->root, groups[i]->col)))
             return NULL;
     double n_groups;
     SC_TRY(sc_stats_rows(&p->o, outer, &n_groups));
-    if (n_groups < GROUPS_PER_SLOT_MIN * slots(p) || null_share * slots(p) > SLOT_SHARES_MAX)
+    const bool pays = n_groups >= GROUPS_PER_SLOT_MIN * slots(p) && null_share * slots(p) <= SLOT_SHARES_MAX;
+    if (!sc_physical_choose(p, SC_CHOICE_SHARED_SHUFFLE, pays))
         return NULL;
     SC_TRY(sc_exchange_hash(p, f, bound, logical, n_keys, sc_exchange_parts(p, f->bytes)));
     *ret = is_skewed(p, f) ? SC_SHARING_SKEWED : SC_SHARING_TOGETHER;

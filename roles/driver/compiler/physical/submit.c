@@ -79,6 +79,7 @@ static struct sc_error *append(struct sc_planner *p, struct sc_draft *d) {
     st.sizing = p->settings.sizing;
     number_nodes(s, st.root);
     allow_skew_division(p, d, &st);
+    sc_forced_sizing(p, d, &st.sizing);
     SC_TRY(sc_key_ranges_list_splits(p, &st));
     SC_TRY_ALLOC(sc_vec_push(p->o.a, &s->stages, st));
     s->n_key_stages += !d->key.node && st.output != SC_OUT_RESULT;
@@ -91,7 +92,7 @@ static struct sc_error *append_or_reuse(struct sc_planner *p, struct sc_draft *d
     unsigned char digest[SC_STAGE_DIGEST_BYTES];
     const struct sc_str key = {(const char *)digest, sizeof digest};
     if (d->stage.output == SC_OUT_RESULT || sc_physical_is_volatile(d->stage.root) ||
-        !sc_optimizes(p->excluded, SC_OPTIMIZE_REUSE_STAGES))
+        !sc_optimizes(p->excluded, SC_OPTIMIZE_REUSE_STAGES) || !sc_choose(p->seed, SC_CHOICE_REUSE_STAGES, 0, true))
         return append(p, d);
     SC_TRY(sc_stage_digest(&d->stage, digest));
     d->number = (uint32_t)(uintptr_t)sc_map_get(&s->by_digest, key);

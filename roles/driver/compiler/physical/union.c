@@ -23,8 +23,14 @@ static struct sc_error *share_stage(struct sc_planner *p, struct sc_frag *f, uin
     ret->spread = SC_SPREAD_PARTS;
     for (uint32_t i = 0; i < n; i++) {
         p->key.exchange = i;
-        if (is_ordered && sc_frag_is_one(&f[i]) && f[i].bytes <= (double)p->settings.sizing.max_bytes)
-            SC_TRY(sc_exchange_single(p, &f[i])); /* which keeps its order */
+        const struct sc_submitted *was = sc_physical_find_submitted(p); /* the other branches may have changed since */
+        const struct sc_stage *st = was ? &p->submissions->stages.v[was->stage] : NULL;
+        const bool keeps_order =
+            is_ordered && sc_frag_is_one(&f[i]) && f[i].bytes <= (double)p->settings.sizing.max_bytes;
+        if (st ? st->output == SC_OUT_SINGLE : keeps_order)
+            SC_TRY(sc_exchange_single(p, &f[i]));
+        else if (st)
+            SC_TRY(sc_exchange_even(p, &f[i], st->n_partitions));
         else if (!is_divisible(&f[i]) || (reads_files && sc_plan_reads_dataset(f[i].root)))
             SC_TRY(sc_exchange_even(p, &f[i], sc_exchange_parts(p, f[i].bytes)));
         if (f[i].spread == SC_SPREAD_SPLITS)

@@ -151,7 +151,7 @@ static bool pays_to_cut_early(const struct sc_planner *p, const struct sc_logica
         if (s && s->known && s->distinct < s->of_rows) /* else the estimate is only the row count */
             kept *= s->distinct;
     }
-    return kept <= EARLY_CUT_SHARE_MAX * f->rows;
+    return sc_physical_choose(p, SC_CHOICE_EARLY_CUT, kept <= EARLY_CUT_SHARE_MAX * f->rows);
 }
 
 /* Drops rows before the exchange: a row's rank within its task is not greater than its rank among all. */

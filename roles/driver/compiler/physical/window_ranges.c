@@ -64,11 +64,11 @@ static bool skips_nulls(const struct sc_expr *e) {
     return e->window->ignore_nulls || ((e->fn == SC_F_FIRST || e->fn == SC_F_LAST) && e->window->n_args > 1);
 }
 
-/* Can its results for two runs of rows be combined? A sum of decimals must have its ten further digits, or one that has
- * overflowed to null would pass for an empty one. */
+/* Can its results for two runs of rows be combined? A sum of decimals must have its ten further digits, or that of a
+ * run could overflow where the whole does not. */
 static bool is_combinable(const struct sc_expr *e) {
     const bool is_float = e->type->id == SC_T_DOUBLE || e->type->id == SC_T_FLOAT;
-    switch (e->distinct || e->mode == SC_TRY ? SC_F_COALESCE : e->fn) {
+    switch (e->distinct || sc_opt_overflows_to_null(e) ? SC_F_COALESCE : e->fn) {
     case SC_F_COUNT:
         return true;
     case SC_F_SUM:

@@ -418,7 +418,7 @@ struct sc_error *sc_an_over(struct sc_call *c) {
     const struct sc_label *label = sc_label_of(f->an->a, "@ OVER @", c->label, o.spec);
     if (c->e->distinct) return sc_error_at(SC_ERR(WINDOW_DISTINCT, {"windowExpr", sc_an_sql(f->an, label)}), c->ast->at);
     c->label = label;
-    o.win->ignore_nulls = c->ast->more->nulls == SC_NULLS_IGNORE;
+    o.win->ignore_nulls = c->ast->more->nulls == SC_NULLS_IGNORE && sc_fn_info(c->fn)->typing != SC_TY_COLLECT;
     bool whole = !o.win->n_order && o.win->frame.start == SC_BOUND_UNBOUNDED_PRECEDING && o.win->frame.end == SC_BOUND_UNBOUNDED_FOLLOWING;
     if (!whole && (c->fn == SC_F_PERCENTILE_CONT || c->fn == SC_F_PERCENTILE_DISC || c->fn == SC_F_MEDIAN || (c->fn == SC_F_LISTAGG && c->e->window)))
         return sc_error_at(SC_ERR(WINDOW_SPEC, {"aggFunc", SC_F("\"%s\"", sc_fn_info(c->fn)->name)}), c->ast->at);

@@ -28,6 +28,16 @@ struct sc_error *sc_an_niladic(struct sc_frame *f, const struct sc_ast_expr *x, 
     return NULL;
 }
 
+struct sc_error *sc_an_check_clauses(struct sc_an *an, const struct sc_ast_expr *x, unsigned takes) {
+    static const char *const names[] = {"DISTINCT", "FILTER CLAUSE", "WITHIN GROUP (ORDER BY ...)", "IGNORE NULLS", "OVER CLAUSE"};
+    const struct sc_ast_more *m = x->more ? x->more : &(const struct sc_ast_more){0};
+    const bool has[] = {x->distinct, m->filter != NULL, m->n_within > 0, m->nulls == SC_NULLS_IGNORE, m->over != NULL};
+    for (unsigned i = 0; i < SC_COUNTOF(has); i++)
+        if (has[i] && !(takes >> i & 1))
+            return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", sc_an_quote(an, x->name.parts, x->name.n)}, {"syntax", names[i]}), x->at);
+    return NULL;
+}
+
 /* ---- arguments ----------------------------------------------------------------------------------------------------------- */
 
 /* count(t.*) counts rows without nulls, which who writes it seldom means. */
@@ -140,10 +150,6 @@ static bool is_outer(const struct sc_call *c) {
     return (kinds & 1u << SC_X_OUTER) && !(kinds & 1u << SC_X_COLUMN);
 }
 
-static struct sc_error *no_ignore_nulls(const struct sc_call *c) {
-    return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", SC_F("`%s`", sc_fn_info(c->fn)->name)}, {"syntax", "\"IGNORE NULLS\""}), c->ast->at);
-}
-
 /* FILTER (WHERE …): a condition on the rows that go in. */
 static struct sc_error *filter(struct sc_call *c, struct sc_typed *ret) {
     struct sc_frame *f = c->f;
@@ -180,9 +186,9 @@ static struct sc_error *aggregate(struct sc_call *c, struct sc_str name) {
     if (f->in_filter && !over) return sc_error_at(SC_ERR(AGG_FILTER_AGGREGATE, {"filterExpr", SC_F(SC_STR_FMT, SC_STR_ARG(name))}), x->at);
     if (f->in_aggregate && over) return sc_error_at(SC_ERR(WINDOW_UNDER_AGGREGATE, {NULL, NULL}), x->at);
     if (f->in_aggregate) return sc_error_at(SC_ERR(NESTED_AGGREGATE, {NULL, NULL}), x->at);
-    if (within && !ordered)
-        return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", SC_F("`%s`", sc_fn_info(c->fn)->name)}, {"syntax", "\"WITHIN GROUP (ORDER BY ...)\""}), x->at);
-    if (x->more && x->more->nulls == SC_NULLS_IGNORE && sc_fn_info(c->fn)->typing != SC_TY_FIRST) return no_ignore_nulls(c);
+    const bool takes_nulls = sc_fn_info(c->fn)->typing == SC_TY_FIRST || sc_fn_info(c->fn)->typing == SC_TY_COLLECT;
+    SC_TRY(sc_an_check_clauses(f->an, x, SC_TAKES_DISTINCT | SC_TAKES_FILTER | SC_TAKES_OVER | (ordered ? SC_TAKES_WITHIN_GROUP : 0) | (takes_nulls ? SC_TAKES_IGNORE_NULLS : 0)));
+    c->is_wrapped = (c->fn == SC_F_COLLECT_LIST || c->fn == SC_F_COLLECT_SET) && x->more && x->more->nulls == SC_NULLS_RESPECT;
     bool star;
     struct sc_typed condition;
     size_t before = f->around.outer ? f->around.outer->outer_refs.n : 0;
@@ -251,8 +257,7 @@ static struct sc_error *place_function(struct sc_call *c, struct sc_str name) {
     const struct sc_ast_more *m = c->ast->more;
     bool takes_nulls = c->fn == SC_F_LAG || c->fn == SC_F_LEAD || c->fn == SC_F_NTH_VALUE;
     if (!m || !m->over) return sc_error_at(SC_ERR(WINDOW_WITHOUT_OVER, {"funcName", SC_F("\"%s\"", sc_fn_info(c->fn)->name)}), c->ast->at);
-    if (m->nulls == SC_NULLS_IGNORE && !takes_nulls) return no_ignore_nulls(c);
-    if (m->filter) return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", SC_F("`%s`", sc_fn_info(c->fn)->name)}, {"syntax", "FILTER CLAUSE"}), c->ast->at);
+    SC_TRY(sc_an_check_clauses(c->f->an, c->ast, SC_TAKES_OVER | (takes_nulls ? SC_TAKES_IGNORE_NULLS : 0)));
     SC_TRY(resolve_args(c));
     bool rank = c->fn == SC_F_RANK || c->fn == SC_F_DENSE_RANK || c->fn == SC_F_PERCENT_RANK; /* take whatever they are given, and use nothing of it */
     if (!rank) SC_TRY(check_count(c, name));
@@ -286,6 +291,7 @@ static struct sc_error *scalar(struct sc_call *c, struct sc_str name, bool known
     c->f->negated = known && c->fn == SC_F_NOT && c->ast->n_args == 1 && c->ast->args[0]->kind == SC_A_IN_QUERY;
     c->takes_lambda = known && sc_fn_info(c->fn)->typing == SC_TY_LAMBDA;
     SC_TRY(resolve_args(c));
+    SC_TRY(sc_an_check_clauses(c->f->an, c->ast, SC_TAKES_OVER)); /* which has an error of its own */
     if (known && (sc_fn_info(c->fn)->sig || c->fn == SC_F_ASSERT_TRUE || c->fn == SC_F_LPAD || c->fn == SC_F_RPAD)) {
         SC_TRY(check_count(c, name));
         SC_TRY(sc_an_session_args(c, name));
@@ -298,9 +304,6 @@ static struct sc_error *scalar(struct sc_call *c, struct sc_str name, bool known
     SC_TRY(sc_an_rewrite_name(c, name, &done));
     if (done) return NULL;
     if (!known) return no_function(c->f->an, c->ast);
-    const struct sc_ast_more *m = c->ast->more;
-    const char *syntax = c->ast->distinct ? "DISTINCT" : !m ? NULL : m->filter ? "FILTER CLAUSE" : m->n_within ? "WITHIN GROUP" : m->nulls == SC_NULLS_IGNORE ? "IGNORE NULLS" : NULL;
-    if (syntax) return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", sc_an_quote(c->f->an, &name, 1)}, {"syntax", syntax}), c->ast->at);
     SC_TRY(check_count(c, name));
     switch (sc_fn_info(c->fn)->cls) {
     case SC_FC_STABLE: return c->n ? sc_an_current_time(c) : sc_an_stable(c->f, c->fn, &c->e);
@@ -377,6 +380,7 @@ struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, str
         SC_TRY(sc_an_over(&c));
     }
     f->in_window = was_in;
+    SC_TRY(sc_an_unwrap_collected(&c));
     if (known) SC_TRY(sc_an_declare_call(&c));
     ret->e = c.e;
     ret->label = c.label;

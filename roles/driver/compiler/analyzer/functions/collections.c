@@ -97,10 +97,10 @@ static struct sc_error *zip(struct sc_call *c) {
     for (uint32_t i = 0; i < c->n; i++) {
         const struct sc_ast_expr *x = i < c->ast->n_args ? c->ast->args[i] : NULL;
         SC_TRY(want(c, i, SC_T_ARRAY));
-        bool named = x && (x->kind == SC_A_COLUMN || x->kind == SC_A_ALIAS || x->kind == SC_A_FIELD) && x->name.n;
+        const struct sc_str own = x ? sc_an_own_name(x) : (struct sc_str){0};
         const char *number = sc_arena_printf(an->a, "%u", i);
         SC_TRY_ALLOC(number);
-        f[i] = (struct sc_field){named ? x->name.parts[x->name.n - 1] : sc_str_c(number), item(type(c, i)), true};
+        f[i] = (struct sc_field){own.p ? own : sc_str_c(number), item(type(c, i)), true};
     }
     return array_of(c, struct_of(c, f, c->n), false);
 }

@@ -71,10 +71,7 @@ static bool is_int_or_less(const struct sc_typed *x) {
 struct sc_error *sc_an_iceberg_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     const struct function *function = find_function(&x->name);
     struct sc_call c = {.f = f, .ast = x, .fn = function->fn, .mode = SC_ANSI};
-    if (x->distinct || x->more)
-        return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", sc_an_quote(f->an, x->name.parts, x->name.n)},
-                                  {"syntax", "A clause of an aggregate or window function"}),
-                           x->at);
+    SC_TRY(sc_an_check_clauses(f->an, x, 0));
     SC_TRY(sc_an_call_args(&c));
     c.label = c.n == 1 ? sc_label_of(f->an->a, "$(@)", function->name, c.args[0].label)
                        : sc_label_of(f->an->a, "$(@, @)", function->name, c.args[0].label, c.args[1].label);

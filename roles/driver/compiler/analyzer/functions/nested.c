@@ -90,10 +90,21 @@ struct sc_error *sc_an_type_struct(struct sc_call *c) {
     return sc_an_build(c, t);
 }
 
-/* The name of a value of struct(…): an alias, a column's or field's own name, else its place. */
-static struct sc_str name_of(struct sc_an *an, const struct sc_ast_expr *x, uint32_t i) {
-    if (x && (x->kind == SC_A_ALIAS || x->kind == SC_A_COLUMN || x->kind == SC_A_FIELD) && x->name.n) return x->name.parts[x->name.n - 1];
-    const char *s = sc_arena_printf(an->a, "col%u", i + 1);
+struct sc_str sc_an_own_name(const struct sc_ast_expr *x) {
+    if ((x->kind == SC_A_ALIAS || x->kind == SC_A_COLUMN || x->kind == SC_A_FIELD) && x->name.n) return x->name.parts[x->name.n - 1];
+    const struct sc_ast_expr *key = x->kind == SC_A_SUBSCRIPT ? x->args[1] : NULL;
+    return key && key->kind == SC_A_LITERAL && sc_type_is_string(key->type) && !key->value.null ? key->value.s : (struct sc_str){0};
+}
+
+/* The name of value i of struct(…), which was written as argument `at`: its own, else its place. The DataFrame API, whose
+ * calls have no place in a text, does not name a map's value after its key. */
+static struct sc_str name_of(const struct sc_call *c, uint32_t i, uint32_t at) {
+    struct sc_an *an = c->f->an;
+    const struct sc_ast_expr *x = c->ast->args[at];
+    const struct sc_str own = sc_an_own_name(x);
+    const bool is_item = x->kind == SC_A_SUBSCRIPT && (c->args[i].e->kind != SC_X_CALL || c->args[i].e->fn != SC_F_FIELD);
+    if (own.p && !(is_item && c->ast->kind == SC_A_CALL && !c->ast->name.at.set)) return own;
+    const char *s = sc_arena_printf(an->a, "col%u", at + 1);
     return s ? sc_str_c(s) : (struct sc_str){0};
 }
 
@@ -137,7 +148,7 @@ struct sc_error *sc_an_struct_call(struct sc_call *c) {
     for (uint32_t i = 0; i < c->n; i++) {
         const uint32_t at = c->written ? c->written[i] : i;
         const struct sc_ast_expr *x = c->ast->args[at];
-        names[i] = x->kind == SC_A_STAR ? sc_label_str(an->a, c->args[i].label) : name_of(an, x, at);
+        names[i] = x->kind == SC_A_STAR ? sc_label_str(an->a, c->args[i].label) : name_of(c, i, at);
         if (x->kind == SC_A_ALIAS) /* struct(1 AS a) */
             SC_TRY_ALLOC(c->args[i].label = sc_label_join(an->a, (struct sc_label_part[]){{.sub = c->args[i].label}, {.text = SC_STR(" AS ")}, {.text = names[i]}}, 3));
     }
@@ -156,7 +167,7 @@ struct sc_error *sc_an_row(struct sc_frame *f, const struct sc_ast_expr *x, stru
     parts[k++].text = SC_STR("named_struct(");
     for (uint32_t i = 0; i < x->n_args; i++) {
         SC_TRY(sc_an_expr(f, x->args[i], &c.args[i]));
-        names[i] = name_of(an, x->args[i], i);
+        names[i] = name_of(&c, i, i);
         if (i) parts[k++].text = SC_STR(", ");
         parts[k++].text = names[i];
         parts[k++].text = SC_STR(", ");
@@ -321,25 +332,6 @@ struct sc_error *sc_an_type_size(struct sc_call *c) {
     return NULL;
 }
 
-/* The sets of different arrays, made one. */
-static struct sc_error *collect_union(struct sc_call *c) {
-    struct sc_an *an = c->f->an;
-    struct sc_typed x = {.label = c->label, .at = c->ast->at};
-    if (type(c, 0)->id != SC_T_ARRAY)
-        return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", sc_an_ordinal(0)}, {"requiredType", "\"ARRAY\""},
-                                  {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, type(c, 0))}), c->ast->at);
-    if (c->ast->more && c->ast->more->over) return sc_an_unsupported("collect_union as a window function", c->ast->at);
-    bool keeps_nulls = c->ast->more && c->ast->more->nulls == SC_NULLS_RESPECT;
-    c->fn = SC_F_COLLECT_SET;
-    SC_TRY(sc_an_type_collect(c));
-    x.e = c->e;
-    SC_TRY(sc_an_apply(c, SC_F_FLATTEN, &x, 1, &x));
-    SC_TRY(sc_an_apply(c, SC_F_ARRAY_DISTINCT, &x, 1, &x));
-    if (!keeps_nulls) SC_TRY(sc_an_apply(c, SC_F_ARRAY_COMPACT, &x, 1, &x));
-    c->e = x.e;
-    return sc_an_declare(an, sc_co_array(&an->types, x.e->type->fields[0].type, keeps_nulls), x.e->nullable, &c->e);
-}
-
 /* Different under a collation: the list without those whose keys came before. */
 static struct sc_error *collect_by_key(struct sc_call *c, const struct sc_type *list) {
     struct sc_typed x = {.label = c->label, .at = c->ast->at};
@@ -350,8 +342,7 @@ static struct sc_error *collect_by_key(struct sc_call *c, const struct sc_type *
     return NULL;
 }
 
-struct sc_error *sc_an_type_collect(struct sc_call *c) {
-    if (c->fn == SC_F_COLLECT_UNION) return collect_union(c);
+static struct sc_error *collect(struct sc_call *c) {
     const struct sc_expr *key = c->args[0].e;
     SC_TRY(sc_an_key(c->f->an, &key));
     if (c->fn == SC_F_COLLECT_SET && (sc_type_has(type(c, 0), SC_T_MAP) || key != c->args[0].e))
@@ -360,4 +351,39 @@ struct sc_error *sc_an_type_collect(struct sc_call *c) {
     const struct sc_type *t = sc_co_array(&c->f->an->types, type(c, 0), false);
     SC_TRY_ALLOC(t);
     return key != c->args[0].e && c->ast->distinct && !(c->ast->more && c->ast->more->over) ? collect_by_key(c, t) : sc_an_build(c, t);
+}
+
+/* The sets of different arrays, made one. */
+static struct sc_error *collect_union(struct sc_call *c) {
+    struct sc_an *an = c->f->an;
+    struct sc_typed x = {.label = c->label, .at = c->ast->at};
+    if (type(c, 0)->id != SC_T_ARRAY)
+        return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", sc_an_ordinal(0)}, {"requiredType", "\"ARRAY\""},
+                                  {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, type(c, 0))}), c->ast->at);
+    if (c->ast->more && c->ast->more->over) return sc_an_unsupported("collect_union as a window function", c->ast->at);
+    bool keeps_nulls = c->ast->more && c->ast->more->nulls == SC_NULLS_RESPECT;
+    c->fn = SC_F_COLLECT_SET;
+    SC_TRY(collect(c));
+    x.e = c->e;
+    SC_TRY(sc_an_apply(c, SC_F_FLATTEN, &x, 1, &x));
+    SC_TRY(sc_an_apply(c, SC_F_ARRAY_DISTINCT, &x, 1, &x));
+    if (!keeps_nulls) SC_TRY(sc_an_apply(c, SC_F_ARRAY_COMPACT, &x, 1, &x));
+    c->e = x.e;
+    return sc_an_declare(an, sc_co_array(&an->types, x.e->type->fields[0].type, keeps_nulls), x.e->nullable, &c->e);
+}
+
+struct sc_error *sc_an_type_collect(struct sc_call *c) {
+    if (c->fn == SC_F_COLLECT_UNION) return collect_union(c);
+    if (!c->is_wrapped) return collect(c);
+    struct sc_an *an = c->f->an;
+    const struct sc_type *t = sc_co_array(&an->types, type(c, 0), true);
+    SC_TRY_ALLOC(c->args[0].e = t ? sc_expr_call(an->a, SC_F_ARRAY, t, &c->args[0].e, 1) : NULL);
+    SC_TRY_ALLOC(c->label = sc_label_of(an->a, "@ RESPECT NULLS", c->label));
+    return collect(c);
+}
+
+struct sc_error *sc_an_unwrap_collected(struct sc_call *c) {
+    if (!c->is_wrapped) return NULL;
+    SC_TRY_ALLOC(c->e = sc_expr_call(c->f->an->a, SC_F_FLATTEN, type(c, 0), &c->e, 1));
+    return sc_an_declare(c->f->an, type(c, 0), false, &c->e);
 }

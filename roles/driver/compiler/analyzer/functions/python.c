@@ -138,17 +138,11 @@ static struct sc_error *collect_rows(struct sc_frame *f, const struct sc_ast_exp
 
 static struct sc_error *check_syntax(struct sc_an *an, const struct sc_ast_expr *x, const struct sc_python_function *fn,
                                      const struct sc_label *label) {
-    static const struct sc_ast_more none;
-    const struct sc_ast_more *more = x->more ? x->more : &none;
-    bool is_scalar = fn->kind == SC_PYTHON_SCALAR;
-    if (is_scalar && more->over)
+    if (fn->kind != SC_PYTHON_SCALAR)
+        return sc_an_check_clauses(an, x, SC_TAKES_DISTINCT | SC_TAKES_FILTER | SC_TAKES_OVER);
+    if (x->more && x->more->over)
         return SC_ERR(NO_WINDOW_FUNCTION, {"sqlExpr", sc_an_sql(an, label)});
-    const char *syntax = is_scalar && x->distinct         ? "DISTINCT"
-                         : is_scalar && more->filter      ? "FILTER CLAUSE"
-                         : more->n_within                 ? "WITHIN GROUP"
-                         : more->nulls == SC_NULLS_IGNORE ? "IGNORE NULLS"
-                                                          : NULL;
-    return syntax ? SC_ERR(FUNCTION_SYNTAX, {"prettyName", sc_an_quote(an, &fn->name, 1)}, {"syntax", syntax}) : NULL;
+    return sc_an_check_clauses(an, x, 0);
 }
 
 struct sc_error *sc_an_python_call(struct sc_frame *f, const struct sc_ast_expr *x, const struct sc_python_function *fn,

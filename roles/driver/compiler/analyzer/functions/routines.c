@@ -217,9 +217,8 @@ struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr
     if (!r) return NULL;
     if (sc_routine_is_java(r)) return sc_an_java_routine(f, x, find_fact(an, &f->around, &x->name), ret);
     const char *name = sc_an_quote(an, x->name.parts, x->name.n);
-    const char *syntax = x->distinct ? "DISTINCT" : !x->more ? NULL : x->more->filter ? "FILTER" : x->more->over ? "OVER" : NULL;
     if (r->is_table) return sc_error_at(SC_ERR(NOT_A_SCALAR_FUNCTION, {"functionName", name}), x->at);
-    if (syntax) return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", name}, {"syntax", syntax}), x->at);
+    SC_TRY(sc_an_check_clauses(an, x, 0));
     SC_TRY(bind(f, r, x, &args));
     SC_TRY(enter(f, r, &in, &args));
     SC_TRY(sc_an_routine_body(an, r, &s));

@@ -2,6 +2,7 @@
  * asks. The view's query reads SELECT dimensions, measures FROM source WHERE filter GROUP BY dimensions, and is taken apart here. */
 #include "relation.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
 
 struct sc_an_metrics {
     const struct sc_fact *view;
@@ -124,9 +125,8 @@ static struct sc_error *compute(struct sc_an *an, const struct sc_an_metrics *m,
 
 struct sc_error *sc_an_measure(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     struct sc_an *an = f->an;
-    const char *syntax = x->distinct ? "DISTINCT" : x->more && x->more->filter ? "FILTER CLAUSE" : x->more && x->more->over ? "OVER CLAUSE" : NULL;
     if (x->n_args != 1) return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", "`measure`"}, {"expectedNum", "1"}, {"actualNum", SC_F("%u", x->n_args)}), x->at);
-    if (syntax) return sc_error_at(SC_ERR(FUNCTION_SYNTAX, {"prettyName", "`measure`"}, {"syntax", syntax}), x->at);
+    SC_TRY(sc_an_check_clauses(an, x, 0));
     if (f->in_aggregate) return sc_error_at(SC_ERR(NESTED_AGGREGATE, {NULL, NULL}), x->at);
     const struct sc_column *c = f->from ? find(f, x->args[0]) : NULL;
     if (!c) {

@@ -2,6 +2,7 @@
  * is put under the block's groups: a row comes once for each window that it lies in, and has the whole session that it belongs to. */
 #include "relation.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
+#include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
 #define OVERLAPS_MAX 100000 /* windows that one row may lie in */
@@ -327,6 +328,7 @@ struct sc_error *sc_an_time_window_call(struct sc_frame *f, const struct sc_ast_
     bool session;
     *found = is_time_window(x, &session);
     if (!*found) return NULL;
+    SC_TRY(sc_an_check_clauses(f->an, x, 0));
     const struct sc_column *c = f->from && f->from->n ? &f->from->cols[f->from->n - 1] : NULL;
     if (!c || !c->time_window) return sc_an_unsupported("a time window in this clause (select it as a column first)", x->at);
     *ret = (struct sc_typed){.e = sc_an_column(f->an, &c->attr), .label = sc_label_text(f->an->a, c->attr.name), .at = x->at};

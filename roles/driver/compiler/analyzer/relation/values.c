@@ -36,7 +36,7 @@ struct table {
 };
 
 bool sc_an_is_row(const struct sc_ast_expr *x) {
-    return x->kind == SC_A_ROW || (x->kind == SC_A_CALL && x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "struct") && x->n_args);
+    return x->kind == SC_A_ROW || (x->kind == SC_A_CALL && x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "struct") && x->n_args && !x->distinct && !x->more);
 }
 
 static const struct sc_ast_expr *cell_at(const struct table *t, uint32_t row, uint32_t col) {

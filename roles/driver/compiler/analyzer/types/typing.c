@@ -18,6 +18,7 @@ struct sc_error *sc_an_build(struct sc_call *c, const struct sc_type *t) {
     SC_TRY_ALLOC(args);
     for (uint32_t i = 0; i < c->n; i++) args[i] = c->args[i].e;
     SC_TRY_ALLOC(t = sc_an_collated(c, t));
+    SC_TRY(sc_error_at(sc_type_check_depth(t), c->ast->at));
     if ((c->fn == SC_F_GREATEST || c->fn == SC_F_LEAST) && !sc_collation_is_binary(c->collation)) return sc_an_collated_extreme(c);
     struct sc_expr *e = sc_expr_call(an->a, c->fn, t, args, c->n);
     SC_TRY_ALLOC(e);
@@ -476,7 +477,7 @@ static struct sc_error *first(struct sc_call *c) {
         if (!sc_an_is_constant(c->args[1].e))
             return sc_error_at(SC_ERR(NON_FOLDABLE_ARGUMENT, {"funcName", SC_F("`%s`", sc_fn_info(c->fn)->name)}, {"paramName", "`ignoreNulls`"}, {"paramType", "\"BOOLEAN\""}), c->ast->at);
         SC_TRY(sc_an_fold(an, c->args[1].e, &c->args[1].e));
-        ignore |= !c->args[1].e->value->null && c->args[1].e->value->i;
+        ignore |= !c->args[1].e->value->null && c->args[1].e->value->i && !(c->ast->more && c->ast->more->nulls == SC_NULLS_RESPECT);
         c->n = 1; /* it does not show */
         SC_TRY_ALLOC(c->label = sc_label_call(c));
     }

@@ -30,7 +30,7 @@ const struct sc_expr *sc_cell_condition(const struct sc_expr *call) {
     if (!otherwise)
         return is_extreme || call->fn == SC_F_SUM || call->fn == SC_F_AVG || call->fn == SC_F_COUNT ? arg->args[0]
                                                                                                     : NULL;
-    if (otherwise->kind != SC_X_LITERAL)
+    if (otherwise->kind != SC_X_LITERAL || sc_opt_overflows_to_null(call))
         return NULL;
     return (is_extreme && sc_opt_is_plain_key(arg->type)) || (call->fn == SC_F_SUM && is_zero(otherwise)) ? arg->args[0]
                                                                                                           : NULL;

@@ -19,6 +19,9 @@ struct rewrite {
     const struct sc_logical *from, *plan;
 };
 
+#define PATTERN_NODES_MAX 4096u
+#define NODES_PER_PATTERN 12u /* its join with the projections and the grouping below, counted by their cost to plan */
+
 #define ALLOC(ok) SC_TRY_ALLOC((ok) ? (void *)w : NULL)
 
 static bool has_exists_count_bug(const struct sc_opt *o) {
@@ -127,11 +130,22 @@ static struct sc_error *in_condition(struct rewrite *w, const struct in *x, enum
     return conjunction(w, &all, ret);
 }
 
-/* How many patterns of nulls there are, each of which reads the subquery again; 0 where one join has to do. */
+static uint64_t count_nodes(const struct sc_logical *n) {
+    uint64_t count = 1;
+    for (uint32_t i = 0; i < n->n_children; i++) count += count_nodes(n->children[i]);
+    return count;
+}
+
+/* How many patterns of nulls there are, each of which reads the subquery again; 0 where one join has to do. Copies of
+ * subqueries that have copies themselves would grow exponentially, so a statement has a budget for them. */
 static uint32_t null_patterns(const struct rewrite *w, const struct sc_subquery *s, const struct in *x) {
+    const uint32_t n = 1u << SC_MIN(x->unsure.n, SC_NULL_PATTERN_COLUMNS);
+    const uint64_t nodes = w->o->pattern_nodes + n * (count_nodes(s->plan) + NODES_PER_PATTERN);
     bool repeats = !sc_excludes(w->o->env->conf, SC_OPTIMIZE_NULL_PATTERNS) && sc_opt_is_repeatable(s->plan) && sc_logical_can_run_again(s->plan);
     for (uint32_t i = 0; i < s->n_left; i++) repeats &= sc_expr_is_deterministic(s->left[i]) && !sc_opt_calls_python(s->left[i]);
-    return repeats ? 1u << SC_MIN(x->unsure.n, SC_NULL_PATTERN_COLUMNS) : 0;
+    if (!repeats || nodes > PATTERN_NODES_MAX) return 0;
+    w->o->pattern_nodes = nodes;
+    return n;
 }
 
 /* The same IN over columns, so that its joins do not each compute the values. */
