@@ -204,6 +204,7 @@ ENGINE_TESTS := tests/sql/ tests/python/ tests/peers/ unit/roles/common/function
 export SC_TEST_CHECKED := $(CHECKED)
 export SC_TEST_SANITIZERS := $(SAN)
 export SC_TEST_SLOTS := $(SLOTS)
+export SC_TEST_DISTRIBUTED := $(DISTRIBUTED)
 ifneq ($(CHECKED)$(SAN),)
 export SC_TEST_WAIT ?= 180
 export SC_TEST_DEADLINE ?= 1200

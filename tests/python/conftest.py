@@ -7,12 +7,12 @@ from clients import no_session_stays_open, pytest_fixture_setup  # noqa: F401
 from engines import anywhere, cluster, cluster_server, local, remote  # noqa: F401
 from programs import sandbox  # noqa: F401
 from server import connect_server
-from support.harness import SLOTS
+from support.harness import usual_master
 
 
 @pytest.fixture(scope="module")
 def server():
-    with connect_server("--master", f"local[{SLOTS}]") as process:
+    with connect_server("--master", usual_master()) as process:
         yield process
         assert process.poll() is None, "the server has ended"
 

@@ -39,6 +39,22 @@ def begin(name):
     faulthandler.dump_traceback_later(TEST_DEADLINE_S, exit=True)
 
 
+class AnyOrder(doctest.OutputChecker):
+    """Under forced distribution, rows may come in any order unless the example sorts them."""
+
+    def __init__(self, test):
+        self.sorted = {e.want for e in test.examples if re.search(r"\bsort\(|orderBy\(|ORDER BY", e.source)}
+
+    def check_output(self, want, got, optionflags):
+        def in_order(text):
+            return "\n".join(sorted(re.split(r"\s*\n\s*|,?\s*(?=Row\()", text.strip().strip("[]"))))
+
+        check = super().check_output
+        return check(want, got, optionflags) or (
+            want not in self.sorted and check(in_order(want), in_order(got), optionflags)
+        )
+
+
 def run_docstrings(module=None, globs=None, optionflags=0, **_):
     for test in doctest.DocTestFinder().find(module or sys.modules[module_name], globs=globs):
         if not test.examples or not selected(test.name) or test.name in finished:
@@ -47,7 +63,8 @@ def run_docstrings(module=None, globs=None, optionflags=0, **_):
             test.examples = []
         begin(test.name)
         report = io.StringIO()
-        result = doctest.DocTestRunner(optionflags=optionflags, verbose=False).run(test, out=report.write)
+        checker = AnyOrder(test) if os.environ.get("SC_TEST_DISTRIBUTED") else None
+        result = doctest.DocTestRunner(checker, optionflags=optionflags, verbose=False).run(test, out=report.write)
         record(test.name, "failed" if result.failed else "passed" if result.attempted else "skipped", report.getvalue())
     return doctest.TestResults(0, 0)
 

@@ -28,7 +28,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from server import BUILD, SPARKC, connect_server, environment
-from support.harness import DEADLINE_S, PROGRESS_S
+from support.harness import DEADLINE_S, PROGRESS_S, usual_master
 
 HERE = Path(__file__).resolve().parent
 EXPECTED = HERE / "expected-failures.txt"
@@ -117,7 +117,7 @@ def prepare_orc(directory):
 def run_once(args, kind, module, scratch, deadline):
     """Returns the output of the module's process, and whether it and its server came to their regular end."""
     command = [str(HERE / "suite_runner.py"), kind, module, str(scratch / "results"), str(scratch / "selection")]
-    master = args.submit or ("local[4]" if is_core(module) else None)
+    master = args.submit or (usual_master(4) if is_core(module) else None)
     # Functions import the modules of their tests.
     workers = {"SPARK_HOME": str(scratch)} | {"PYTHONPATH": str(scratch if is_core(module) else UNPACKED)}
     env = environment(scratch) | workers | {"SPARK_TESTING": "1"}
@@ -130,7 +130,7 @@ def run_once(args, kind, module, scratch, deadline):
             env |= {"PYSPARK_PYTHON": sys.executable} | {k: v for k, v in os.environ.items() if k == "STATE_DIRECTORY"}
         else:
             if not args.remote:
-                server = stack.enter_context(connect_server("--master", "local[4]", env=workers, stderr=log))
+                server = stack.enter_context(connect_server("--master", usual_master(4), env=workers, stderr=log))
             env["SPARK_CONNECT_TESTING_REMOTE"] = args.remote or server.url
             command = [sys.executable, *command]
         if ".streaming." in module:
@@ -153,7 +153,7 @@ def run_once(args, kind, module, scratch, deadline):
 def run_example(args, name):
     with tempfile.TemporaryDirectory(prefix="sc-suite-") as scratch:
         Path(scratch, "data").symlink_to(INSTALLED / "data")
-        command = [SPARKC, "submit", "--master", args.submit or "local[4]", EXAMPLES / f"{name}.py"]
+        command = [SPARKC, "submit", "--master", args.submit or usual_master(4), EXAMPLES / f"{name}.py"]
         env = environment(scratch) | {"PYSPARK_PYTHON": sys.executable, "PYTHONDONTWRITEBYTECODE": "1"}
         pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.PIPE, "text": True}
         try:

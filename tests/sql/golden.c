@@ -9,6 +9,8 @@
  * the statement: the file starts again in a new process, which runs what came before and leaves that statement out. */
 #include <fnmatch.h>
 #include <ftw.h>
+#include <libgen.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -16,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/vec.h"
+#include "cmd/api/installation.h"
 #include "cmd/api/statements.h"
 #include "roles/common/storage/storage.h"
 #include "tests/support/process.h"
@@ -119,9 +122,19 @@ static void configure(struct sc_client *c, struct sc_arena *a, const char *name)
     }
 }
 
+/* In place of the library's, for the executors of a local cluster: this program is BUILD/tests/sql/golden. */
+const char *sc_find_binary(struct sc_arena *a) {
+    char path[PATH_MAX];
+    return realpath("/proc/self/exe", path) ? sc_arena_printf(a, "%s/../../sparkc", dirname(path)) : NULL;
+}
+
 static void start(struct sc_client *c, struct sc_arena *a, const char *name) {
-    const char *slots = getenv("SC_TEST_SLOTS");
+    const char *slots = getenv("SC_TEST_SLOTS"), *seed = getenv("SC_TEST_DISTRIBUTED");
     set(c, "spark.master", sc_arena_printf(a, "local[%s]", slots && *slots ? slots : "1")); /* with one, LIMIT without ORDER BY takes the same rows each time */
+    if (seed && *seed) {
+        set(c, "spark.master", "local-cluster[3,2,1024]");
+        set(c, "spark.sparkc.testing.distributionSeed", seed);
+    }
     set(c, "spark.sql.session.timeZone", "America/Los_Angeles");
     set(c, "spark.sql.shuffle.partitions", "4");
     set(c, "spark.sql.warehouse.dir", g.warehouse);

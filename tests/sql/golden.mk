@@ -17,6 +17,7 @@ $(BUILD)/spark-files/ready: tests/sql/spark_files.py tests/sql/spark-files.txt F
 	$(call cached,$$(cat $(filter-out FORCE,$^) | sha256sum),python3 $< "$$1")
 
 .PHONY: golden golden-update conformance
+golden: $(BIN)
 golden golden-update: $(filter $(BUILD)/spark-files/ready,$(DIR)/ready)
 golden: $(GOLDEN_BIN) ## Spark's golden files: passed, failed, regressions (DIR=directory like tests/sql/own, FILES='postgreSQL/*', SHOW=1: what differs)
 	$(Q)$(GOLDEN_BIN) $(if $(SHOW),-v) $(if $(filter $(SPARK_GOLDEN),$(DIR)),-x $(GOLDEN_FAILURES)) $(DIR) $(if $(FILES),'$(FILES)')

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S, environment
+from harness import WAIT_S, environment, usual_master
 
 BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 ICE = "spark.sql.catalog.ice"
@@ -21,7 +21,7 @@ CURRENT = "SELECT current_catalog(), current_schema()"
 
 def run(directory, script, settings):
     options = [word for key, value in settings.items() for word in ("--conf", f"{key}={value}")]
-    command = [BUILD / "sparkc", "sql", "-S", "--master", "local[1]", *options, "-e", script]
+    command = [BUILD / "sparkc", "sql", "-S", "--master", usual_master(1), *options, "-e", script]
     return subprocess.run(
         command, capture_output=True, text=True, timeout=WAIT_S, cwd=directory, env=environment(directory), check=False
     )

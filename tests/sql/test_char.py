@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S
+from harness import WAIT_S, usual_master
 
 BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 
@@ -74,7 +74,7 @@ def answer(setting, script):
             "sql",
             "-S",
             "--master",
-            "local[1]",
+            usual_master(1),
             "--conf",
             "spark.ui.enabled=false",
             "-e",

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""sparkc diff. SC_DIFF_MASTER runs the comparisons elsewhere than in local mode."""
+"""sparkc diff."""
 
 import json
 import os
@@ -9,10 +9,10 @@ import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S, environment
+from harness import WAIT_S, environment, usual_master
 
 SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
-MASTER = os.environ.get("SC_DIFF_MASTER", "local[2]")
+MASTER = usual_master(2)
 LAKE = [
     "--conf=spark.sql.catalog.lake=org.apache.iceberg.spark.SparkCatalog",
     "--conf=spark.sql.catalog.lake.type=hadoop",

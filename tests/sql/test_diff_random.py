@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """sparkc diff of a random table and a shuffled copy with rounding, permuted arrays and planted differences.
 
-SC_SEED is the first seed, SC_SECONDS how long to go on with further ones, and SC_DIFF_MASTER where to run."""
+SC_SEED is the first seed, and SC_SECONDS how long to go on with further ones."""
 
 import json
 import math
@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S, environment
+from harness import WAIT_S, environment, usual_master
 
 SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
 FIXED_SEEDS = 4
@@ -149,7 +149,7 @@ def certain(case: Case, counts: Counter) -> Counter:
 
 def problem(directory: Path, case: Case) -> str:
     sides = side(directory / "a", case, case.a), side(directory / "b", case, case.b)
-    options = ["--json", "--master", os.environ.get("SC_DIFF_MASTER", "local[2]"), *["--key=c0"] * case.has_key]
+    options = ["--json", "--master", usual_master(2), *["--key=c0"] * case.has_key]
     done = subprocess.run(
         [SPARKC, "diff", *sides, *options, "--conf=spark.ui.enabled=false"],
         stdin=subprocess.DEVNULL,

@@ -12,7 +12,7 @@ from pathlib import Path
 
 SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S, environment
+from harness import WAIT_S, environment, usual_master
 
 SEED = int(os.environ.get("SEED", "1"))
 SCHEMA = (
@@ -26,7 +26,7 @@ failures = 0
 
 
 def run(script):
-    command = [SPARKC, "sql", "-S", "--master", "local[2]"]
+    command = [SPARKC, "sql", "-S", "--master", usual_master(2)]
     env = environment(Path.cwd())
     return subprocess.run(
         command, input=script.encode(), capture_output=True, timeout=WAIT_S, env=env, check=True

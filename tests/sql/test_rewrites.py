@@ -11,7 +11,7 @@ from pathlib import Path
 
 SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S, environment
+from harness import WAIT_S, environment, usual_master
 
 SEED = int(os.environ.get("SC_SEED", "1"))
 NAMES = """LookUpConstants,FilterPivotCells,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
@@ -405,7 +405,7 @@ def main(directory):
         queries = [query for _, _, query in cases]
         expected = results(queries, "local[2]", NAMES)
         problems = []
-        for master in ("local[2]", "local-cluster[2,1,512]"):
+        for master in (usual_master(2), "local-cluster[2,1,512]"):
             for (name, _, query), got, want in zip(cases, results(queries, master), expected, strict=True):
                 problems += [f"{name} on {master}: {got[:200]!r}, not {want[:200]!r}: {query}"] * (got != want)
         planned = [(name, shown, f"EXPLAIN {query}") for name, shown, query in cases if shown]

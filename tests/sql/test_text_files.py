@@ -9,6 +9,9 @@ import sys
 import tempfile
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from harness import usual_master
+
 SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
 INFER = "header true, inferSchema true"
 SPLIT_BYTES = 16 << 20
@@ -21,7 +24,7 @@ def run(script, files):
         Path(directory, "d").mkdir()
         for name, data in files.items():
             Path(directory, "d", name).write_bytes(data.encode() if isinstance(data, str) else data)
-        command = [SPARKC, "sql", "-S", "--master", "local[2]", "-c", "spark.ui.enabled=false", "-e", script]
+        command = [SPARKC, "sql", "-S", "--master", usual_master(2), "-c", "spark.ui.enabled=false", "-e", script]
         done = subprocess.run(command, cwd=directory, capture_output=True, timeout=300, check=False)
     rows = done.stdout.decode().replace("\t", "|").splitlines()
     return [row for row in rows if not row.startswith("spark.")], done.stderr.decode()

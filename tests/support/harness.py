@@ -1,5 +1,6 @@
 """Keeps tests independent of the machine's load and of any other sparkc installation on it."""
 
+import functools
 import itertools
 import os
 import time
@@ -15,6 +16,10 @@ PROGRESS_S = float(os.environ.get("SC_TEST_PROGRESS", 60))
 IS_CHECKED = bool(os.environ.get("SC_TEST_CHECKED"))
 IS_SANITIZED = bool(os.environ.get("SC_TEST_SANITIZERS"))
 SLOTS = int(os.environ.get("SC_TEST_SLOTS") or 2)
+# What make's DISTRIBUTED selects: the seed of forced distribution, or 0.
+DISTRIBUTION_SEED = int(os.environ.get("SC_TEST_DISTRIBUTED") or 0)
+SEED_SETTING = "spark.sparkc.testing.distributionSeed"
+THREE_EXECUTORS = "local-cluster[3,2,1024]"
 
 # Variables through which the user's installation, or the systemd service that runs the tests, would reach sparkc.
 INHERITED = ("SPARK", "NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_", "JOURNAL_STREAM")
@@ -22,10 +27,29 @@ INHERITED = ("SPARK", "NOTIFY_SOCKET", "WATCHDOG_", "LISTEN_", "JOURNAL_STREAM")
 INHERITED += ("AWS_", "AZURE_", "GOOGLE_", "CLOUDSDK_", "GCE_", "STORAGE_EMULATOR_", "HADOOP_", "YARN_", "HIVE_")
 
 
+def usual_master(slots=SLOTS):
+    """For a test whose expectations hold wherever its queries run."""
+    return THREE_EXECUTORS if DISTRIBUTION_SEED else f"local[{slots}]"
+
+
+@functools.cache
+def conf_directory():
+    usual = Path(__file__).resolve().parent / "conf"
+    if not DISTRIBUTION_SEED:
+        return usual
+    directory = Path(os.environ.get("SC_BUILD", "build")).resolve() / f"tests/conf-{DISTRIBUTION_SEED}"
+    directory.mkdir(parents=True, exist_ok=True)
+    draft = directory / str(os.getpid())  # other tests may be reading the file
+    more = f"spark.master {THREE_EXECUTORS}\n{SEED_SETTING} {DISTRIBUTION_SEED}\n"
+    draft.write_text((usual / "spark-defaults.conf").read_text() + more)
+    draft.replace(directory / "spark-defaults.conf")
+    return directory
+
+
 def environment(state_directory):
     """Returns an environment in which sparkc uses no default port and none of the user's files."""
     env = {k: v for k, v in os.environ.items() if not k.startswith(INHERITED) and k != "MASTER"}
-    env["SPARK_CONF_DIR"] = str(Path(__file__).resolve().parent / "conf")
+    env["SPARK_CONF_DIR"] = str(conf_directory())
     env["SPARK_MASTER_PORT"] = "0"
     env["SPARK_DRIVER_MEMORY"] = "1g"  # what spills must not depend on the machine; any other setting overrides this
     # XDG_STATE_HOME is not enough: root keeps its cluster key in /var/lib/sparkc regardless of it.

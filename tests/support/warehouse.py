@@ -8,7 +8,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from harness import WAIT_S
+from harness import WAIT_S, usual_master
 
 BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 try:
@@ -37,7 +37,7 @@ class Warehouse:
 
     def settings(self):
         return {
-            "spark.master": "local[2]",
+            "spark.master": usual_master(2),
             "spark.ui.enabled": "false",
             "spark.local.dir": str(self.root),
             "spark.sql.catalogImplementation": self.catalog,

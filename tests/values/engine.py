@@ -2,11 +2,15 @@
 
 import ctypes
 import os
+import sys
 from pathlib import Path
 
 import columns
 import pyarrow as pa
 from calls import AS_INSTANT, AS_TEXT, ROOT, SETTINGS
+
+sys.path.insert(0, str(ROOT / "tests"))
+from support.harness import DISTRIBUTION_SEED, SEED_SETTING, usual_master
 
 POINTER = ctypes.c_void_p
 ArrowArrayStream = POINTER * 5
@@ -30,9 +34,9 @@ class Engine:
         self.api.sparkc_open.restype = POINTER
         self.api.sparkc_sql.restype = ctypes.c_bool
         self.api.sparkc_error_class.restype = ctypes.c_char_p
-        words = [
-            word.encode() for pair in (SETTINGS | {"spark.sql.warehouse.dir": str(directory)}).items() for word in pair
-        ]
+        own = {"spark.master": usual_master(1), "spark.sql.warehouse.dir": str(directory)}
+        own[SEED_SETTING] = str(DISTRIBUTION_SEED)
+        words = [word.encode() for pair in (SETTINGS | own).items() for word in pair]
         self.session = POINTER(self.api.sparkc_open((ctypes.c_char_p * (len(words) + 1))(*words), None))
         assert self.session
         self.settings, self.tables = None, set()

@@ -97,7 +97,6 @@ static void on_closed(struct sc_link *l, struct sc_error *why) {
 static const struct sc_link_events link_events = {on_message, on_closed};
 
 const struct sc_link_events *sc_peers_add(struct sc_peers *p, struct sc_link *l, uint64_t *ret_id) {
-    if (p->is_closed) return NULL;
     if (p->n == p->cap) {
         size_t cap = p->cap ? p->cap * 2 : 16;
         struct sc_peer **v = realloc(p->v, cap * sizeof *v);
@@ -111,6 +110,7 @@ const struct sc_link_events *sc_peers_add(struct sc_peers *p, struct sc_link *l,
     p->v[p->n++] = peer;
     l->user = peer;
     *ret_id = peer->id;
+    if (p->is_closed) sc_outbox_close(p->outbox, peer->id); /* a refusal would make the peer report an error */
     return &link_events;
 }
 

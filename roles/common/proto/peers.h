@@ -57,13 +57,12 @@ struct sc_peers {
     bool is_closed;
 };
 
-/* Takes a link that has just opened: returns its events, for the transport, and its number. NULL when memory is exhausted,
- * and after sc_peers_close_all. */
+/* Takes a link that has just opened: returns its events, for the transport, and its number. NULL when memory is exhausted. */
 const struct sc_link_events *sc_peers_add(struct sc_peers *p, struct sc_link *l, uint64_t *ret_id);
 bool sc_peers_is_restricted(const struct sc_peers *p, uint64_t id); /* true for one that is gone */
 /* Sends what the outbox holds; call it after feeding the machine anything else than links' events. */
 void sc_peers_flush(struct sc_peers *p);
-/* Closes every link and takes no new one; closed() still comes for each when the transport says so. */
+/* Closes every link, and any later one at the next flush; closed() still comes for each when the transport says so. */
 void sc_peers_close_all(struct sc_peers *p);
 /* When the transport is gone. */
 void sc_peers_free(struct sc_peers *p);

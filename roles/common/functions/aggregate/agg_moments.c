@@ -82,7 +82,9 @@ static struct sc_error *merge(const struct sc_agg_fn *f, void *const *states, co
         if (s->n != sizeof m) return SC_ERR(INTERNAL_ERROR, {"message", "An aggregation state has an unexpected length."});
         memcpy(&m, sc_strv_ptr(s), sizeof m);
         if (!m.n) continue;
-        if (is_single(f->agg))
+        if (!((struct moments *)states[i])->n) /* the formulas would round, and make NaN of an infinite sum */
+            memcpy(states[i], &m, sizeof m);
+        else if (is_single(f->agg))
             merge_one(states[i], &m);
         else
             merge_pair(states[i], &m);

@@ -377,6 +377,10 @@ static struct sc_error *merge_moments(const struct sc_agg_fn *f, void *const *st
         double *to[] = {&o.n, &o.mean, &o.m2};
         for (int c = 0; c < 3; c++) *to[c] = ((const double *)sc_vec_values(&cols[c]))[sc_vec_index(&cols[c], row)];
         if (o.n == 0) continue;
+        if (s->n == 0) { /* the formula would round, and make NaN of an infinite sum */
+            *s = o;
+            continue;
+        }
         double total = s->n + o.n, delta = o.mean - s->mean, part = delta / total;
         s->mean += part * o.n;
         s->m2 += o.m2 + delta * part * s->n * o.n;

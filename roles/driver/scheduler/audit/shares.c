@@ -55,15 +55,16 @@ static struct sc_error *list_sources(struct audit *a, const struct sc_plan *n) {
     return sc_map_put(&a->mem, &a->sources, address_key(&n), s) ? NULL : sc_error_no_memory();
 }
 
-/* Does no row of that child come out of n without a row of the other? A divided join without keys reports the built
- * rows that each task has matched, and its reader expects repeats. */
+/* Does no row of that child come out of n without a row of the other? In a divided join without keys, each task reports
+ * the rows of a broadcast that it has matched, and their reader expects repeats (physical/join_keyless.c). */
 static bool looks_up(const struct sc_plan *n, uint32_t child) {
     if ((n->op != SC_OP_JOIN && n->op != SC_OP_LOOP_JOIN) || n->join.type == SC_JOIN_FULL)
         return false;
     const uint8_t type = n->join.type;
-    const bool keeps_built =
-        type == SC_JOIN_RIGHT || type == SC_JOIN_RIGHT_ANTI || (type == SC_JOIN_RIGHT_SEMI && n->op == SC_OP_JOIN);
-    return child == (keeps_built ? 0 : 1);
+    const struct sc_plan *probe = n->children[0];
+    const bool reports = n->op == SC_OP_LOOP_JOIN && type == SC_JOIN_SEMI && probe->op == SC_OP_READ && probe->read.whole;
+    const bool keeps_built = type == SC_JOIN_RIGHT || type == SC_JOIN_RIGHT_SEMI || type == SC_JOIN_RIGHT_ANTI;
+    return child == (keeps_built || reports ? 0 : 1);
 }
 
 static uint32_t count_passes(struct audit *a, const struct sc_plan *source) {
