@@ -194,13 +194,14 @@ unit: tests-built ## the unit tests and simulations only
 	$(RUN_TESTS) $(if $(SHARD),--shard $(SHARD)) unit
 
 test: DEPS += $(DEPS_TEST)
-test: deps ## the tests that CI runs; CHECKED=1 [SAN=address,undefined] [SLOTS=64]: those of the engine, on the checked build
+test: deps ## the tests that CI runs; CHECKED=1 [SAN=address,undefined] [SLOTS=64]: those of the engine, on the checked build; DISTRIBUTED=seed: with forced distribution
 	@$(MAKE) --no-print-directory all tests-built $(TEST_NEEDS)
-	$(RUN_TESTS) $(if $(SHARD),--shard $(SHARD)) $(or $(ONLY),$(if $(CHECKED),$(ENGINE_TESTS)))
+	$(RUN_TESTS) $(if $(SHARD),--shard $(SHARD)) $(or $(ONLY),$(if $(DISTRIBUTED),$(DISTRIBUTED_TESTS)),$(if $(CHECKED),$(ENGINE_TESTS)))
 
 # What runs queries. The other programs test daemons, packages and the manual, or the very sizes that CHECKED changes.
 ENGINE_TESTS := tests/sql/ tests/python/ tests/peers/ unit/roles/common/functions/ unit/roles/common/expr/ \
                 unit/roles/common/column/ unit/roles/executor/operators/
+DISTRIBUTED_TESTS := tests/sql/ python/test_values. python/test_streaming_
 export SC_TEST_CHECKED := $(CHECKED)
 export SC_TEST_SANITIZERS := $(SAN)
 export SC_TEST_SLOTS := $(SLOTS)

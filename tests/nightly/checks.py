@@ -41,10 +41,13 @@ def all_checks(seed):
     yield from sharded("checked-64-slots", 4, "test", "CHECKED=1", "SLOTS=64")
     yield from sharded("checked-asan", 8, "test", "CHECKED=1", "SAN=address,undefined")
     yield from sharded("tsan", 3, "tsan")
-    for name in "expressions", "merging", "equivalence", "diff_random":
+    for name in "expressions", "merging", "equivalence", "diff_random", "placement":
         variables = [f"ONLY=test_{name}.", f"SC_SEED={seed}", f"SC_SECONDS={RANDOM_SECONDS}"]
         yield make(f"random-{name}", "test", *variables)
         yield make(f"random-{name}-checked", "test", "CHECKED=1", *variables)
+    yield make("distributed", "test", f"DISTRIBUTED={seed + 1}")
+    yield make("distributed-checked", "test", "CHECKED=1", f"DISTRIBUTED={seed + 1}", "ONLY=sql/test_golden")
+    yield make("distributed-doctests", "pyspark", "ONLY=doctests", f"DISTRIBUTED={seed + 1}")
     yield make("trial-scenarios", "test", "ONLY=test_trial_scenarios", "SC_TRIAL_TURNS=2")
     yield make("random-queries", "random", f"SEED={seed}", f"SECONDS={RANDOM_SECONDS}")
     for name in names_of("tests/external/check_*.py"):

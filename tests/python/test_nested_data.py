@@ -7,6 +7,7 @@ from collections import Counter
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
+from pyspark.sql import functions as F
 
 ITEM = pa.struct([("sku", pa.string()), ("n", pa.int32()), ("parts", pa.list_(pa.struct([("u", "i8"), ("v", "i8")])))])
 SCHEMA = pa.schema(
@@ -167,3 +168,10 @@ def test_approximate_percentiles_are_exact_for_small_groups_and_close_for_large_
     for group, n in sizes.items():
         exact = [max(math.ceil(share * n) - 1, 0) // 3 for share in shares]
         assert found[group] == pytest.approx(exact, abs=n // 10_000)
+
+
+def test_struct_names_a_field_after_the_string_that_selects_it(spark):
+    df = spark.sql("SELECT named_struct('a', 1) s, array(named_struct('b', 2)) l, map('k', array(3)) m")
+    made = df.select(F.struct(df.s.a, df.l["b"], df.m["k"]), F.arrays_zip(df.l.getField("b"), df.m["k"])).schema
+    assert made[0].dataType.names == ["a", "b", "col3"]
+    assert made[1].dataType.elementType.names == ["b", "k"]

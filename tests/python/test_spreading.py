@@ -155,3 +155,24 @@ def test_the_limits_of_a_large_recursion_are_exact(wide, template, levels, rows)
         count(levels - 1, rows)
     with pytest.raises(PySparkException, match=f"RECURSION_ROW_LIMIT_EXCEEDED.* {rows - 1} "):
         count(levels, rows - 1)
+
+
+def test_unions_keep_branches_of_every_placement(wide_server):
+    total = "SELECT count(*) n FROM range(1100000)"
+    window = "SELECT row_number() OVER (ORDER BY hash(id), id) FROM range(1100000) WHERE id % 100 = 0"
+    for spark in session_of(wide_server):
+        assert sorted(spark.sql(f"{total} UNION ALL SELECT 5").collect()) == [(5,), (1100000,)]
+        for key, value in SMALL.items():
+            spark.conf.set(key, value)
+        # The window counts as sorted until it is divided, by when the total has been given an exchange.
+        rows = spark.sql(f"{total} UNION ALL {window} UNION ALL SELECT id FROM range(1100000) WHERE id < 3")
+        assert rows.agg(F.count("*"), F.sum("n")).first() == (11004, 1100000 + 11000 * 11001 // 2 + 3)
+
+
+def test_a_stream_aggregates_what_a_scattered_function_returns(wide_server):
+    for spark in session_of(wide_server):
+        values = spark.readStream.format("rate-micro-batch").option("rowsPerBatch", 6).load()
+        counts = values.groupBy(F.udf(lambda x: x % 3, "long")("value")).count()
+        query = counts.writeStream.format("memory").queryName("counts").outputMode("complete").trigger(once=True)
+        query.start().awaitTermination()
+        assert sorted(spark.table("counts").collect()) == [(0, 2), (1, 2), (2, 2)]

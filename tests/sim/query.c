@@ -62,6 +62,17 @@ static struct sc_plan *read_stage(struct maker *m, uint32_t stage) {
     return p;
 }
 
+static bool is_broadcast(const struct sc_plan *p) { return p->op == SC_OP_READ && p->read.whole; }
+
+static struct sc_plan *look_up(struct maker *m, struct sc_plan *rows, struct sc_plan *broadcast) {
+    struct sc_plan *p = node(m, SC_OP_LOOP_JOIN);
+    p->join.type = SC_JOIN_SEMI;
+    p->children = SC_NEW_N(m->a, struct sc_plan *, 2);
+    p->children[p->n_children++] = rows;
+    p->children[p->n_children++] = broadcast;
+    return p;
+}
+
 /* The last stage reads all that nobody has read. */
 static struct sc_plan *root(struct maker *m, uint32_t stage) {
     bool last = stage + 1 == m->q->n_stages;
@@ -70,10 +81,13 @@ static struct sc_plan *root(struct maker *m, uint32_t stage) {
     for (uint32_t i = 0; i < stage; i++)
         if (m->read[i] ? !below(m, 8) : last || !below(m, 3)) v[n++] = read_stage(m, i);
     if (!n || !below(m, 4)) v[n++] = scan(m);
-    if (n == 1) return v[0];
     p = node(m, SC_OP_UNION);
-    p->children = v;
-    p->n_children = n;
+    p->children = SC_NEW_N(m->a, struct sc_plan *, n);
+    for (uint32_t i = 0; i < n; i++)
+        if (!is_broadcast(v[i])) p->children[p->n_children++] = v[i];
+    p = p->n_children > 1 ? p : p->children[0];
+    for (uint32_t i = 0; i < n; i++)
+        if (is_broadcast(v[i])) p = p ? look_up(m, p, v[i]) : v[i];
     return p;
 }
 

@@ -196,7 +196,7 @@ struct run { /* a task at work; in its memory */
     sc_ms began;
     struct task *t;
     struct body *b;
-    struct { const struct sc_places *places; bool whole; } in[STAGES];
+    struct { const struct sc_places *places; bool whole; uint32_t op; uint64_t rows; } in[STAGES];
     uint32_t n_in, at, place; /* at: of in; place: of its places */
     sim_rows rows, out;
     struct sim_sum whole;
@@ -246,7 +246,6 @@ static void write_output(struct run *r, const struct sc_stage *st) {
 
 static void put_result(struct run *r, const struct sc_stage *st) {
     struct task *t = r->t;
-    t->status.result_rows = r->out.n;
     if (sc_rand_below(sim_rand(world_at(r->b)->s), 2)) {
         t->status.result_stored = true;
         write_output(r, st);
@@ -255,6 +254,20 @@ static void put_result(struct run *r, const struct sc_stage *st) {
     t->status.result = SC_NEW(&t->mem, ProtobufCBinaryData);
     t->status.result[0] = (ProtobufCBinaryData){r->out.n * sizeof *r->out.v, (uint8_t *)r->out.v};
     t->status.n_result = 1;
+}
+
+/* For the scheduler's audit, in the order of operators. */
+static void put_figures(struct run *r) {
+    Sc__TaskStatus *u = &r->t->status;
+    u->figures = SC_NEW_N(&r->t->mem, Sc__OpFigures *, r->n_in);
+    for (u->n_figures = 0; u->n_figures < r->n_in; u->n_figures++) {
+        Sc__OpFigures *f = SC_NEW(&r->t->mem, Sc__OpFigures);
+        size_t at = u->n_figures;
+        sc__op_figures__init(f);
+        f->op = r->in[at].op, f->rows = r->in[at].rows;
+        for (; at && u->figures[at - 1]->op > f->op; at--) u->figures[at] = u->figures[at - 1];
+        u->figures[at] = f;
+    }
 }
 
 static struct sc_error *meet_trouble(const struct body *b) {
@@ -283,6 +296,8 @@ static void commit(void *arg) {
         const struct sc_plan *scan = st->gang ? st->root : NULL; /* a gang is a scan alone here, with its splits in the plan */
         if (scan && scan->op == SC_OP_UNION) scan = NULL;
         sim_stage_run(&t->mem, st, scan ? scan->scan.splits : t->splits, scan ? scan->scan.n_splits : t->n_splits, &r->rows, r->whole, &r->out);
+        t->status.result_rows = r->out.n;
+        put_figures(r);
         if (st->output == SC_OUT_RESULT) {
             put_result(r, st);
         } else {
@@ -363,6 +378,7 @@ static void on_input(void *arg, const struct output *o, struct sc_error *why) {
         if (part >= o->n_parts) continue;
         size_t from = part ? o->ends[part - 1] : 0, to = o->ends[part];
         struct sim_sum s = sim_sum_of(o->rows + from, to - from);
+        r->in[r->at].rows += s.n;
         if (r->in[r->at].whole) r->whole.n += s.n, r->whole.sum += s.sum;
         for (size_t k = from; k < to && !r->in[r->at].whole; k++)
             if (!sc_vec_push(&t->mem, &r->rows, o->rows[k])) abort();
@@ -398,7 +414,7 @@ static void note_input(void *arg, const struct sc_plan *read) {
     struct run *r = arg;
     struct sc_places *p = read->read.stage < r->t->n_places ? r->t->places[read->read.stage] : NULL;
     if (!p) sim_fail(world_at(r->b)->s, "task %" PRIu32 " of stage %" PRIu32 " was not told where its input is", r->t->index, r->t->wire);
-    else r->in[r->n_in].places = p, r->in[r->n_in++].whole = read->read.whole;
+    else r->in[r->n_in].places = p, r->in[r->n_in].op = read->id, r->in[r->n_in++].whole = read->read.whole;
 }
 
 static void start_task(struct body *b, struct task *t) {

@@ -120,7 +120,9 @@ class Queries:
         return self.pick(
             *[Relation(pairs, (a.rows + 1) * (b.rows + 1))] * 2,
             Relation(f"SELECT * FROM {a} a WHERE {test}", a.rows),
-            Relation(f"{a} {self.pick('INTERSECT', 'EXCEPT', 'UNION', 'INTERSECT ALL', 'EXCEPT ALL')} {b}", a.rows + b.rows),
+            Relation(
+                f"{a} {self.pick('INTERSECT', 'EXCEPT', 'UNION', 'INTERSECT ALL', 'EXCEPT ALL')} {b}", a.rows + b.rows
+            ),
         )
 
     def placed(self, depth):

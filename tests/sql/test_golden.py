@@ -14,10 +14,13 @@ DIFFERENT += [f"postgreSQL/window_part4.sql {n}" for n in range(24, 28)]
 UNORDERED = "\n".join(DIFFERENT) if os.environ.get("SC_TEST_CHECKED") else ""
 
 
-def run(name, failures, directory):
+def run(name, failures, directory, seed):
+    """With a seed, under forced distribution."""
+    if seed:
+        name, failures = f"{name} on three executors", failures + "\n" + (ROOT / "tests/sql/unordered.txt").read_text()
     with tempfile.NamedTemporaryFile("w") as listed:
         print(failures, file=listed, flush=True)
-        p = subprocess.run([GOLDEN, "-x", listed.name, directory], capture_output=True, text=True)
+        p = subprocess.run([GOLDEN, "-x", listed.name, directory], capture_output=True, text=True, env=os.environ | {"SC_TEST_DISTRIBUTED": seed})
     lines = p.stdout.splitlines()
     for line in [x for x in lines if x.startswith("regression")][:40] + p.stderr.splitlines()[:20]:
         print(line)
@@ -26,6 +29,8 @@ def run(name, failures, directory):
     return ok
 
 
-ok = run("our own golden files", "", ROOT / "tests/sql/own")
-ok &= run("spark's golden files", (ROOT / "tests/sql/expected-failures.txt").read_text() + UNORDERED, SHARED)
+ok = True
+for seed in [os.environ["SC_TEST_DISTRIBUTED"]] if os.environ.get("SC_TEST_DISTRIBUTED") else [""] if UNORDERED else ["", "1"]:
+    ok &= run("our own golden files", "", ROOT / "tests/sql/own", seed)
+    ok &= run("spark's golden files", (ROOT / "tests/sql/expected-failures.txt").read_text() + UNORDERED, SHARED, seed)
 sys.exit(not ok)

@@ -222,6 +222,20 @@ def inserts():
     expect("insert_beside_partition", create + "INSERT INTO p VALUES (5)", "[INVALID_")
 
 
+def multiplied_plans():
+    columns = "nullif(id % 7, 0) a, nullif(id % 5, 9) b, nullif(id % 3, 9) c, nullif(id % 11, 12) d"
+    t = f"CREATE TEMPORARY VIEW s0 AS SELECT {columns} FROM range(100);"
+    chain = many("s{next} AS (SELECT * FROM s0 WHERE (a, b, c, d) NOT IN (SELECT * FROM s{i} WHERE b = 1))", 6)
+    beside = many("(a, b, c, d) NOT IN (SELECT * FROM s0 WHERE d + b = {i} + 9)", 100, " AND ")
+    queries = {"chain": f"WITH {chain} SELECT count(*) FROM s6", "list": f"SELECT count(*) FROM s0 WHERE {beside}"}
+    for name, query in queries.items():
+        want, _ = run(t + query, "--conf", "spark.sql.optimizer.excludedRules=NotInByNulls")
+        expect(f"not_in_{name}", t + query, str(int(want)), most_mib=150)
+    counts = many("count(DISTINCT id % {next})", 400, " + ")
+    expect("distinct_counts", f"SELECT {counts} FROM range(10)", str(45 + 391 * 10))
+    expect("deep_type", f"SELECT {'array(' * 70}id{')' * 70} FROM range(1)", "[DATA_TYPE_TOO_DEEP]")
+
+
 def driver_limit():
     conditions = f"SELECT count(*) FROM range(9) WHERE {many('id = {i}', 100000, ' OR ')}"
     joins = f"SELECT * FROM range(9) t0 {many('JOIN range(9) t{next} ON t{next}.id = t{i}.id', 900, ' ')}"
@@ -272,6 +286,6 @@ with tempfile.TemporaryDirectory() as folder:
     os.chdir(folder)
     for group in (wide_tables, large_files, long_statements, or_joins, view_chains, changes_below_views):
         group()
-    for group in (large_values, inserts, driver_limit, executor_limit):
+    for group in (large_values, inserts, multiplied_plans, driver_limit, executor_limit):
         group()
 sys.exit(failures != 0)

@@ -37,7 +37,8 @@ enum sc_choice {
     SC_CHOICE_MERGED_OUTPUTS,
 };
 
-/* The seed of one plan. It follows from the setting and the plan's shape, so that statements differ in their choices. */
+/* The seed of one plan. It follows from the setting and the plan's shape, so that statements differ in their choices.
+ */
 uint64_t sc_choices_seed(const struct sc_conf *conf, const struct sc_logical *plan);
 
 /* A number below n. The seed is not 0. */

@@ -283,6 +283,8 @@ void sc_sched_end(struct sc_sched *s, sc_ms now, struct job *j, struct sc_error 
     }
     if (!why) why = give_result(s, j);
     for (uint32_t i = 0; i < j->n_stages; i++) sc_sched_stop_stage(s, now, j, &j->stages[i], "the job has ended"); /* maps that nobody waits for any more too */
+    for (struct stage *st = j->stages; st < j->stages + j->n_stages; st++)
+        if (st->state == STAGE_RUNNING) st->state = STAGE_WAITING; /* a job that resumes for a lost result starts it anew */
     j->ended = true;
     j->repair.is_offered = false;
     j->repair.awaited = (struct pin){0};

@@ -195,10 +195,10 @@ struct sc_ast_alias {
 };
 
 struct sc_ast_sample {
-    enum { SC_SAMPLE_PERCENT, SC_SAMPLE_ROWS, SC_SAMPLE_BUCKET, SC_SAMPLE_BYTES } kind;
+    enum { SC_SAMPLE_PERCENT, SC_SAMPLE_ROWS, SC_SAMPLE_BUCKET } kind;
     double percent;
     const struct sc_ast_expr *rows; /* ROWS */
-    uint64_t bucket, of, bytes;
+    uint64_t bucket, of;
     bool has_seed;
     int64_t seed;
 };
@@ -708,7 +708,6 @@ struct sc_ast_function { /* CREATE FUNCTION */
     struct sc_ast_name name;
     bool or_replace, if_not_exists, temporary;
     bool is_table;                       /* RETURNS TABLE */
-    bool volatile_said;                  /* NOT DETERMINISTIC */
     bool body_is_query;
     uint16_t collation;                  /* DEFAULT COLLATION; 0: none */
     uint32_t n_params, n_columns;
@@ -776,8 +775,7 @@ struct sc_ast_step {
     const struct sc_ast_body *bodies;
     const struct sc_ast_name *targets;
     /* BLOCK */
-    uint32_t n_declared, n_handlers, n_cursors;
-    const struct sc_ast_condition *declared;
+    uint32_t n_handlers, n_cursors;
     const struct sc_ast_handler *handlers;
     const struct sc_ast_cursor *cursors;
 };

@@ -162,7 +162,7 @@ struct sc_error *sc_p_call(struct sc_parser *p, uint32_t from, struct sc_ast_nam
     const char *renamed;
     SC_TRY(arguments(p, name.n == 1 && p->v[from].kw == SC_KW_STRUCT, &distinct, &more.nulls, &args));
     SC_TRY(unit_call(p, from, &name, &args, &renamed));
-    if (renamed) return sc_p_fn(p, renamed, SC_FORM_KEYWORD, from, args.v, args.n, ret);
+    if (renamed && !distinct && !more.nulls) return sc_p_fn(p, renamed, SC_FORM_KEYWORD, from, args.v, args.n, ret);
     SC_TRY(call_tail(p, &more, &any));
     SC_TRY(sc_p_node(p, SC_A_CALL, from, args.v, args.n, ret));
     (*ret)->name = name;

@@ -495,8 +495,6 @@ static struct sc_error *block(struct sc_parser *p, const struct label *around, s
     }
     sc_p_next(p);
     SC_TRY(loop_parts(p, s, (struct sc_ast_body){(uint32_t)b.steps.n, b.steps.v}, NULL));
-    s->declared = b.declared.v;
-    s->n_declared = (uint32_t)b.declared.n;
     s->handlers = b.handlers.v;
     s->n_handlers = (uint32_t)b.handlers.n;
     s->cursors = b.cursors.v;

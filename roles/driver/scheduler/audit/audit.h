@@ -1,5 +1,6 @@
-/* Checks that the tasks of a stage, taken together, compute it exactly once. Private to the scheduler, and called on its
- * thread. A violation is a defect of sparkc, and is returned as INTERNAL_ERROR. A gang is one task, and is not checked. */
+/* Checks that the tasks of a stage, taken together, compute it exactly once. Private to the scheduler, and called on
+ * its thread. A violation is a defect of sparkc, and is returned as INTERNAL_ERROR. A gang is one task, and is not
+ * checked. */
 #ifndef SC_SCHEDULER_AUDIT_H
 #define SC_SCHEDULER_AUDIT_H
 

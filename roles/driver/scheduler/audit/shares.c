@@ -24,8 +24,8 @@ struct audit {
 };
 
 static struct sc_error *violation(const struct stage *st, const char *what) {
-    return SC_ERR(INTERNAL_ERROR,
-                  {"message", SC_F("Stage %u was not started, because its result would be wrong: %s.", st->wire, what)});
+    return SC_ERR(INTERNAL_ERROR, {"message", SC_F("Stage %u was not started, because its result would be wrong: %s.",
+                                                   st->wire, what)});
 }
 
 /* ---- sources ---- */
@@ -62,7 +62,8 @@ static bool looks_up(const struct sc_plan *n, uint32_t child) {
         return false;
     const uint8_t type = n->join.type;
     const struct sc_plan *probe = n->children[0];
-    const bool reports = n->op == SC_OP_LOOP_JOIN && type == SC_JOIN_SEMI && probe->op == SC_OP_READ && probe->read.whole;
+    const bool reports =
+        n->op == SC_OP_LOOP_JOIN && type == SC_JOIN_SEMI && probe->op == SC_OP_READ && probe->read.whole;
     const bool keeps_built = type == SC_JOIN_RIGHT || type == SC_JOIN_RIGHT_SEMI || type == SC_JOIN_RIGHT_ANTI;
     return child == (keeps_built || reports ? 0 : 1);
 }
@@ -93,8 +94,8 @@ static struct sc_error *check_sources(const struct audit *a) {
     for (uint32_t i = 0; i < a->sources.n; i++) {
         const struct source *s = a->sources.entries[i].value;
         if (s->times != !s->is_looked_up)
-            return violation(a->st, SC_F("its tasks would return the rows of operator %u %" PRIu64 " times",
-                                         s->node->id, s->times));
+            return violation(
+                a->st, SC_F("its tasks would return the rows of operator %u %" PRIu64 " times", s->node->id, s->times));
     }
     return NULL;
 }

@@ -79,8 +79,9 @@ static struct sc_error *match(struct sc_an *an, const struct sc_source *from, co
 struct sc_error *sc_an_fields(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t from, struct sc_typed *base) {
     for (; from < x->name.n; from++) {
         struct sc_str name = x->name.parts[from];
+        const struct sc_label *label = sc_an_field_label(f->an, base, name);
         SC_TRY(sc_an_field(f, base, name, x->at));
-        base->label = sc_label_join(f->an->a, (struct sc_label_part[]){{.sub = base->label}, {.text = SC_STR(".")}, {.text = name}}, 3);
+        base->label = label;
     }
     return NULL;
 }

@@ -11,9 +11,15 @@ struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, str
 /* Resolves the arguments, checks their number and makes the label. */
 struct sc_error *sc_an_call_args(struct sc_call *c);
 bool sc_an_is_builtin(struct sc_str name);
-enum { SC_TAKES_DISTINCT = 1, SC_TAKES_FILTER = 2, SC_TAKES_WITHIN_GROUP = 4, SC_TAKES_IGNORE_NULLS = 8, SC_TAKES_OVER = 16 };
-/* Refuses every clause of the call x that is not among `takes`. Each way to resolve a call passes here, and uses or refuses
- * what it takes. RESPECT NULLS asks for what a function does anyway, unless it takes IGNORE NULLS. */
+enum {
+    SC_TAKES_DISTINCT = 1,
+    SC_TAKES_FILTER = 2,
+    SC_TAKES_WITHIN_GROUP = 4,
+    SC_TAKES_IGNORE_NULLS = 8,
+    SC_TAKES_OVER = 16
+};
+/* Refuses every clause of the call x that is not among `takes`. Each way to resolve a call passes here, and uses or
+ * refuses what it takes. RESPECT NULLS asks for what a function does anyway, unless it takes IGNORE NULLS. */
 struct sc_error *sc_an_check_clauses(struct sc_an *an, const struct sc_ast_expr *x, unsigned takes);
 
 /* ---- ordered.c ---- */
@@ -104,14 +110,15 @@ struct sc_error *sc_an_rewrite(struct sc_call *c);
 /* ---- nested.c ---- */
 /* the label stays */
 struct sc_error *sc_an_field(struct sc_frame *f, struct sc_typed *base, struct sc_str name, struct sc_error_place at);
+const struct sc_label *sc_an_field_label(struct sc_an *an, const struct sc_typed *base, struct sc_str name);
 struct sc_error *sc_an_field_of(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
 struct sc_error *sc_an_subscript(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
 struct sc_error *sc_an_row(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret);
 struct sc_error *sc_an_struct_call(struct sc_call *c);
 /* Of an alias, a column, a field, or a subscript by a string; else .p is NULL. */
 struct sc_str sc_an_own_name(const struct sc_ast_expr *x);
-/* collect_list and collect_set with RESPECT NULLS collect arrays of one value each. After the call and its OVER clause, this
- * makes c->e the array of the values. It leaves other calls as they are. */
+/* collect_list and collect_set with RESPECT NULLS collect arrays of one value each. After the call and its OVER clause,
+ * this makes c->e the array of the values. It leaves other calls as they are. */
 struct sc_error *sc_an_unwrap_collected(struct sc_call *c);
 struct sc_error *sc_an_make_struct(struct sc_call *c, const struct sc_str *names); /* of c's arguments */
 const struct sc_type *sc_an_map_type(struct sc_an *an, const struct sc_type *key, const struct sc_type *value,

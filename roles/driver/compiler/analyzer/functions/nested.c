@@ -257,11 +257,13 @@ struct sc_error *sc_an_field(struct sc_frame *f, struct sc_typed *base, struct s
     return NULL;
 }
 
+const struct sc_label *sc_an_field_label(struct sc_an *an, const struct sc_typed *base, struct sc_str name) {
+    return sc_label_of(an->a, base->e->type->id == SC_T_MAP ? "@[@]" : "@.@", base->label, sc_label_text(an->a, name));
+}
+
 struct sc_error *sc_an_field_of(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     SC_TRY(sc_an_expr(f, x->args[0], ret));
-    bool map = ret->e->type->id == SC_T_MAP;
-    const struct sc_label *label = sc_label_join(f->an->a, (struct sc_label_part[]){{.sub = ret->label}, {.text = map ? SC_STR("[") : SC_STR(".")}, {.text = x->name.parts[0]},
-                                                                                      {.text = map ? SC_STR("]") : SC_STR("")}}, 4);
+    const struct sc_label *label = sc_an_field_label(f->an, ret, x->name.parts[0]);
     SC_TRY(sc_an_field(f, ret, x->name.parts[0], x->at));
     ret->label = label;
     return NULL;
@@ -362,6 +364,7 @@ static struct sc_error *collect_union(struct sc_call *c) {
                                   {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, type(c, 0))}), c->ast->at);
     if (c->ast->more && c->ast->more->over) return sc_an_unsupported("collect_union as a window function", c->ast->at);
     bool keeps_nulls = c->ast->more && c->ast->more->nulls == SC_NULLS_RESPECT;
+    if (keeps_nulls) SC_TRY_ALLOC(c->label = sc_label_of(an->a, "@ RESPECT NULLS", c->label));
     c->fn = SC_F_COLLECT_SET;
     SC_TRY(collect(c));
     x.e = c->e;

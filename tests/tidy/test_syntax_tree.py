@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+"""A clause that the parser accepts is used or refused: code outside the parser reads every member of the syntax tree.
+
+The compiler finds the uses, in a copy of the header whose members are deprecated."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+HEADER = ROOT / "roles/driver/compiler/parser/ast.h"
+BUILD = Path(os.environ.get("SC_BUILD", ROOT / "build")).resolve()
+CLANG = ["clang", "-std=c17", "-D_GNU_SOURCE", '-DSC_VERSION=""', "-Iinclude", "-I.", f"-I{BUILD}/gen", "-fsyntax-only"]
+# Places and heights need no reader. The others are the parser's own notes: how a star or an inner join was written, and
+# the kind of a constraint, which it passes on as `beyond`.
+NO_CLAUSES = {"at", "depth", "implied_star", "comma"}
+OWN_KIND = b'const char *kind;    /* "CHECK constraint" */'
+USE = re.compile(r"^(\S+):(\d+):(\d+): warning: '(\w+)' is deprecated: (\d+)", re.M)
+
+
+def clang(*arguments):
+    return subprocess.run([*CLANG, *arguments], cwd=ROOT, capture_output=True, text=True, check=True)
+
+
+def members():
+    """{the offset at which its name ends: the name}"""
+
+    def fields(node):
+        if node.get("kind") == "FieldDecl" and "name" in node:
+            yield node["loc"]["offset"] + node["loc"]["tokLen"], node["name"]
+        for inner in node.get("inner", []):
+            yield from fields(inner)
+
+    dump = clang("-Xclang", "-ast-dump=json", "-Xclang", "-ast-dump-filter=sc_ast_", HEADER).stdout
+    return dict(field for record in re.split(r"(?m)^(?=\{)", dump)[1:] for field in fields(json.loads(record)))
+
+
+def read_in(path, header):
+    lines = path.read_bytes().splitlines()
+    for file, line, column, name, offset in USE.findall(
+        clang("-fno-caret-diagnostics", "-include", header, path).stderr
+    ):
+        rest = lines[int(line) - 1][int(column) - 1 :] if file == str(path) else b""
+        if not re.match(rb"\.?" + name.encode() + rb" =[^=]", rest):
+            yield int(offset)
+
+
+def unread(directory):
+    text, left = HEADER.read_bytes(), members()
+    assert len(left) > 300, "the members were not found"
+    for offset in sorted(left, reverse=True):
+        end = text.index(b"]", offset) + 1 if text[offset] == ord("[") else offset
+        text = text[:end] + b' __attribute__((deprecated("%d")))' % offset + text[end:]
+    (header := Path(directory, "ast.h")).write_bytes(text)
+    left = {offset: name for offset, name in left.items() if name not in NO_CLAUSES}
+    del left[HEADER.read_bytes().index(OWN_KIND) + OWN_KIND.index(b";")]
+    sources = {path: path.read_text() for path in ROOT.glob("roles/driver/**/*.c") if path.parent != HEADER.parent}
+    mentions = {path: set(re.findall(r"(?:\.|->)(\w+)", code)) for path, code in sources.items()}
+    while mentions:  # the most promising file first, so that few are compiled
+        names = set(left.values())
+        path = max(mentions, key=lambda path: len(mentions[path] & names))
+        if not mentions.pop(path) & names:
+            break
+        for offset in read_in(path, header):
+            left.pop(offset, None)
+    return [f"{name} in line {len(HEADER.read_bytes()[:offset].splitlines())}" for offset, name in left.items()]
+
+
+with tempfile.TemporaryDirectory() as scratch:
+    ignored = unread(scratch)
+print(f"not ok nothing reads these members of ast.h: {', '.join(ignored)}" if ignored else "ok every member is read")
+sys.exit(bool(ignored))
