@@ -307,3 +307,13 @@ def test_a_sliding_extreme_is_the_first_of_equal_zeros(wide, call):
     frame = "OVER (ORDER BY id ROWS BETWEEN 9 PRECEDING AND 2 FOLLOWING)"
     found, first = rows(wide.sql(f"SELECT {call} {frame} AS a, first(zero) {frame} AS b FROM ({zeros})"))
     assert found == first and "-0.0, 0.0" in first
+
+
+def test_a_filter_does_not_make_first_and_last_skip_nulls(wide, reference):
+    calls = [f"{function}(v) FILTER (WHERE id % 7 > 1)" for function in ("first", "last")]
+    for frame in (
+        "UNBOUNDED PRECEDING AND CURRENT ROW",
+        "CURRENT ROW AND UNBOUNDED FOLLOWING",
+        "2 PRECEDING AND 1 FOLLOWING",
+    ):
+        assert_same(wide, reference, windows(calls, "ORDER BY text, id", [f"ROWS BETWEEN {frame}"]))

@@ -70,15 +70,40 @@ class Queries:
     # ---- one input ----
 
     def totals(self):
-        return f"{self.sum()}(v) v, {self.sum()}(d) d, {self.pick('min', 'max')}(s) s"
+        return f"{self.aggregate()} v, {self.sum()}(d) d, {self.pick('min', 'max')}(s) s"
+
+    def aggregate(self):
+        """A BIGINT that does not depend on the order of rows."""
+        where = self.pick("", "", " FILTER (WHERE s <> 's1')", " FILTER (WHERE k = 2)")
+        return self.pick(
+            *(f"{function}(v){where}" for function in (self.sum(), "min", "max", "count", "bit_or")),
+            f"any_value(bigint(k)) FILTER (WHERE k = {self.pick(2, 3)})",
+            f"max_by(v, struct({ALL})){where}",
+        )
+
+    def window(self, x, partition):
+        order = "ORDER BY " + self.pick(ALL, f"s DESC, {ALL}", f"v NULLS LAST, {ALL}")  # only equal rows are peers
+        start = self.pick("UNBOUNDED PRECEDING", "UNBOUNDED PRECEDING", "2 PRECEDING", "CURRENT ROW")
+        end = self.pick("UNBOUNDED FOLLOWING", "CURRENT ROW", "CURRENT ROW", "1 FOLLOWING")
+        rows = f"{order} ROWS BETWEEN {start} AND {end}"
+        nulls, where = self.pick("", " IGNORE NULLS"), self.pick("", " FILTER (WHERE s <> 's1')")
+        peers = self.pick("", "ORDER BY k", "ORDER BY k DESC, s", "ORDER BY k RANGE 1 PRECEDING")
+        call, frame = self.pick(
+            (self.aggregate(), rows),
+            (self.aggregate(), peers),
+            (f"{self.pick('first', 'last')}(bigint(k)){where}{nulls}", self.pick(rows, order)),
+            (f"nth_value(v, 2){nulls}", rows),
+            (f"{self.pick('lag', 'lead')}(v, {self.pick(1, 3)}){nulls}", order),
+            (self.pick("row_number()", "ntile(4)"), order),
+            (self.pick("rank()", "dense_rank()"), "ORDER BY s, k DESC"),
+        )
+        return Relation(f"SELECT k, bigint({call} OVER ({partition}{frame})) v, d, s FROM {x}", x.rows)
 
     def single(self, x):
-        frame = self.pick("", "ORDER BY k", f"ORDER BY {ALL} ROWS 2 PRECEDING", "ORDER BY k DESC, s")
         return self.pick(
             Relation(f"SELECT int(count({self.pick('*', 'DISTINCT k')}) % 5) k, {self.totals()} FROM {x}", 1),
             Relation(f"SELECT * FROM {x} ORDER BY {ALL} LIMIT 5{self.pick('', ' OFFSET 2')}", 5),
-            Relation(f"SELECT k, {self.sum()}(v) OVER ({frame}) v, d, s FROM {x}", x.rows),
-            Relation(f"SELECT k, bigint(row_number() OVER (ORDER BY s, {ALL})) v, d, s FROM {x}", x.rows),
+            *[self.window(x, "")] * 3,
             Relation(f"SELECT /*+ COALESCE(1) */ * FROM {x}", x.rows),
         )
 
@@ -93,6 +118,7 @@ class Queries:
             Relation(f"SELECT DISTINCT * FROM {x}", x.rows),
             Relation(f"SELECT k, count(DISTINCT v) v, max(d) d, s FROM {x} GROUP BY ROLLUP(k, s)", 6 * KEYS + 1),
             Relation(f"SELECT k, v, {self.sum()}(d) OVER (PARTITION BY k) d, s FROM {x}", x.rows),
+            self.window(x, "PARTITION BY s "),
             Relation(f"SELECT {ALL} FROM ({ranked}) WHERE r <= 2", x.rows),
             Relation(f"SELECT /*+ {hint} */ * FROM {x}", x.rows),
             Relation(f"SELECT * FROM {x} ORDER BY {self.pick('k', 'v DESC, s')}", x.rows),

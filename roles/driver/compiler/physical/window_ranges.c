@@ -60,6 +60,12 @@ static bool takes_whole_ranges(const struct sc_frame_spec *f) {
            (f->start == SC_BOUND_CURRENT_ROW || (f->rows && (f->start_rows == 0 || f->start_rows == 1)));
 }
 
+/* first or last with a FILTER, which has become a second argument. Its null may be the value of a row that counts. */
+static bool skips_unmarked_rows(const struct sc_expr *e) {
+    return sc_fn_info((enum sc_fn)e->fn)->typing == SC_TY_FIRST && e->window->n_args > 1 &&
+           e->args[1]->kind != SC_X_LITERAL;
+}
+
 static bool skips_nulls(const struct sc_expr *e) {
     return e->window->ignore_nulls || ((e->fn == SC_F_FIRST || e->fn == SC_F_LAST) && e->window->n_args > 1);
 }
@@ -107,6 +113,8 @@ static enum method method_of(const struct sc_expr *e, bool has_ranges) {
     for (uint32_t i = 0; i < e->n_args; i++)
         if (!sc_expr_is_deterministic(e->args[i]))
             return NONE;
+    if (skips_unmarked_rows(e))
+        return reach_of(e) <= REACH_MAX ? SLIDING : NONE;
     if (is_whole && !e->distinct && !(has_ranges && is_combinable(e)))
         return WHOLE;
     if (!is_aggregate && e->fn != SC_F_LAG && e->fn != SC_F_LEAD && e->fn != SC_F_NTH_VALUE)
