@@ -6,7 +6,7 @@
 #define TASKS_MAX 7u
 #define RANGE_ROWS_MAX 4096u /* that are written down as values */
 
-enum placement { IN_EVERY_TASK, IN_ONE_TASK, SPREAD, PLACEMENTS = SPREAD + 3 };
+enum placement { IN_EVERY_TASK, IN_ONE_TASK, SPREAD, PLACEMENTS = SPREAD + 2 };
 
 uint32_t sc_forced_parts(const struct sc_planner *p) {
     return 1 + sc_choose_below(p->seed, SC_CHOICE_PARTITIONS, p->key.node, PARTITIONS_MAX);

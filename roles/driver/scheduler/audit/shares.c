@@ -94,8 +94,8 @@ static struct sc_error *check_sources(const struct audit *a) {
     for (uint32_t i = 0; i < a->sources.n; i++) {
         const struct source *s = a->sources.entries[i].value;
         if (s->times != !s->is_looked_up)
-            return violation(
-                a->st, SC_F("its tasks would return the rows of operator %u %" PRIu64 " times", s->node->id, s->times));
+            return violation(a->st, SC_F("its tasks would run the input with ID %u not once but %" PRIu64 " times",
+                                         s->node->id, s->times));
     }
     return NULL;
 }
