@@ -3,6 +3,7 @@
 
 The compiler finds the uses, in a copy of the header whose members are deprecated."""
 
+import itertools
 import json
 import os
 import re
@@ -27,16 +28,17 @@ def clang(*arguments):
 
 
 def members():
-    """{the offset at which its name ends: the name}"""
+    """{the offset at which its name ends: (its struct or the member that it is part of, the name)}"""
 
-    def fields(node):
-        if node.get("kind") == "FieldDecl" and "name" in node:
-            yield node["loc"]["offset"] + node["loc"]["tokLen"], node["name"]
-        for inner in node.get("inner", []):
-            yield from fields(inner)
+    def fields(nodes, owner):
+        for node, after in itertools.zip_longest(nodes, nodes[1:], fillvalue={}):
+            if node["kind"] == "FieldDecl" and "name" in node:
+                yield node["loc"]["offset"] + node["loc"]["tokLen"], (owner, node["name"])
+            elif node["kind"] == "RecordDecl":
+                yield from fields(node.get("inner", []), node.get("name") or after.get("name") or owner)
 
     dump = clang("-Xclang", "-ast-dump=json", "-Xclang", "-ast-dump-filter=sc_ast_", HEADER).stdout
-    return dict(field for record in re.split(r"(?m)^(?=\{)", dump)[1:] for field in fields(json.loads(record)))
+    return dict(field for record in re.split(r"(?m)^(?=\{)", dump)[1:] for field in fields([json.loads(record)], ""))
 
 
 def read_in(path, header):
@@ -49,6 +51,10 @@ def read_in(path, header):
             yield int(offset)
 
 
+def includes_header(path):
+    return "parser/ast.h" in (BUILD / "obj" / path.relative_to(ROOT).with_suffix(".d")).read_text()
+
+
 def unread(directory):
     text, left = HEADER.read_bytes(), members()
     assert len(left) > 300, "the members were not found"
@@ -56,18 +62,23 @@ def unread(directory):
         end = text.index(b"]", offset) + 1 if text[offset] == ord("[") else offset
         text = text[:end] + b' __attribute__((deprecated("%d")))' % offset + text[end:]
     (header := Path(directory, "ast.h")).write_bytes(text)
-    left = {offset: name for offset, name in left.items() if name not in NO_CLAUSES}
+    left = {offset: member for offset, member in left.items() if member[1] not in NO_CLAUSES}
     del left[HEADER.read_bytes().index(OWN_KIND) + OWN_KIND.index(b";")]
-    sources = {path: path.read_text() for path in ROOT.glob("roles/driver/**/*.c") if path.parent != HEADER.parent}
-    mentions = {path: set(re.findall(r"(?:\.|->)(\w+)", code)) for path, code in sources.items()}
-    while mentions:  # the most promising file first, so that few are compiled
-        names = set(left.values())
-        path = max(mentions, key=lambda path: len(mentions[path] & names))
-        if not mentions.pop(path) & names:
-            break
+    paths = [
+        path for path in ROOT.glob("roles/driver/**/*.c") if path.parent != HEADER.parent and includes_header(path)
+    ]
+    mentions = {path: set(re.findall(r"(?:\.|->|struct )(\w+)", path.read_text())) for path in paths}
+
+    def promise(path):
+        """Few files need to be compiled if those come first that also name what a member is part of."""
+        names = mentions[path]
+        return sum(100 if owner in names else 1 for owner, name in left.values() if name in names)
+
+    while mentions and promise(path := max(mentions, key=promise)):
+        del mentions[path]
         for offset in read_in(path, header):
             left.pop(offset, None)
-    return [f"{name} in line {len(HEADER.read_bytes()[:offset].splitlines())}" for offset, name in left.items()]
+    return [".".join(member) for member in left.values()]
 
 
 with tempfile.TemporaryDirectory() as scratch:
