@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A rolling upgrade from releases 0.1.0 and 0.3.0, with their own binaries.
+"""A rolling upgrade from releases 0.1.0 and 0.4.0, with their own binaries.
 
 usage: check_upgrade.py [CASE ...]
 """
@@ -111,7 +111,7 @@ def the_documented_steps_keep_an_old_application_running(scratch, release=OLD):
 
 
 def the_same_steps_upgrade_the_previous_release(scratch):
-    the_documented_steps_keep_an_old_application_running(scratch, "0.3.0")
+    the_documented_steps_keep_an_old_application_running(scratch, "0.4.0")
 
 
 def under_an_old_master_driver_and_executor_refuse_each_other(scratch):

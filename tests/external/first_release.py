@@ -8,7 +8,7 @@ import sys
 from processes import Skip
 from servers import INSTALL_DEADLINE_S, ROOT, SERVERS
 
-SAMPLES = {"0.1.0": "v1", "0.3.0": "v3"}  # in tests/compat, which name their commits
+SAMPLES = {"0.1.0": "v1", "0.4.0": "v4"}  # in tests/compat, which name their commits
 
 
 def released_binary(release="0.1.0"):

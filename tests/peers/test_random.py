@@ -107,6 +107,7 @@ class Round:
             "spark.sql.optimizer.runtime.bloomFilter.applicationSideScanSizeThreshold": r.choice(["0", "0", "10g"]),
             "spark.sql.adaptive.coalescePartitions.minPartitionSize": r.choice(["1", "1m"]), "spark.sql.adaptive.advisoryPartitionSizeInBytes": r.choice(["4k", "64m"]),
             "spark.sql.autoBroadcastJoinThreshold": r.choice(["-1", "10k", "10m"]), "spark.sql.files.maxPartitionBytes": r.choice(["4k", "128m"]),
+            "spark.sparkc.testing.distributionSeed": r.choice([0, r.randrange(1, 1000)]),
             "spark.sql.optimizer.excludedRules": ",".join(r.sample(RULES, r.choice([0, 0, 0, 1, 2, 5, len(RULES)])))}.items()]
 
     def ask_duck(self, query):

@@ -13,7 +13,7 @@ import random_programs as programs
 from pyspark.errors import PySparkException
 from pyspark.sql import SparkSession
 from server import connect_server
-from support.harness import seeds
+from support.harness import SEED_SETTING, seeds
 
 PROGRAMS = 100  # about a minute
 
@@ -100,6 +100,7 @@ def test_random_programs(engines):
         program, settings = programs.generate(seed)
         for engine, (key, value) in itertools.product(engines.values(), settings.items()):
             engine.spark.conf.set(key, value)
+        engines["cluster"].spark.conf.set(SEED_SETTING, seed * (seed % 2))  # every other one with forced distribution
         recreated = random.Random(seed).choice(list(program)[:-1])
         if found := fault(engines, program, recreated):
             failures.append(f"seed {seed}, {shrink(engines, program, recreated, found)}")
