@@ -233,6 +233,11 @@ def multiplied_plans():
         expect(f"not_in_{name}", t + query, str(int(want)), most_mib=150)
     counts = many("count(DISTINCT id % {next})", 400, " + ")
     expect("distinct_counts", f"SELECT {counts} FROM range(10)", str(45 + 391 * 10))
+    keys = many("id % 2 + {i}", 12)
+    groups = f"SELECT count(*) n, min(id) + max(id) + sum(id) s FROM range(1) GROUP BY CUBE({keys})"
+    expect("largest_cube", f"SELECT sum(n), sum(s) FROM ({groups})", "4096\t0")
+    keys = many("id + {i}", 50)
+    expect("equal_wide_sets", f"SELECT count(*) FROM range(1) GROUP BY GROUPING SETS (({keys}), ({keys}))", "1\n1")
     expect("deep_type", f"SELECT {'array(' * 70}id{')' * 70} FROM range(1)", "[DATA_TYPE_TOO_DEEP]")
 
 

@@ -94,6 +94,13 @@ static struct sc_error *cross(struct sc_an *an, struct masks *all, const struct 
     return NULL;
 }
 
+static bool has_twins(const struct sc_sets *s) {
+    for (uint32_t i = 0; i < s->n; i++)
+        for (uint32_t k = 0; k < i; k++)
+            if (s->v[i] == s->v[k]) return true;
+    return false;
+}
+
 struct sc_error *sc_an_grouping_sets(struct sc_frame *f, const struct sc_ast_select *s, struct sc_typed **ret, uint32_t *ret_n, struct sc_sets *sets) {
     struct collect c = {.f = f, .s = s};
     struct masks all = {0};
@@ -108,19 +115,13 @@ struct sc_error *sc_an_grouping_sets(struct sc_frame *f, const struct sc_ast_sel
         if (!s->grouping_columns || s->groups[i].kind != SC_G_EXPR) SC_TRY(cross(f->an, &all, &m));
     }
     *sets = (struct sc_sets){.n = (uint32_t)all.v.n, .v = all.v.v};
+    sets->has_twins = has_twins(sets);
     *ret = c.groups.v;
     *ret_n = (uint32_t)c.groups.n;
     return NULL;
 }
 
 /* ---- Expand ----------------------------------------------------------------------------------------------------------------- */
-
-static bool has_twins(const struct sc_sets *s) {
-    for (uint32_t i = 0; i < s->n; i++)
-        for (uint32_t k = 0; k < i; k++)
-            if (s->v[i] == s->v[k]) return true;
-    return false;
-}
 
 /* Groups that are no columns are computed once, below. */
 static struct sc_error *as_columns(struct sc_grouping *g, const struct sc_logical *child, const struct sc_expr **groups, const struct sc_logical **ret) {
@@ -181,11 +182,11 @@ struct sc_error *sc_an_expand(struct sc_grouping *g, const struct sc_logical *ch
     return NULL;
 }
 
-/* A set's number: its grouping id, or with twins their place above it. */
+/* A set's number: its grouping id, or its place where some sets are equal. */
 int64_t sc_an_set_id(const struct sc_grouping *g, uint32_t k) {
     uint64_t id = 0, n = g->n_sets_groups;
     for (uint32_t i = 0; i < n; i++) id = id << 1 | !(g->sets->v[k] >> i & 1);
-    return has_twins(g->sets) && n < 48 ? (int64_t)(id | (uint64_t)k << 48) : (int64_t)id;
+    return g->sets->has_twins ? k : (int64_t)id;
 }
 
 /* ---- grouping(), grouping_id() ---------------------------------------------------------------------------------------------- */

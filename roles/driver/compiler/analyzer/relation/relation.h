@@ -195,6 +195,7 @@ struct sc_error *sc_an_organize(struct sc_an *an, const struct sc_ast_select *s,
 struct sc_sets { /* of GROUPING SETS and kin */
     uint32_t n;
     const uint64_t *v; /* bit i: group i is in the set */
+    bool has_twins;    /* two are equal, and each gives its rows */
 };
 struct sc_grouping { /* an Aggregate node in the making */
     struct sc_an *an;
