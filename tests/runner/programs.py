@@ -14,6 +14,7 @@ from .supervisor import ROOT
 
 LOAD_THE_LIBRARY = {"tests/peers/test_arrow_export.py", "tests/peers/test_capi.py"}
 LOAD_THE_LIBRARY |= {
+    "tests/sql/test_clauses.py",
     "tests/sql/test_ignored_settings.py",
     "tests/sql/test_partitions.py",
     "tests/python/test_values.py",
