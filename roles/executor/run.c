@@ -28,7 +28,6 @@ struct process {
     struct sc_executor *executor;
     struct sc_stores *stores;
     struct sc_shared_counters counters;
-    struct sc_link *driver;
     struct sc_managed *managed; /* NULL: a worker started it */
     struct sc_timer *deadline;  /* of decommissioning, once that has begun */
     struct sc_timer *heartbeat;
@@ -65,19 +64,13 @@ static void on_closed(void *arg, struct sc_error *why) { stop(arg, why); }
 
 static void on_heartbeat(void *arg) { sc_executor_heartbeat(((struct process *)arg)->executor); }
 
-static void attach(void *arg) {
-    struct process *p = arg;
-    sc_executor_attach(p->executor, p->driver);
-    sc_timer_start(p->heartbeat, SC_EXECUTOR_HEARTBEAT_MS, SC_EXECUTOR_HEARTBEAT_MS);
-}
-
 static const struct sc_link_events *on_opened(void *arg, struct sc_link *l, const struct sc_rpc_hello *peer) {
     struct process *p = arg;
     if (strcmp(peer->role, "driver") != 0) return NULL;
     l->user = p->executor;
-    p->driver = l;
-    /* The link takes messages once this call has returned. */
-    return sc_loop_post(p->loop, attach, p) ? &sc_executor_events : NULL;
+    sc_executor_attach(p->executor, l); /* at once: the driver may close the link with its next frame */
+    sc_timer_start(p->heartbeat, SC_EXECUTOR_HEARTBEAT_MS, SC_EXECUTOR_HEARTBEAT_MS);
+    return &sc_executor_events;
 }
 
 static void on_failed(void *arg, struct sc_error *why) {
