@@ -78,7 +78,7 @@ INSTALLERS = {
     "thriftserver": [spark_thrift_server.install],
     "migration": [servers.delta_class_path, servers.delta_pyspark],
     "unity": [unity_server.jars, servers.delta_class_path, servers.delta_pyspark],
-    "upgrade": [released_binary, lambda: released_binary("0.3.0")],
+    "upgrade": [released_binary, lambda: released_binary("0.4.0")],
     "versions": [check_versions.install],
     "wheel": [check_wheel.auditwheel],
     "writers": [servers.delta_class_path, servers.delta_pyspark, servers.iceberg_class_path, servers.iceberg_pyspark],
