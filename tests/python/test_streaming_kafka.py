@@ -79,7 +79,7 @@ def values(df):
 def test_records_keep_nulls_empty_strings_and_headers(spark, broker):
     topic = broker.topic(1)
     data = [(b"k", b"v" * 100, [("a", b"1"), ("a", None), ("", b"")]), (None, b"", None), (b"", None, None)]
-    broker.write(spark.createDataFrame(data, f"key binary, value binary, headers {HEADERS}"), topic=topic)
+    broker.write(spark.createDataFrame(data, f"key binary, value binary, headers {HEADERS}").coalesce(1), topic=topic)
     df = broker.read(spark.read, subscribe=topic, includeHeaders=True)
     assert df.schema.simpleString() == (
         "struct<key:binary,value:binary,topic:string,partition:int,offset:bigint,timestamp:timestamp,"

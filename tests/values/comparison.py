@@ -10,8 +10,10 @@ from pathlib import Path
 
 import columns
 from calls import Call
-from engine import Engine, QueryError
+from engine import DISTRIBUTION_SEED, Engine, QueryError
 
+# Whether a partial sum of 38 digits overflows before the mean does depends on the partitions, as it does in Spark.
+OVERFLOWS_OF_A_MEAN = {"!ARITHMETIC_OVERFLOW", "!NUMERIC_VALUE_OUT_OF_RANGE.WITH_SUGGESTION"}
 # The C library and Java may round these differently, and the statistics add in another order.
 INEXACT = re.compile(
     r"(a?(sin|cos|tan)[h2]?|cot|csc|sec|cbrt|exp|expm1|ln|log\w*|pow|power|hypot"
@@ -48,6 +50,8 @@ def is_error(answer):
 def agree(call, spark, sparkc):
     if is_error(sparkc) and sparkc.startswith("!INTERNAL_ERROR"):
         return False
+    if DISTRIBUTION_SEED and call.text.startswith("avg(") and {spark, sparkc} == OVERFLOWS_OF_A_MEAN:
+        return True
     if is_error(spark):
         has_no_name = spark == "!" or spark.startswith("!_LEGACY")
         return spark in (sparkc, "!INTERNAL_ERROR") or (has_no_name and is_error(sparkc))
