@@ -3,6 +3,7 @@
 import functools
 import itertools
 import os
+import threading
 import time
 from pathlib import Path
 
@@ -39,7 +40,7 @@ def conf_directory():
         return usual
     directory = Path(os.environ.get("SC_BUILD", "build")).resolve() / f"tests/conf-{DISTRIBUTION_SEED}"
     directory.mkdir(parents=True, exist_ok=True)
-    draft = directory / str(os.getpid())  # other tests may be reading the file
+    draft = directory / str(threading.get_native_id())  # other tests may be reading the file
     more = f"spark.master {THREE_EXECUTORS}\n{SEED_SETTING} {DISTRIBUTION_SEED}\n"
     draft.write_text((usual / "spark-defaults.conf").read_text() + more)
     draft.replace(directory / "spark-defaults.conf")
