@@ -23,7 +23,6 @@ class Sandbox:
         self.env = {k: v for k, v in environment(directory).items() if not k.startswith(("PYSPARK", "PYTHON"))}
         self.python = self.env["PYSPARK_PYTHON"] = os.environ.get("SC_CLIENT_PYTHON", sys.executable)
         self.env["SPARK_LOCAL_DIRS"] = str(self.scratch)
-        self.env["OPENBLAS_NUM_THREADS"] = "1"  # or importing numpy starts threads that spin
         if "SC_CLIENT_PATH" in os.environ:
             self.env["PYTHONPATH"] = os.environ["SC_CLIENT_PATH"]
 

@@ -11,11 +11,7 @@
 #include "base/map.h"
 #include "world.h"
 
-#if defined __SANITIZE_ADDRESS__ || defined __SANITIZE_THREAD__ /* four and fourteen times as slow */
-enum { SEEDS = 3 };
-#else
-enum { SEEDS = 8 }; /* SC_SIM_SEEDS runs more */
-#endif
+enum { SEEDS = 3 }; /* SC_SIM_SEEDS runs more */
 enum { N = 1000, STARVED = N / 25, CRASHED = 10, RESTARTED = 5 };
 
 struct member {

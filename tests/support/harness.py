@@ -53,6 +53,7 @@ def environment(state_directory):
     env["SPARK_CONF_DIR"] = str(conf_directory())
     env["SPARK_MASTER_PORT"] = "0"
     env["SPARK_DRIVER_MEMORY"] = "1g"  # what spills must not depend on the machine; any other setting overrides this
+    env["OPENBLAS_NUM_THREADS"] = "1"  # its idle threads spin for a tenth of a second in each import of NumPy
     # XDG_STATE_HOME is not enough: root keeps its cluster key in /var/lib/sparkc regardless of it.
     env["STATE_DIRECTORY"] = str(state_directory)
     env.update(AWS_EC2_METADATA_DISABLED="true", NO_GCE_CHECK="true")  # no test may contact a metadata address
