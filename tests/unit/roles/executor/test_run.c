@@ -13,6 +13,7 @@
 #include "net/rpc/rpc.h"
 #include "roles/common/proto/start.h"
 #include "roles/executor/run.h"
+#include "tests/support/process.h"
 
 enum { DEADLINE_S = 60 };
 
@@ -59,7 +60,7 @@ static int write_orders(uint16_t port) {
 }
 
 static pid_t start_executor(int lifeline, int orders) {
-    const pid_t pid = fork();
+    const pid_t pid = checked_fork();
     if (pid)
         return pid;
     const int above = SC_START_TABLE_FD + 1;

@@ -105,8 +105,8 @@ static void every_branch_runs_once(void **state SC_UNUSED) {
 static void only_rows_that_are_looked_up_may_be_in_every_task(void **state SC_UNUSED) {
     struct fixture f;
     make(&f, SC_OP_JOIN, LEFT, CONSTANT);
-    for (uint8_t type = SC_JOIN_INNER; type <= SC_JOIN_FULL; type++) {
-        f.nodes[ROOT].join.type = type;
+    for (int type = SC_JOIN_INNER; type <= SC_JOIN_FULL; type++) {
+        f.nodes[ROOT].join.type = (uint8_t)type;
         assert_int_equal(ACCEPTS(&f, TAKES(0, 1), TAKES(1, PARTITIONS)), type <= SC_JOIN_LEFT);
     }
 }
