@@ -79,9 +79,10 @@ struct sc_storage {
      * without reading all names. Links to directories may be missing if `path` also has files that are not hidden. May be NULL. */
     struct sc_error *(*list_dirs)(void *self, struct sc_arena *arena, struct sc_str path, struct sc_str known, struct sc_file_info **ret,
                                   size_t *ret_n);
-    /* As `list` of a local directory, but only the entries whose names do not sort before `first`. May be NULL. */
-    struct sc_error *(*list_from)(void *self, struct sc_arena *arena, struct sc_str path, const char *first, struct sc_file_info **ret,
-                                  size_t *ret_n);
+    /* As `list` of a local directory, but only the entries whose names do not sort before `first` and begin with its first
+     * `n_prefix` bytes. May be NULL. */
+    struct sc_error *(*list_from)(void *self, struct sc_arena *arena, struct sc_str path, const char *first, size_t n_prefix,
+                                  struct sc_file_info **ret, size_t *ret_n);
     /* When a local directory last gained or lost a name, in microseconds since 1970; 0 if that is unknown. May be NULL. */
     int64_t (*directory_time)(void *self, struct sc_str path);
     /* Creates the file, whole and durably, unless it exists. No other writer may put the same `content`, by which a lost

@@ -63,8 +63,8 @@ static struct sc_error *make_dir(void *self, struct sc_str path) {
 }
 
 static struct sc_error *list_from(void *self, struct sc_arena *a, struct sc_str path, const char *first,
-                                  struct sc_file_info **ret, size_t *ret_n) {
-    return LOCAL(list_from, a, path, first, ret, ret_n);
+                                  size_t n_prefix, struct sc_file_info **ret, size_t *ret_n) {
+    return LOCAL(list_from, a, path, first, n_prefix, ret, ret_n);
 }
 
 static int64_t directory_time(void *self, struct sc_str path) {

@@ -43,6 +43,7 @@ INSTALLERS = {
         servers.iceberg_pyspark,
     ],
     "delta": [servers.delta_class_path, servers.delta_pyspark],
+    "delta_beside": [servers.delta_class_path, servers.delta_pyspark, servers.minio_program, servers.s3a_class_path],
     "delta_tracking": [servers.delta_class_path, servers.delta_pyspark],
     "delta_turns": [servers.delta_class_path, servers.delta_pyspark],
     "delta_writes": [servers.delta_class_path, servers.delta_pyspark, servers.minio_program],

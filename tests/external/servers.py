@@ -86,6 +86,11 @@ def delta_class_path():
     return ":".join(str(jar) for jar in sorted(lib.iterdir()) if jar.name.startswith(("delta-", "unitycatalog-")))
 
 
+def s3a_class_path():
+    """For the Hadoop of delta_pyspark."""
+    return f"{jars('s3a', ['org.apache.hadoop:hadoop-aws:3.5.0'])}/*"
+
+
 def other_pyspark(requirement):
     """A directory for PYTHONPATH. The dependencies are those of the interpreter."""
     name = keyed("pyspark", requirement)

@@ -79,7 +79,8 @@ static struct sc_error *entry_error(struct sc_str directory, const char *name, i
 }
 
 /* The entries of an open folder; those that vanish meanwhile and dangling links are left out. */
-static struct sc_error *list_dir(struct sc_arena *arena, DIR *d, struct sc_str path, const char *first, struct sc_file_info **ret, size_t *ret_n) {
+static struct sc_error *list_dir(struct sc_arena *arena, DIR *d, struct sc_str path, const char *first, size_t n_prefix,
+                                 struct sc_file_info **ret, size_t *ret_n) {
     struct sc_file_info *v = NULL;
     size_t n = 0, cap = 0;
     const char *slash = path.n && path.p[path.n - 1] == '/' ? "" : "/";
@@ -90,6 +91,7 @@ static struct sc_error *list_dir(struct sc_arena *arena, DIR *d, struct sc_str p
         if (!e) break;
         struct stat st;
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 || strcmp(e->d_name, first) < 0) continue;
+        if (strncmp(e->d_name, first, n_prefix) != 0) continue;
         if (fstatat(dirfd(d), e->d_name, &st, 0) != 0) {
             if (has_vanished(errno) || (errno == EACCES && (e->d_name[0] == '.' || e->d_name[0] == '_'))) continue;
             return entry_error(path, e->d_name, errno);
@@ -111,7 +113,8 @@ static struct sc_error *list_dir(struct sc_arena *arena, DIR *d, struct sc_str p
     return NULL;
 }
 
-static struct sc_error *local_list_from(void *self, struct sc_arena *arena, struct sc_str path, const char *first, struct sc_file_info **ret, size_t *ret_n) {
+static struct sc_error *local_list_from(void *self, struct sc_arena *arena, struct sc_str path, const char *first, size_t n_prefix,
+                                        struct sc_file_info **ret, size_t *ret_n) {
     (void)self;
     char name[PATH_MAX];
     struct stat st;
@@ -120,7 +123,7 @@ static struct sc_error *local_list_from(void *self, struct sc_arena *arena, stru
     if (S_ISDIR(st.st_mode)) {
         DIR *d = opendir(name);
         if (!d) return io_error("list", SC_F(SC_STR_FMT, SC_STR_ARG(path)), errno);
-        struct sc_error *e = list_dir(arena, d, path, first, ret, ret_n);
+        struct sc_error *e = list_dir(arena, d, path, first, n_prefix, ret, ret_n);
         closedir(d);
         return e;
     }
@@ -134,7 +137,7 @@ static struct sc_error *local_list_from(void *self, struct sc_arena *arena, stru
 }
 
 static struct sc_error *local_list(void *self, struct sc_arena *arena, struct sc_str path, struct sc_file_info **ret, size_t *ret_n) {
-    return local_list_from(self, arena, path, "", ret, ret_n);
+    return local_list_from(self, arena, path, "", 0, ret, ret_n);
 }
 
 /* Opening makes NFS ask its server. Programs can set the time of modification, but not that of change. */

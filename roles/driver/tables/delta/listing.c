@@ -75,10 +75,10 @@ static struct sc_error *list_directory(struct sc_delta_log *log, int64_t from) {
     struct sc_listing files = {0};
     forget_listing(log);
     log->is_whole = !from || !(is_remote || s->list_from);
-    SC_TRY(is_remote ? s->remote->find(s->self, log->a, log->directory, &how, &files)
-           : !from || !s->list_from
-               ? sc_list_if_exists(log->a, s, log->directory, &files.v, &files.n)
-               : sc_ignore_not_found(s->list_from(s->self, log->a, log->directory, how.after.p, &files.v, &files.n)));
+    SC_TRY(is_remote                ? s->remote->find(s->self, log->a, log->directory, &how, &files)
+           : !from || !s->list_from ? sc_list_if_exists(log->a, s, log->directory, &files.v, &files.n)
+                                    : sc_ignore_not_found(s->list_from(s->self, log->a, log->directory, how.after.p, 1,
+                                                                       &files.v, &files.n)));
     for (size_t i = 0; i < files.n; i++) {
         const struct checkpoint_name checkpoint = parse_checkpoint(&files.v[i]);
         struct sc_str name = sc_path_base(files.v[i].path);
@@ -128,6 +128,7 @@ struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from) {
     if (log->committer)
         return sc_delta_log_list(log, from);
     forget_listing(log);
+    log->is_probed = true;
     for (struct sc_delta_commit commit = {from};; log->latest = commit.version++) {
         const struct sc_str path = sc_delta_commit_path(log, commit.version);
         SC_TRY_ALLOC(path.p);
@@ -158,9 +159,10 @@ int64_t sc_delta_log_time_us(const struct sc_delta_log *log) {
     return s->directory_time && !log->committer ? s->directory_time(s->self, log->directory) : 0;
 }
 
-static struct sc_error *read_pointer(const struct sc_delta_log *log, const struct sc_json_tree **ret) {
+struct sc_error *sc_delta_read_pointer(const struct sc_delta_log *log, const char *name,
+                                       const struct sc_json_tree **ret) {
     const struct sc_storage *s = log->env.storage;
-    const struct sc_str path = sc_path_join(log->a, log->directory, SC_STR("_last_checkpoint"));
+    const struct sc_str path = sc_path_join(log->a, log->directory, sc_str_c(name));
     struct sc_file *f;
     SC_TRY_ALLOC(path.p);
     SC_TRY(s->open(s->self, path, log->env.cancel, &f));
@@ -171,9 +173,27 @@ static struct sc_error *read_pointer(const struct sc_delta_log *log, const struc
     return e ? e : sc_json_tree_parse(log->a, (struct sc_str){text, size}, ret);
 }
 
+struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str directory, const char *name,
+                                   struct sc_str content) {
+    const struct sc_storage *s = log->env.storage;
+    const struct sc_str path = sc_path_join(log->a, directory, sc_str_c(name));
+    const struct sc_str checksum = sc_path_join(log->a, directory, sc_str_c(SC_F(".%s.crc", name)));
+    struct sc_sink *sink;
+    if (!path.p || !checksum.p)
+        return sc_error_no_memory();
+    if (!sc_storage_is_remote(s, path)) /* Hadoop would check the new file against it */
+        SC_TRY(s->remove(s->self, checksum));
+    SC_TRY(s->create(s->self, path, &sink));
+    struct sc_error *e = s->write(s->self, sink, content.p, content.n);
+    if (!e)
+        return s->commit(s->self, sink, SC_CONTENTS);
+    s->abort(s->self, sink);
+    return e;
+}
+
 int64_t sc_delta_last_checkpoint(const struct sc_delta_log *log) {
     const struct sc_json_tree *pointer = NULL;
-    sc_error_free(read_pointer(log, &pointer));
+    sc_error_free(sc_delta_read_pointer(log, "_last_checkpoint", &pointer));
     const int64_t version = sc_json_get_integer(pointer, "version", 0);
     return version < 0 ? 0 : version;
 }

@@ -32,6 +32,7 @@ struct sc_delta_log {
     SC_VEC(struct sc_delta_checkpoint) checkpoints;
     int64_t latest;  /* -1: there is nothing */
     bool is_whole;   /* no old versions were omitted */
+    bool is_probed;  /* the directory was not read */
     size_t n_staged; /* the last commits, which the committer does not know to be published */
 };
 
@@ -47,6 +48,12 @@ struct sc_error *sc_delta_log_probe(struct sc_delta_log *log, int64_t from);
 struct sc_error *sc_delta_log_since_checkpoint(struct sc_delta_log *log, int64_t from, int64_t to);
 /* When its directory last changed; 0 if that is unknown, as on remote storage, or if commits leave it unchanged. */
 int64_t sc_delta_log_time_us(const struct sc_delta_log *log);
+/* A small JSON file of the log's directory, in log->a; NULL if it is not valid. */
+struct sc_error *sc_delta_read_pointer(const struct sc_delta_log *log, const char *name,
+                                       const struct sc_json_tree **ret);
+/* Creates or replaces a file in a directory that exists. */
+struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str directory, const char *name,
+                                   struct sc_str content);
 /* The version that _last_checkpoint names; 0 if that is missing or unreadable. */
 int64_t sc_delta_last_checkpoint(const struct sc_delta_log *log);
 struct sc_str sc_delta_commit_path(const struct sc_delta_log *log, int64_t version); /* in log->a; .p NULL: no memory */

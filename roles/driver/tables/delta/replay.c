@@ -57,6 +57,7 @@ static struct sc_error *keep_by_key(struct replay *r, const struct sc_json_tree 
 
 static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_tree *action) {
     struct replay *r = SC_CONTAINER_OF(v, struct replay, visitor);
+    sc_delta_trail_visit(&r->result->trail, v, action);
     if (sc_str_eqc(action->key, "add") || sc_str_eqc(action->key, "remove"))
         return visit_file(r, action);
     if (sc_str_eqc(action->key, "protocol"))
@@ -113,6 +114,7 @@ static struct sc_error *inherit(struct sc_delta_snapshot *s, const struct sc_del
     s->metadata = (struct sc_delta_metadata){base->metadata.protocol, base->metadata.action};
     SC_TRY(copy_entries(&s->shared.mem, &base->transactions, &s->transactions));
     SC_TRY(copy_entries(&s->shared.mem, &base->domains, &s->domains));
+    s->trail = base->trail;
     s->n_stored = base->n_stored;
     s->segment->older = sc_shared_ref(base->segment);
     s->n_segments += base->n_segments;

@@ -4,6 +4,7 @@
 
 #include "actions.h"
 #include "metadata.h"
+#include "trail.h"
 
 #define SC_DELTA_LATEST (-1)
 #define SC_DELTA_OLDER_CHECKPOINTS 2u /* that are tried in place of a damaged one */
@@ -26,6 +27,7 @@ struct sc_delta_snapshot {
         domains; /* the newest txn by appId and domainMetadata by domain, as sc_delta_keyed_action */
     const struct sc_data_file **files; /* by time and path, whichever checkpoint they came from */
     uint32_t n_files;
+    struct sc_delta_trail trail;
     /* Actions lie in segments, which later snapshots share. */
     struct sc_delta_segment *segment; /* the newest; each refers to the one before */
     uint32_t n_segments;

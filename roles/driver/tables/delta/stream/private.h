@@ -45,6 +45,7 @@ struct sc_delta_version { /* what it contributes; immutable and counted */
     bool is_passed_over; /* it has no rows, and a definition that the tracked one has replaced */
     struct sc_data_files files;
     const struct sc_delta_metadata *change; /* a definition that the schema log must get first; then it has no files */
+    struct sc_delta_trail trail;
 };
 
 struct sc_delta_stream {

@@ -1,6 +1,7 @@
 /* The files that a version contributes to a stream, in the order that offsets count them. */
 #include "private.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/tables/delta/rivals.h"
 
 /* ---- definitions ---- */
 
@@ -100,12 +101,15 @@ struct commit_reader {
     const struct sc_delta_table *table;
     struct sc_delta_version *result;
     struct sc_delta_metadata metadata; /* the stream's, with the commit's actions */
+    const struct sc_delta_commit *commit;
     bool is_redefined, removes_rows;
 };
 
 static struct sc_error *inspect(void *arg, struct sc_delta_visitor *v, const struct sc_json_tree *action) {
     struct commit_reader *r = arg;
     const bool is_protocol = sc_str_eqc(action->key, "protocol");
+    if (sc_str_eqc(action->key, "commitInfo"))
+        sc_delta_trail_add(&r->result->trail, r->commit, action);
     if (r->table->reads_changes && (sc_str_eqc(action->key, "cdc") || sc_json_get(action, "deletionVector")))
         r->result->is_indivisible = true;
     if (!is_protocol && !sc_str_eqc(action->key, "metaData"))
@@ -190,9 +194,9 @@ static struct sc_error *recall_definition(struct sc_delta_table *d, struct sc_de
 static struct sc_error *read_commit(const struct sc_delta_stream *s, struct sc_delta_table *d,
                                     struct sc_delta_version *v) {
     struct sc_delta_log log = {&v->shared.mem, d->log.env, d->log.root, d->log.directory, d->log.committer};
-    struct commit_reader r = {{visit, .log = &log}, d, v, s->in->described->metadata};
-    struct sc_delta_changes changes = {.snapshot = s->in->described};
     struct sc_delta_commit commit = {v->number};
+    struct commit_reader r = {{visit, .log = &log}, d, v, s->in->described->metadata, &commit};
+    struct sc_delta_changes changes = {.snapshot = s->in->described};
     SC_TRY(find_commit(s, d, &log, &commit));
     const bool follows_gap = commit.version != v->number;
     v->number = commit.version;
@@ -220,6 +224,7 @@ static struct sc_error *read_snapshot(const struct sc_delta_stream *s, const str
     const struct sc_delta_snapshot *snapshot;
     SC_TRY(sc_delta_snapshot_get(d->x->s->env.catalog, &log, v->number, &v->hold, &snapshot));
     v->files = (struct sc_data_files){snapshot->files, snapshot->n_files};
+    v->trail = snapshot->trail;
     SC_TRY(s->n_entries ? track_definition(s, d, &snapshot->metadata, v)
                         : check_definition(s, d, &snapshot->metadata, v->number));
     if (!d->reads_changes || v->change)
@@ -237,13 +242,19 @@ struct sc_error *sc_delta_load_version(struct sc_delta_stream *s, struct sc_delt
                                        struct sc_delta_offset *at) {
     if (s->recent && s->recent->number == at->version && s->recent->is_snapshot == at->is_snapshot)
         return NULL;
-    struct sc_delta_version *v = sc_shared_new(sizeof *v, release);
-    SC_TRY_ALLOC(v);
-    v->number = at->version;
-    v->is_snapshot = at->is_snapshot;
-    struct sc_error *e = v->is_snapshot ? read_snapshot(s, d, v) : read_commit(s, d, v);
-    sc_shared_unref(e ? v : s->recent);
-    SC_TRY(e);
+    struct sc_delta_version *v = NULL;
+    for (bool is_replaced = true; is_replaced;) {
+        sc_shared_unref(v);
+        SC_TRY_ALLOC(v = sc_shared_new(sizeof *v, release));
+        v->number = at->version;
+        v->is_snapshot = at->is_snapshot;
+        struct sc_error *e = v->is_snapshot ? read_snapshot(s, d, v) : read_commit(s, d, v);
+        if (e || (e = sc_delta_settle_latest(d->x, &d->log, &v->trail, &is_replaced))) {
+            sc_shared_unref(v);
+            return e;
+        }
+    }
+    sc_shared_unref(s->recent);
     s->recent = v;
     s->is_checked = !v->is_passed_over;
     if (v->number != at->version)

@@ -8,6 +8,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/delta/relation.h"
+#include "roles/driver/tables/delta/rivals.h"
 #include "roles/driver/session/recording.h"
 
 static struct sc_error *locate(struct sc_delta_transaction *t) {
@@ -42,6 +43,20 @@ static struct sc_error *check_not_inside(const struct sc_delta_transaction *t) {
                         {"name", "writes to a partition's directory; write to its root, with replaceWhere"});
 }
 
+/* Each round needs another commit of sparkc to be replaced. */
+static struct sc_error *load_settled(struct sc_delta_transaction *t) {
+    for (bool is_replaced = true; is_replaced;) {
+        SC_TRY(sc_cancel_check(t->table.log.env.cancel));
+        t->log_time_us = sc_delta_log_time_us(&t->table.log);
+        SC_TRY(sc_delta_table_snapshot(&t->table, SC_DELTA_LATEST, &t->snapshot));
+        SC_TRY(sc_delta_load_trail(&t->table, t->snapshot, &t->trail));
+        SC_TRY(sc_delta_settle_latest(t->x, &t->table.log, &t->trail, &is_replaced));
+        if (is_replaced)
+            SC_TRY(sc_delta_log_list(&t->table.log, 0));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_delta_begin(struct sc_run *x, const struct sc_table_change *change,
                                 struct sc_delta_transaction *ret) {
     const struct sc_json_tree *tracking;
@@ -51,8 +66,7 @@ struct sc_error *sc_delta_begin(struct sc_run *x, const struct sc_table_change *
     SC_TRY(sc_uuid_new(ret->id.text));
     SC_TRY(locate(ret));
     sc_change_locate(x, ret->table.log.root);
-    ret->log_time_us = sc_delta_log_time_us(&ret->table.log);
-    struct sc_error *e = sc_delta_table_snapshot(&ret->table, SC_DELTA_LATEST, &ret->snapshot);
+    struct sc_error *e = load_settled(ret);
     const bool is_missing =
         e && ret->table.log.latest < 0 && (e->cls == SC_E_DELTA_TABLE_NOT_FOUND || e->cls == SC_E_PATH_NOT_FOUND);
     if (e && !(is_missing && change->create && change->kind != SC_CHANGE_INSERT))
@@ -187,6 +201,7 @@ static struct sc_error *check_log_store(const struct sc_delta_transaction *t) {
 struct sc_error *sc_delta_check_store(const struct sc_delta_transaction *t) {
     const struct sc_storage *s = t->table.log.env.storage;
     SC_TRY(check_log_store(t));
+    SC_TRY(sc_delta_check_rivals(t->x, &t->table.log, &t->trail));
     return sc_storage_is_remote(s, t->table.log.root) ? s->remote->check_put_if_absent(s->self, t->table.log.directory)
                                                       : NULL;
 }

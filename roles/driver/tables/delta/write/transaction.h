@@ -19,6 +19,7 @@ struct sc_delta_transaction {
     struct sc_delta_table table;
     const struct sc_delta_snapshot *snapshot; /* NULL: the table is new */
     int64_t log_time_us;                      /* sc_delta_log_time_us before that was read */
+    struct sc_delta_trail trail;              /* up to the version before `version` */
     struct sc_uuid id;
 
     /* The definition (definition.h). */

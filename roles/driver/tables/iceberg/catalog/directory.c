@@ -40,7 +40,7 @@ static struct sc_error *list_versions(struct sc_arena *a, const struct sc_storag
     if (sc_storage_is_remote(s, metadata))
         SC_TRY(s->remote->find(s->self, a, metadata, &(struct sc_find){.prefix = SC_STR("v")}, &files));
     else if (s->list_from)
-        SC_TRY(sc_ignore_not_found(s->list_from(s->self, a, metadata, "v", &files.v, &files.n)));
+        SC_TRY(sc_ignore_not_found(s->list_from(s->self, a, metadata, "v", 1, &files.v, &files.n)));
     else
         SC_TRY(sc_list_if_exists(a, s, metadata, &files.v, &files.n));
     for (size_t i = 0; i < files.n; i++) {

@@ -43,6 +43,8 @@ static void put_info(struct sc_buf *b, const struct sc_delta_transaction *t, int
         sc_json_literal(b, "tags", "{\"delta.rowTracking.preserved\":\"true\"}");
     sc_json_string(b, "engineInfo", "sparkc/" SC_VERSION);
     sc_json_string(b, "txnId", t->id.text);
+    if (!t->table.log.committer)
+        sc_delta_trail_put(b, &t->trail, t->version);
     close_action(b);
 }
 

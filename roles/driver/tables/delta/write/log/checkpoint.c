@@ -1,10 +1,8 @@
 /* A checkpoint is one file with the classic name, which the protocol allows for V2 too. The snapshot says which files
  * are live. Their actions and the tombstones are copied from the log, since a snapshot keeps only what readers need. */
 #include "action_file.h"
-#include "base/remote.h"
 #include "commit.h"
 #include "roles/driver/tables/delta/write/definition.h"
-#include "roles/common/storage/path.h"
 
 struct writer {
     struct sc_delta_visitor visitor;
@@ -86,24 +84,6 @@ static struct sc_error *write_file(struct writer *w, const struct sc_delta_check
                      sc_delta_retained_since_ms(t, "delta.setTransactionRetentionDuration", NULL)));
     SC_TRY(put_files(w, base));
     return sc_delta_action_file_commit(&w->file);
-}
-
-struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str directory, const char *name,
-                                   struct sc_str content) {
-    const struct sc_storage *s = log->env.storage;
-    const struct sc_str path = sc_path_join(log->a, directory, sc_str_c(name));
-    const struct sc_str checksum = sc_path_join(log->a, directory, sc_str_c(SC_F(".%s.crc", name)));
-    struct sc_sink *sink;
-    if (!path.p || !checksum.p)
-        return sc_error_no_memory();
-    if (!sc_storage_is_remote(s, path)) /* Hadoop would check the new file against it */
-        SC_TRY(s->remove(s->self, checksum));
-    SC_TRY(s->create(s->self, path, &sink));
-    struct sc_error *e = s->write(s->self, sink, content.p, content.n);
-    if (!e)
-        return s->commit(s->self, sink, SC_CONTENTS);
-    s->abort(s->self, sink);
-    return e;
 }
 
 static struct sc_error *write_pointer(const struct writer *w) {

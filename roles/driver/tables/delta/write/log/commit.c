@@ -1,5 +1,7 @@
 #include "commit.h"
 
+#include "roles/driver/tables/delta/rivals.h"
+
 #define RETRY_MINUTES 10
 #define STALE_LISTINGS_MAX 100u /* that lack a version which could not be created */
 #define CHECKPOINT_INTERVAL 10
@@ -36,7 +38,7 @@ static struct sc_error *choose_time(const struct sc_delta_transaction *t, const 
 static bool can_skip_listing(const struct sc_delta_transaction *t, const struct sc_delta_log *log) {
     const struct sc_delta_commit *read = sc_delta_find_commit(log, t->version - 1);
     struct sc_file_info now = {0};
-    if (!read || !t->log_time_us || t->log_time_us != sc_delta_log_time_us(log))
+    if (!read || !(log->is_whole || log->is_probed) || !t->log_time_us || t->log_time_us != sc_delta_log_time_us(log))
         return false;
     sc_error_free(sc_delta_stat(log, read->file.path, &now));
     return now.path.n && now.size == read->file.size && now.mtime_us == read->file.mtime_us &&
@@ -64,17 +66,46 @@ static struct sc_error *put_through_catalog(struct sc_delta_transaction *t, cons
     return NULL;
 }
 
+static struct sc_error *put_in_directory(struct sc_delta_transaction *t, const struct sc_delta_log *log,
+                                         struct sc_str path, struct sc_str content, enum sc_commit_outcome *ret) {
+    bool is_replaced;
+    SC_TRY(sc_commit_put(log->env.storage, path, content, ret));
+    if (*ret != SC_COMMITTED)
+        return NULL;
+    struct sc_error *e = sc_delta_settle_own(t->x, log, &t->trail, t->version, content.n, &is_replaced);
+    *ret = e ? SC_COMMIT_UNKNOWN : is_replaced ? SC_NOT_COMMITTED : SC_COMMITTED;
+    return e ? sc_commit_unknown(path.p, e) : NULL;
+}
+
+/* Moves the transaction past the commits of other writers, unless the last of them turns out to be replaced. */
+static struct sc_error *catch_up(struct sc_delta_transaction *t, const struct sc_delta_log *log,
+                                 bool *ret_is_replaced) {
+    const struct sc_delta_trail trail = t->trail;
+    const int64_t version = t->version;
+    SC_TRY(sc_delta_rebase(t, log));
+    SC_TRY(sc_delta_settle_latest(t->x, log, &t->trail, ret_is_replaced));
+    if (*ret_is_replaced) {
+        t->trail = trail;
+        t->version = version;
+    }
+    return NULL;
+}
+
 static struct sc_error *put_version(struct sc_delta_transaction *t, struct sc_commit_attempt *attempt,
                                     struct sc_buf *content) {
     struct sc_delta_log log = t->table.log;
     const struct sc_storage *s = log.env.storage;
+    bool is_replaced = false;
     int64_t time_ms;
     log.a = attempt->a;
     if (attempt->number || !can_skip_listing(t, &log))
-        SC_TRY(sc_delta_log_list(&log, t->snapshot ? t->snapshot->version : 0));
+        SC_TRY(sc_delta_log_list(&log, t->snapshot ? SC_MAX(t->snapshot->version - SC_DELTA_TRAIL_VERSIONS, 0) : 0));
     SC_TRY(check_same_table(t, &log));
     if (log.latest >= t->version)
-        SC_TRY(sc_delta_rebase(t, &log));
+        SC_TRY(catch_up(t, &log, &is_replaced));
+    if (is_replaced)
+        return NULL;
+    SC_TRY(sc_delta_check_trail(t->x, &log, &t->trail));
     SC_TRY(choose_time(t, &log, &time_ms));
     SC_TRY(sc_delta_put_actions(t, time_ms, content));
     const struct sc_str path = sc_delta_commit_path(&log, t->version);
@@ -85,7 +116,7 @@ static struct sc_error *put_version(struct sc_delta_transaction *t, struct sc_co
     }
     const struct sc_str text = {(const char *)content->p, content->n};
     return log.committer ? put_through_catalog(t, &log, time_ms, text, &attempt->outcome)
-                         : sc_commit_put(s, path, text, &attempt->outcome);
+                         : put_in_directory(t, &log, path, text, &attempt->outcome);
 }
 
 struct commit {

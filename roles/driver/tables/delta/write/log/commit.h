@@ -27,9 +27,6 @@ struct sc_error *sc_delta_publish_staged(const struct sc_delta_log *log);
 struct sc_error *sc_delta_publish(const struct sc_delta_log *log, int64_t version, struct sc_str content);
 /* Of t->version, by the last listing (checkpoint.c). */
 struct sc_error *sc_delta_write_checkpoint(struct sc_delta_transaction *t);
-/* Creates or replaces a file in a directory that exists. */
-struct sc_error *sc_delta_put_file(const struct sc_delta_log *log, struct sc_str directory, const char *name,
-                                   struct sc_str content);
 /* Whether the log is worth listing whole and cleaning, by its oldest commit alone (cleanup.c). */
 bool sc_delta_may_have_expired(const struct sc_delta_transaction *t);
 /* If so, after the checkpoint. */

@@ -106,6 +106,7 @@ static void note_dropped_feature(struct winners *w, const struct sc_json_tree *a
 static struct sc_error *visit(struct sc_delta_visitor *v, const struct sc_json_tree *action) {
     struct winners *w = SC_CONTAINER_OF(v, struct winners, visitor);
     note_dropped_feature(w, action);
+    sc_delta_trail_visit(&w->t->trail, v, action);
     if (sc_str_eqc(action->key, "add") || sc_str_eqc(action->key, "remove"))
         return sc_delta_is_blind_append(w->t) ? NULL : visit_file(w, action);
     if (sc_str_eqc(action->key, "protocol"))
