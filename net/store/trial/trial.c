@@ -1,3 +1,5 @@
+#include <errno.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "private.h"
@@ -91,6 +93,22 @@ static struct sc_error *create_file(const struct sc_storage *s, struct sc_str pa
 }
 
 /* Another process may be creating the same trial, so each step may be repeated. */
+/* The real rows may be meant for a directory that others cannot read. One that exists keeps its mode. */
+static struct sc_error *make_closed_dir(struct sc_arena *a, const struct sc_trial_view *v, struct sc_str directory) {
+    const struct sc_setting umask = {SC_STR("fs.permissions.umask-mode"), SC_STR("077")};
+    const struct sc_storage *s = v->own;
+    const enum sc_storage_kind kind = sc_storage_kind(s, directory);
+    const struct sc_str parent = sc_trial_parent(directory);
+    if (kind != SC_STORAGE_OBJECTS && parent.n > sc_uri_root(directory).n + 1)
+        SC_TRY(SC_CALL(s, make_dir, parent));
+    if (kind == SC_STORAGE_LOCAL && mkdir(directory.p, S_IRWXU) != 0 && errno != EEXIST)
+        return unusable(directory.p, strerror(errno));
+    /* Azure closes it to others by itself, and refuses a stricter mask. */
+    if (kind == SC_STORAGE_FILE_SYSTEM && !sc_str_starts(directory, SC_STR("abfs")))
+        SC_TRY(SC_CALL_REMOTE(s, bind, a, &umask, 1, v->cancel, &s));
+    return SC_CALL(s, make_dir, directory);
+}
+
 static struct sc_error *open_trial(struct sc_arena *a, struct sc_trial_view *v, bool must_exist) {
     const struct sc_storage *s = v->own;
     const struct sc_str directory = sc_str_c(v->trial->directory);
@@ -112,7 +130,7 @@ static struct sc_error *open_trial(struct sc_arena *a, struct sc_trial_view *v, 
                                  {"reason", "no job has run with this directory as --trial"});
     if (is_foreign && !is_trial)
         return unusable(directory.p, "it has other files; specify a new or empty directory");
-    SC_TRY(SC_CALL(s, make_dir, directory));
+    SC_TRY(make_closed_dir(a, v, directory));
     if (!is_trial)
         SC_TRY(create_file(s, identity, SC_STR(IDENTITY)));
     SC_TRY(SC_CALL(s, make_dir, locks));
