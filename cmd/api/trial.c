@@ -6,6 +6,7 @@
 
 #include "cmd/cmd.h"
 #include "net/store/trial/trial.h"
+#include "printable.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/trial/targets.h"
@@ -86,30 +87,37 @@ struct sc_error *sc_trial_storage(struct sc_arena *a, const struct sc_storage *r
     return root->remote->bind(root->self, a, &trial, 1, NULL, ret);
 }
 
-static void print_targets(const char *directory, const struct sc_trial_target *targets, size_t n) {
+static void put_targets(struct sc_buf *out, const char *directory, const struct sc_trial_target *targets, size_t n) {
     int width = (int)strlen("Target");
     for (size_t i = 0; i < n; i++)
         width = SC_MAX(width, (int)SC_MIN(strlen(targets[i].label), (size_t)LABEL_WIDTH_MAX));
-    (void)fprintf(stderr, "The trial in %s has %zu target%s.\n", directory, n, n == 1 ? "" : "s");
+    sc_put_fmt(out, "The trial in %s has %zu target%s.\n", directory, n, n == 1 ? "" : "s");
     if (!n)
         return;
-    (void)fprintf(stderr, "  %-11s  %-*s  %12s  %s\n", "Kind", width, "Target", "Rows", "Changes");
-    for (const struct sc_trial_target *t = targets; t < targets + n; t++)
-        (void)fprintf(stderr, "  %-11s  %-*s  %12s  %s\n", sc_object_kind_name(t->object.kind), width, t->label,
-                      t->rows < 0 ? "-" : SC_F("%" PRId64, t->rows), t->operations);
-    (void)fprintf(stderr, "After the real job has run, compare them with: sparkc diff --trial %s\n", directory);
+    sc_put_fmt(out, "  %-11s  %-*s  %12s  %s\n", "Kind", width, "Target", "Rows", "Changes");
+    for (const struct sc_trial_target *t = targets; t < targets + n; t++) {
+        sc_put_fmt(out, "  %-11s  ", sc_object_kind_name(t->object.kind));
+        const int used = (int)sc_put_printable(out, sc_str_c(t->label), SC_ANY_WIDTH);
+        sc_put_fmt(out, "%*s  %12s  %s\n", SC_MAX(width - used, 0), "", t->rows < 0 ? "-" : SC_F("%" PRId64, t->rows),
+                   t->operations);
+    }
+    sc_put_fmt(out, "After the real job has run, compare them with: sparkc diff --trial %s\n", directory);
 }
 
 void sc_trial_print_targets(const struct sc_storage *storage) {
     struct sc_trial_target *targets;
     struct sc_arena a = {0};
+    struct sc_buf text = {0};
     size_t n;
     if (!sc_trial_directory(storage))
         return;
     struct sc_error *e = sc_trial_targets(&a, storage, &targets, &n);
-    if (e)
-        sc_cmd_fail(e);
+    if (!e)
+        put_targets(&text, sc_trial_directory(storage), targets, n);
+    if (e || text.failed)
+        sc_cmd_fail(e ? e : sc_error_no_memory());
     else
-        print_targets(sc_trial_directory(storage), targets, n);
+        (void)fwrite(text.p, 1, text.n, stderr);
+    sc_buf_free(&text);
     sc_arena_free(&a);
 }

@@ -1,6 +1,8 @@
 /* A result as a short report for people. */
 #include "diff.h"
 
+#include "cmd/api/printable.h"
+
 #define LINES_MAX 30u /* of columns, in each section */
 #define VALUE_WIDTH 48u
 #define NAME_WIDTH 40u
@@ -10,34 +12,8 @@
 
 static const char *const class_names[] = {"equal", "rounding", "array order", "changed"};
 
-static bool continues_character(char c) {
-    return ((unsigned char)c & 0xc0) == 0x80;
-}
-
-/* Control characters are shown, not sent to the terminal. Returns the number of characters. */
-static unsigned put_cut(struct sc_buf *out, struct sc_str text, unsigned width) {
-    unsigned n = 0;
-    for (size_t i = 0; i < text.n; i++) {
-        const unsigned char c = (unsigned char)text.p[i];
-        const bool is_c1 = c == 0xc2 && i + 1 < text.n && ((unsigned char)text.p[i + 1] & 0xe0) == 0x80;
-        if (n >= width && !continues_character(text.p[i])) {
-            sc_put_fmt(out, "...");
-            return n + 3;
-        }
-        if (c < ' ' || c == 0x7f || is_c1) {
-            i += is_c1;
-            sc_put_fmt(out, "\\x%02x", (unsigned char)text.p[i]);
-            n += 4;
-        } else {
-            sc_put_u8(out, c);
-            n += !continues_character(text.p[i]);
-        }
-    }
-    return n;
-}
-
 static unsigned put_name(struct sc_buf *out, const char *name) {
-    return put_cut(out, sc_str_c(name), NAME_WIDTH);
+    return sc_put_printable(out, sc_str_c(name), NAME_WIDTH);
 }
 
 /* In quotes where it could be misread. */
@@ -48,7 +24,7 @@ static void put_value(struct sc_buf *out, struct sc_str value, size_t from) {
     }
     const bool is_quoted = !value.n || *value.p == ' ' || value.p[value.n - 1] == ' ' || sc_str_eqc(value, "NULL");
     sc_put_fmt(out, "%s%s", is_quoted ? "'" : "", from ? "..." : "");
-    put_cut(out, sc_str_sub(value, from, value.n), VALUE_WIDTH);
+    sc_put_printable(out, sc_str_sub(value, from, value.n), VALUE_WIDTH);
     sc_put_fmt(out, "%s", is_quoted ? "'" : "");
 }
 
@@ -67,9 +43,9 @@ static void put_schema(struct sc_buf *out, const struct sc_diff_result *r) {
         sc_put_fmt(out, "  ");
         put_name(out, c->column);
         sc_put_fmt(out, ": %s: ", kinds[c->kind]);
-        put_cut(out, sc_str_c(c->of[0]), VALUE_WIDTH);
+        sc_put_printable(out, sc_str_c(c->of[0]), VALUE_WIDTH);
         sc_put_fmt(out, "%s", c->of[0] && c->of[1] ? " -> " : "");
-        put_cut(out, sc_str_c(c->of[1]), VALUE_WIDTH);
+        sc_put_printable(out, sc_str_c(c->of[1]), VALUE_WIDTH);
         sc_put_u8(out, '\n');
     }
     put_more(out, r->n_schema);
@@ -142,7 +118,7 @@ static size_t common_start(struct sc_str a, struct sc_str b) {
     if (n + CONTEXT_BYTES < VALUE_WIDTH)
         return 0;
     n -= CONTEXT_BYTES;
-    while (n && continues_character(a.p[n]))
+    while (n && sc_continues_character(a.p[n]))
         n--;
     return n;
 }
@@ -215,7 +191,7 @@ void sc_diff_put_text(struct sc_buf *out, const struct sc_diff_result *r) {
     for (unsigned s = 0; s < 2; s++) {
         const struct sc_diff_side_result *side = &r->sides[s];
         sc_put_fmt(out, "%c: ", "AB"[s]);
-        put_cut(out, sc_str_c(side->label), LABEL_WIDTH);
+        sc_put_printable(out, sc_str_c(side->label), LABEL_WIDTH);
         sc_put_fmt(out, " (%s%s%" PRIu64 " row%s)\n", side->format ? side->format : "", side->format ? ", " : "",
                    side->rows, side->rows == 1 ? "" : "s");
     }
