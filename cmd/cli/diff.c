@@ -15,6 +15,7 @@
 #include "net/store/trial/trial.h"
 #include "roles/common/conf/packages.h"
 #include "roles/common/conf/storage.h"
+#include "roles/driver/dispatch/dispatch.h"
 
 enum { SAME, DIFFERENT, TROUBLE }; /* the exit statuses of diff(1) */
 
@@ -25,6 +26,7 @@ struct flags {
     struct sc_app_flags app;
     const char *formats[3], *where, *relative, *absolute, *examples, *ignore_types, *array_order, *exact, *json, *trial;
     struct sc_opt_list keys, ignored, reader_options[3];
+    struct sc_loss_warner *losses;
 };
 
 static struct sc_error *invalid(const char *option, const char *reason) {
@@ -81,6 +83,7 @@ static struct sc_error *read_tolerance(const char *option, const char *text, dou
 static struct sc_error *read_options(struct sc_arena *a, const struct flags *f, struct sc_diff_options *o) {
     *o = SC_DIFF_DEFAULTS;
     o->where = f->where;
+    o->losses = f->losses;
     o->ignores_types = f->ignore_types != NULL;
     o->counts_rounding = o->counts_layout = f->exact != NULL;
     o->counts_array_order = f->exact || f->array_order;
@@ -94,6 +97,8 @@ static struct sc_error *read_options(struct sc_arena *a, const struct flags *f, 
     }
     SC_TRY(read_tolerance("--tolerance", f->relative, 0.5, &o->of_double.relative, &o->of_float.relative));
     SC_TRY(read_tolerance("--absolute-tolerance", f->absolute, 1e100, &o->of_double.absolute, &o->of_float.absolute));
+    o->has_own_tolerance =
+        !f->exact && ((f->relative && o->of_double.relative > 0) || (f->absolute && o->of_double.absolute > 0));
     SC_TRY(read_names(a, "--key", &f->keys, &o->keys, &o->n_keys));
     return read_names(a, "--ignore", &f->ignored, &o->ignored, &o->n_ignored);
 }
@@ -151,13 +156,28 @@ static struct sc_error *enable_avro(struct sc_conf *conf) {
     return sc_conf_set(conf, SC_STR("spark.jars.packages"), sc_str_c(all), "sparkc diff");
 }
 
+/* For tables and queries, which take no options from the comparison. A job's own settings may say otherwise. */
+static struct sc_error *read_all_files(struct sc_conf *conf) {
+    static const char *const settings[][2] = {{"spark.sql.parquet.mergeSchema", "true"},
+                                              {"spark.sql.orc.mergeSchema", "true"},
+                                              {"spark.sql.files.ignoreCorruptFiles", "false"},
+                                              {"spark.sql.files.ignoreMissingFiles", "false"}};
+    for (size_t i = 0; i < SC_COUNTOF(settings); i++)
+        SC_TRY(sc_conf_set(conf, sc_str_c(settings[i][0]), sc_str_c(settings[i][1]), "sparkc diff"));
+    return NULL;
+}
+
 static struct sc_error *start(struct sc_client *c, const struct flags *f) {
+    struct sc_session_env env;
     SC_TRY(sc_app_flags_conf(&f->app, &c->conf));
     SC_TRY(enable_avro(&c->conf));
+    SC_TRY(read_all_files(&c->conf));
     SC_TRY(sc_client_progress(c));
     sc_interrupt_begin();
     c->prefers_metastore = true;
-    return sc_client_start(c, "sparkc diff");
+    SC_TRY(sc_client_start_engine(c, "sparkc diff", &env));
+    env.warner = sc_losses_init(f->losses, env.warner);
+    return sc_session_new(&env, &c->session);
 }
 
 static struct sc_error *run(struct sc_client *c, struct sc_arena *a, const struct flags *f, char **arguments,
@@ -212,7 +232,8 @@ static struct sc_error *run_trial(struct sc_client *c, struct sc_arena *a, const
 }
 
 int sc_cmd_diff(int argc, char **argv) {
-    struct flags f = {0};
+    struct sc_loss_warner losses;
+    struct flags f = {.losses = &losses};
     const struct sc_opt own[] = {
         {"--trial", NULL, "DIR", NULL, "compare the targets of this trial with the real ones", &f.trial},
         {"--key", "-k", "COLUMNS", NULL, "pair rows by these columns, separated by commas", NULL, &f.keys},

@@ -53,6 +53,13 @@ static void cast(struct diff *d, struct pair *p, const char *type) {
 
 /* ---- atomic types ---- */
 
+static bool has_path(const struct texts *paths, const struct pair *p) {
+    for (size_t i = 0; i < paths->n; i++)
+        if (sc_name_eq(sc_str_c(paths->v[i]), sc_str_c(p->path)))
+            return true;
+    return false;
+}
+
 static bool is_real(const struct sc_type *t) {
     return t->id == SC_T_FLOAT || t->id == SC_T_DOUBLE;
 }
@@ -90,6 +97,8 @@ static void convert_numbers(struct diff *d, struct pair *p, struct shape *ret) {
     const struct sc_type *a = p->types[0], *b = p->types[1];
     if (is_real(a) || is_real(b)) {
         ret->tolerance = a->id == SC_T_FLOAT || b->id == SC_T_FLOAT ? d->options->of_float : d->options->of_double;
+        if (has_path(&d->short_numbers[0], p) && has_path(&d->short_numbers[1], p))
+            ret->tolerance = (struct sc_diff_tolerance){0};
         ret->has_reals = ret->tolerance.relative > 0 || ret->tolerance.absolute > 0;
         ret->kind = ret->has_reals ? SHAPE_REAL : SHAPE_EXACT;
         if (a->id != b->id)
@@ -149,7 +158,7 @@ static bool convert_atoms(struct diff *d, struct pair *p, struct shape *ret) {
 
 /* ---- names ---- */
 
-static const char *child_path(struct diff *d, const char *parent, struct sc_str name) {
+const char *diff_child_path(struct diff *d, const char *parent, struct sc_str name) {
     return diff_sql(d, "%s%s" SC_STR_FMT, parent ? parent : "", parent ? "." : "", SC_STR_ARG(name));
 }
 
@@ -190,7 +199,7 @@ static uint32_t *match_fields(struct matcher *m, const char *parent, const struc
     find_partners(sides, partners, is_taken);
     for (uint32_t i = 0; i < sides[0].n; i++) {
         const struct sc_field *f = &sides[0].fields[i];
-        const char *path = child_path(d, parent, f->name);
+        const char *path = diff_child_path(d, parent, f->name);
         if (is_ignored(m, path))
             partners[i] = NO_PARTNER;
         else if (partners[i] == NO_PARTNER)
@@ -199,14 +208,14 @@ static uint32_t *match_fields(struct matcher *m, const char *parent, const struc
             continue;
         const struct sc_str other = sides[1].fields[partners[i]].name;
         if (!sc_str_eq(f->name, other))
-            note(m, SC_DIFF_CASE, path, child_path(d, NULL, f->name), child_path(d, NULL, other));
+            note(m, SC_DIFF_CASE, path, diff_child_path(d, NULL, f->name), diff_child_path(d, NULL, other));
         if (is_in_order && partners[i] < last)
             note(m, SC_DIFF_POSITION, path, SC_F("%u", i + 1), SC_F("%u", partners[i] + 1));
         is_in_order &= partners[i] >= last;
         last = partners[i];
     }
     for (uint32_t k = 0; k < sides[1].n; k++) {
-        const char *path = child_path(d, parent, sides[1].fields[k].name);
+        const char *path = diff_child_path(d, parent, sides[1].fields[k].name);
         if (!is_taken[k] && !is_ignored(m, path))
             note(m, SC_DIFF_ONLY_IN_B, path, NULL, type_name(d, sides[1].fields[k].type));
     }
@@ -243,7 +252,7 @@ static bool convert_struct(struct matcher *m, struct pair *p, struct shape *ret)
             continue;
         const struct sc_field *a = &sides[0].fields[i], *b = &sides[1].fields[partners[i]];
         const char *name = diff_literal(d, a->name), *original = diff_sql(d, "%s[%s]", p->of[0], name);
-        struct pair field = {child_path(d, p->path, a->name),
+        struct pair field = {diff_child_path(d, p->path, a->name),
                              {a->type, b->type},
                              {original, diff_sql(d, "%s[%s]", p->of[1], diff_literal(d, b->name))}};
         if (!convert(m, &field, &ret->children[ret->n_children]))
@@ -321,8 +330,10 @@ static bool convert(struct matcher *m, struct pair *p, struct shape *ret) {
     } else {
         is_comparable = convert_atoms(m->d, p, ret);
     }
-    if (!is_comparable || (!sc_type_eq(a, b) && !m->d->options->ignores_types))
-        note(m, is_comparable ? SC_DIFF_TYPE : SC_DIFF_INCOMPARABLE, p->path, type_name(m->d, a), type_name(m->d, b));
+    const bool is_json[2] = {has_path(&m->d->json_texts[0], p), has_path(&m->d->json_texts[1], p)};
+    if (!is_comparable || ((!sc_type_eq(a, b) || is_json[0] != is_json[1]) && !m->d->options->ignores_types))
+        note(m, is_comparable ? SC_DIFF_TYPE : SC_DIFF_INCOMPARABLE, p->path,
+             is_json[0] ? "JSON text" : type_name(m->d, a), is_json[1] ? "JSON text" : type_name(m->d, b));
     return is_comparable;
 }
 
@@ -339,8 +350,9 @@ static struct sc_error *convert_columns(struct matcher *m) {
         if (partners[i] == NO_PARTNER)
             continue;
         const struct sc_field *a = &d->schemas[0].fields[i], *b = &d->schemas[1].fields[partners[i]];
-        struct pair p = {
-            child_path(d, NULL, a->name), {a->type, b->type}, {diff_sql(d, "x%u", i), diff_sql(d, "x%u", partners[i])}};
+        struct pair p = {diff_child_path(d, NULL, a->name),
+                         {a->type, b->type},
+                         {diff_sql(d, "x%u", i), diff_sql(d, "x%u", partners[i])}};
         struct column *c = &d->columns[d->n_columns];
         if (!convert(m, &p, &c->shape))
             continue;

@@ -154,13 +154,21 @@ static bool differs(const struct sc_diff_result *r, const struct sc_diff_options
 }
 
 static struct sc_error *compare(struct diff *d, const struct sc_diff_side sides[2]) {
+    char warning[SC_WARNING_MAX_BYTES];
+    sc_losses_take(d->options->losses, warning); /* that of an earlier comparison, which has failed */
     SC_TRY(sc_zone_load(&d->scratch, sc_str_c(sc_conf_str(sc_session_conf(d->session), SC_K_TIME_ZONE)), &d->zone));
     for (unsigned s = 0; s < 2; s++)
         SC_TRY(diff_open_side(d, s, &sides[s]));
     SC_TRY(diff_match_columns(d));
     SC_TRY(compare_rows(d));
     d->result->differs = differs(d->result, d->options);
-    return NULL;
+    sc_losses_take(d->options->losses, warning);
+    if (d->result->differs || (!d->loss && !*warning))
+        return NULL;
+    if (sc_str_ends(sc_str_c(warning), SC_STR(".")))
+        warning[strlen(warning) - 1] = 0;
+    return SC_ERR(INVALID_ARGUMENT, {"what", "No difference shows, but not all data was read as it is stored"},
+                  {"reason", d->loss ? d->loss : warning});
 }
 
 struct sc_error *sc_diff_run(struct sc_session *session, struct sc_arena *a, const struct sc_diff_side sides[2],

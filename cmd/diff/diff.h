@@ -5,6 +5,7 @@
 #define SC_CMD_DIFF_H
 
 #include "base/buf.h"
+#include "roles/common/storage/losses.h"
 #include "roles/driver/session/session.h"
 
 #define SC_DIFF_EXAMPLES_MAX 100u
@@ -23,6 +24,7 @@ struct sc_diff_side {
     const char *version, *timestamp;             /* of the table or path; at most one */
     const struct sc_diff_reader_option *options; /* the last one with a key counts */
     uint32_t n_options;
+    const struct sc_type *written; /* a struct of the columns that were written to the path; NULL: unknown */
 };
 
 /* Two numbers differ by rounding if |a - b| <= absolute + relative * max(|a|, |b|). Finite and not negative. */
@@ -38,7 +40,9 @@ struct sc_diff_options {
     bool allows_unknown_ignored; /* for one list that serves several tables */
     const char *where;           /* SQL; may be NULL */
     struct sc_diff_tolerance of_double, of_float;
-    uint32_t examples; /* of each kind, up to SC_DIFF_EXAMPLES_MAX */
+    bool has_own_tolerance;        /* the user chose it, so it also applies to text that may be a decimal */
+    struct sc_loss_warner *losses; /* the session's warner */
+    uint32_t examples;             /* of each kind, up to SC_DIFF_EXAMPLES_MAX */
     bool ignores_types;
     bool counts_rounding, counts_array_order, counts_layout; /* as differences; layout: the columns' order and case */
 };
@@ -113,8 +117,9 @@ struct sc_diff_result {
  * path. A bare name is a path if it exists in the working directory. INVALID_ARGUMENT. */
 struct sc_error *sc_diff_side_parse(struct sc_arena *a, const char *text, const char *format, struct sc_diff_side *ret);
 
-/* Reads each side once if they are equal, else twice. Creates temporary views named __sparkc_diff_N, and drops them.
- * INVALID_ARGUMENT for an unknown column or format, or if a side changes meanwhile; else the errors of queries. */
+/* Reads each side once if they are equal, else twice, and text files once more. Creates temporary views named
+ * __sparkc_diff_N, and drops them. INVALID_ARGUMENT for an unknown column or format, if a side changes meanwhile, or if
+ * no difference shows but something was not read; else the errors of queries. */
 struct sc_error *sc_diff_run(struct sc_session *session, struct sc_arena *a, const struct sc_diff_side sides[2],
                              const struct sc_diff_options *options, const struct sc_cancel *cancel,
                              struct sc_diff_result *ret);

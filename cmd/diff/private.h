@@ -39,6 +39,10 @@ struct diff {
     uint32_t n_views, n_variables;
     const char *sources[2]; /* for FROM */
     struct sc_schema schemas[2];
+    const char *loss; /* what was not read as it is stored; NULL: all was */
+    /* Paths of columns and fields in text files: numbers with too few digits to show rounding, and strings that hold
+     * JSON as it is written. */
+    struct texts short_numbers[2], json_texts[2];
     struct column *columns; /* parallel to the result's */
     uint32_t n_columns;
     /* The rows without a partner so far, for FROM: s (0 for A), h (the row's hash), id, and c<i> and d<i>. Their
@@ -72,8 +76,28 @@ void diff_drop_views(struct diff *d, uint32_t n_kept);      /* the latest ones *
 sc_i128 diff_integer(const struct sc_vec *v, uint32_t row); /* 0 for null */
 struct sc_error *diff_value(struct diff *d, const struct sc_vec *v, uint32_t row, struct sc_str *ret);
 
+/* ---- files.c, types.c ---- */
+
+/* Which strings of a path may stand for other types. */
+struct diff_strings {
+    struct texts partitions;       /* the names of columns that directories hold */
+    bool is_text;                  /* so may all others */
+    bool is_json;                  /* those are as SC_JSON_VERBATIM reads them */
+    bool stay_strings;             /* the user wants no types */
+    const struct sc_type *written; /* as in sc_diff_side */
+    bool is_positional;            /* the files do not name those columns */
+};
+
+/* For a path whose format is in the result. *ret is for FROM. */
+struct sc_error *diff_open_files(struct diff *d, unsigned s, const struct sc_diff_side *side, bool has_tabs,
+                                 const char **ret);
+/* Replaces *source, which is for FROM and has that schema. *ret_has_replacements: a name or a value has U+FFFD. */
+struct sc_error *diff_restore_types(struct diff *d, unsigned s, const struct diff_strings *strings,
+                                    const struct sc_schema *schema, const char **source, bool *ret_has_replacements);
+
 /* ---- side.c, columns.c ---- */
 
+const char *diff_child_path(struct diff *d, const char *parent, struct sc_str name); /* column.field */
 struct sc_error *diff_open_side(struct diff *d, unsigned s, const struct sc_diff_side *side);
 struct sc_error *diff_match_columns(struct diff *d);
 

@@ -6,6 +6,8 @@
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/format.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/plan/table_names.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/table_formats.h"
@@ -230,26 +232,33 @@ static struct sc_error *open_path(struct diff *d, unsigned s, const struct sc_di
         return invalid(side->label, SC_F("'%s' is not a valid name of a format", found.format));
     const struct sc_str format = sc_arena_lower(d->result_arena, sc_str_c(found.format));
     SC_TRY_ALLOC(d->result->sides[s].format = format.p);
-    struct texts options = given_options(d, side);
-    add_option(d, &options, "path", side->path);
-    if (side->version || side->timestamp) {
-        if (sc_format_find(format))
-            return invalid(side->label, "only Delta and Iceberg tables have versions");
-        add_option(d, &options, side->version ? "versionAsOf" : "timestampAsOf",
-                   side->version ? side->version : side->timestamp);
-    }
-    const bool is_delimited =
-        sc_format_has(format, SC_FORMAT_POSITIONAL) && !sc_format_has(format, SC_FORMAT_SELF_DESCRIBING);
-    if (is_delimited && !has_option(side, 0, "header"))
-        add_option(d, &options, "header", "true");
-    if (is_delimited && !has_option(side, 0, "inferSchema"))
-        add_option(d, &options, "inferSchema", "true");
-    if (found.has_tabs && !has_option(side, 0, "sep") && !has_option(side, 0, "delimiter"))
-        add_option(d, &options, "sep", "\t");
-    *ret = diff_new_view_name(d);
-    return diff_query(
-        d, diff_sql(d, "CREATE TEMPORARY VIEW %s USING %s OPTIONS (%s)", *ret, found.format, diff_join(d, &options)),
-        NULL, NULL);
+    if ((side->version || side->timestamp) && sc_format_find(format))
+        return invalid(side->label, "only Delta and Iceberg tables have versions");
+    return diff_open_files(d, s, side, found.has_tabs, ret);
+}
+
+/* parquet.`/x` is a path too, and must be read as carefully. Leaves any other side as it is. */
+static struct sc_error *unwrap_path(struct diff *d, struct sc_diff_side *side) {
+    struct sc_name_parts name = {0};
+    if (!side->table || !sc_str_ends(sc_str_c(side->table), SC_STR("`")))
+        return NULL;
+    struct sc_error *e = sc_name_split(&d->scratch, sc_str_c(side->table), &name);
+    const bool is_path = !e && name.n == 2 && sc_format_find(name.v[0]);
+    sc_error_free(e);
+    if (!is_path)
+        return NULL;
+    side->format = diff_sql(d, SC_STR_FMT, SC_STR_ARG(name.v[0]));
+    side->path = diff_sql(d, SC_STR_FMT, SC_STR_ARG(name.v[1]));
+    side->table = NULL;
+    if (!sc_format_knows_option(name.v[0], SC_STR("header")) || has_option(side, 0, "header"))
+        return NULL;
+    struct sc_diff_reader_option *options = SC_NEW_N(&d->scratch, struct sc_diff_reader_option, side->n_options + 1);
+    SC_TRY_ALLOC(options);
+    for (uint32_t i = 0; i < side->n_options; i++)
+        options[i] = side->options[i];
+    options[side->n_options++] = (struct sc_diff_reader_option){"header", "false"}; /* as SQL reads it */
+    side->options = options;
+    return NULL;
 }
 
 static const char *version_value(struct diff *d, const char *text) {
@@ -273,8 +282,10 @@ struct sc_error *diff_open_side(struct diff *d, unsigned s, const struct sc_diff
         return invalid(side->label, "a format applies only to a path; use --format-a or --format-b for one side");
     if (side->query && side->n_options)
         return invalid(side->label, "a query takes no reader options; use --option-a or --option-b for one side");
-    if (side->path)
-        SC_TRY(open_path(d, s, side, &source));
+    struct sc_diff_side files = *side;
+    SC_TRY(unwrap_path(d, &files));
+    if (files.path)
+        SC_TRY(open_path(d, s, &files, &source));
     else
         source = side->query ? diff_sql(d, "(%s\n)", side->query) : table_source(d, side);
     /* The newlines end a comment in the user's SQL. */

@@ -2,6 +2,7 @@
 #include "trial.h"
 
 #include "base/json_writer.h"
+#include "cmd/api/printable.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/driver/trial/targets.h"
 
@@ -60,8 +61,12 @@ static struct sc_error *convert(struct sc_arena *a, const char *prefix, const st
                                 const struct sc_trial_side *from, struct sc_diff_side *ret) {
     struct sc_diff_reader_option *options = SC_NEW_N(a, struct sc_diff_reader_option, from->n_options);
     SC_TRY_ALLOC(options);
-    *ret = (struct sc_diff_side){sc_arena_printf(a, "%s %s", prefix, t->label), from->table, .path = from->path,
-                                 .format = from->format, .options = options};
+    *ret = (struct sc_diff_side){sc_arena_printf(a, "%s %s", prefix, t->label),
+                                 from->table,
+                                 .path = from->path,
+                                 .format = from->format,
+                                 .options = options,
+                                 .written = from->written};
     for (; ret->n_options < from->n_options; ret->n_options++)
         options[ret->n_options] =
             (struct sc_diff_reader_option){from->options[ret->n_options].key.p, from->options[ret->n_options].value.p};
@@ -110,11 +115,16 @@ static struct sc_error *compare(struct sc_arena *a, const struct sc_diff_trial *
 static const char *const verdicts[] = {"same", "different", "not compared", "failed"};
 
 static void put_text(struct sc_buf *out, const struct sc_trial_target *t, const struct outcome *o) {
-    sc_put_fmt(out, "== %s %s: %s\n", sc_object_kind_name(t->object.kind), t->label, verdicts[o->verdict]);
-    if (o->reason)
-        sc_put_fmt(out, "%c%s%s\n", sc_upper(*o->reason), o->reason + 1, o->verdict == FAILED ? "" : ".");
-    else
+    sc_put_fmt(out, "== %s ", sc_object_kind_name(t->object.kind));
+    sc_put_printable(out, sc_str_c(t->label), SC_ANY_WIDTH);
+    sc_put_fmt(out, ": %s\n", verdicts[o->verdict]);
+    if (o->reason) {
+        sc_put_u8(out, (uint8_t)sc_upper(*o->reason));
+        sc_put_printable(out, sc_str_c(o->reason + 1), SC_ANY_WIDTH);
+        sc_put_fmt(out, "%s\n", o->verdict == FAILED ? "" : ".");
+    } else {
         sc_diff_put_text(out, &o->result);
+    }
     if (!o->reason && o->are_additions)
         sc_put_fmt(out, "A has only what the trial has added, so extra rows do not count.\n");
     sc_put_u8(out, '\n');
@@ -164,6 +174,7 @@ static struct sc_error *report_all(struct sc_arena *a, const struct sc_diff_tria
     SC_TRY(sc_trial_targets(a, how->trial, &targets, &n));
     if (!n)
         return SC_ERR(INVALID_ARGUMENT, {"what", "Nothing to compare"}, {"reason", "the trial has changed nothing"});
+    sc_trial_mark_models(a, how->trial, targets, n);
     SC_TRY(choose(how, targets, &n));
     if (how->as_json) {
         sc_json_open(out, NULL, '{');

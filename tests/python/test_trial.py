@@ -332,3 +332,57 @@ def test_the_stored_sample(tmp_path):
     assert store.sql(query, SPARKC_TRIAL=f"{store.url}/trial") == ["124\t11\t7"]
     store.sql(JOB)
     assert list(verdicts(compare(store, f"{store.url}/trial")).values()) == ["same"] * 5
+
+
+def test_a_trial_is_closed_to_others_and_escapes_control_characters(tmp_path):
+    store = local(tmp_path)
+    job = f"INSERT OVERWRITE DIRECTORY '{store.url}/a\\u001b\\nb' USING json SELECT 1"
+    listed = store.run("sql", ["--trial", "new/trial", "-e", job], {}, {}).stderr
+    compared = store.run("diff", ["--trial", "new/trial"], {}, {}).stdout
+    assert all("/a\\x1b\\x0ab" in text and "\x1b" not in text for text in (listed, compared)), (listed, compared)
+    assert (tmp_path / "new/trial").stat().st_mode & 0o077 == 0
+
+
+def test_text_is_compared_in_the_types_that_were_written(tmp_path):
+    store = local(tmp_path)
+    job = """
+        INSERT OVERWRITE DIRECTORY '@/double' USING csv OPTIONS (inferSchema true, mode 'append') SELECT 'x', {0}D;
+        INSERT OVERWRITE DIRECTORY '@/decimal' USING csv SELECT 'x', {0}BD;
+        INSERT OVERWRITE DIRECTORY '@/string' USING csv SELECT 'x', '{0}';
+        INSERT OVERWRITE DIRECTORY '@/nested' USING json OPTIONS (pretty true) SELECT map('k', array({0}D)) AS m;
+        INSERT OVERWRITE DIRECTORY '@/decimals' USING json SELECT map('k', array({0}BD)) AS m"""
+    store.sql(job.format("0.30000000000000004"), SPARKC_TRIAL="trial")
+    store.sql(job.format("0.30000000000000016"))
+    different = dict.fromkeys(["@/decimal", "@/string", "@/decimals"], "different")
+    assert verdicts(compare(store, "trial")) == {"@/double": "same", "@/nested": "same"} | different
+
+
+def test_a_csv_table_is_compared_as_it_was_written(tmp_path):
+    store = local(tmp_path)
+    use_a_warehouse(store)
+    job = """
+        CREATE TABLE changed USING csv AS SELECT 1 AS id, string({}) AS s;
+        CREATE TABLE kept USING csv AS VALUES ('a\\nb', '', int(NULL))"""
+    store.sql(job.format("''"), SPARKC_TRIAL="trial")
+    store.sql(job.format("NULL"))
+    assert verdicts(compare(store, "trial")) == {"changed": "different", "kept": "same"}
+
+
+def test_saved_models_are_not_compared(tmp_path):
+    store = local(tmp_path)
+    (tmp_path / "train.py").write_text(f"""
+from pyspark.ml import Pipeline
+from pyspark.ml.feature import StringIndexer
+from pyspark.sql import SparkSession
+
+rows = SparkSession.builder.getOrCreate().createDataFrame([("a",), ("b",)], "s STRING")
+Pipeline(stages=[StringIndexer(inputCol="s", outputCol="i")]).fit(rows).write().overwrite().save("{store.url}/model")
+rows.write.mode("overwrite").parquet("{store.url}/model/scores")
+rows.write.mode("overwrite").text("{store.url}/other/metadata")
+""")
+    for words in [], ["--trial", "trial"], []:  # the trial replaces an earlier model
+        done = store.run("submit", [*words, "train.py"], {}, {"PYSPARK_PYTHON": sys.executable})
+        assert done.returncode == 0, done.stderr
+    found = verdicts(compare(store, "trial"))
+    assert (found.pop("@/model/scores"), found.pop("@/other/metadata")) == ("same", "same")
+    assert len(found) == 4 and set(found.values()) == {"not compared"}, found

@@ -25,6 +25,8 @@ INSERT OVERWRITE DIRECTORY 'as.orc' USING orc TABLE t;
 INSERT OVERWRITE DIRECTORY 'avro' USING avro TABLE t;
 INSERT OVERWRITE DIRECTORY 'it\\'s' USING parquet TABLE t;
 INSERT OVERWRITE DIRECTORY 'csv' USING csv OPTIONS (header true, sep ';', compression 'gzip') TABLE t;
+INSERT OVERWRITE DIRECTORY 'grown/day=1' USING parquet SELECT 1 AS id;
+INSERT OVERWRITE DIRECTORY 'grown/day=2' USING parquet SELECT 2 AS id, 5 AS discount;
 UPDATE t SET name = 'other' WHERE id = 3;
 """
 
@@ -60,6 +62,11 @@ CASES = {
     "Delta and Iceberg by path": (["spark-warehouse/t@v0", "lake/db/t"], 0, "equal=10"),
     "a catalog and a format's name": (["lake.db.t", "orc.`as.orc`", *LAKE], 0, "equal=10"),
     "detected formats": (["it's", "avro/*"], 0, "equal=10"),
+    "a later file's column in a query": (
+        ["(SELECT * FROM parquet.`grown`)", values("(1, 1), (2, 2)", "id, day")],
+        1,
+        "equal=2 discount:only_in_a",
+    ),
     "reader options": (["csv", "as.orc", "--option-a", "sep=;"], 0, "equal=10"),
     "all types": (
         [select(TYPES_A, 3), select(TYPES_B.replace("'a' C", "if(id = 1, 'A', 'a') C"), 3)],
@@ -184,6 +191,87 @@ CASES = {
     "an invalid tolerance": (["t", "t", "--tolerance=nan"], 2, "--tolerance"),
 }
 
+LATER = b"a,b\n" + b"1,x\n" * 20_000  # more than a reader samples
+LOST = "not all data was read as it is stored"
+# name: (the files of A, what B has instead, further arguments, status, the summary or a part of the error)
+FILES = {
+    "a field beyond the header": ({"f.csv": LATER + b"1,2,3\n"}, (b",3", b",4"), [], 2, "MALFORMED"),
+    "a reader that may drop it": ({"f.csv": b"a\n1,3\n"}, (b",3", b",4"), ["--option=mode=PERMISSIVE"], 2, LOST),
+    "a later file's column": (
+        {"1.csv": b"a\n1\n1\n1\n1\n", "2.csv": b"b,a\n3,2\n"},
+        (b"3", b"4"),
+        [],
+        1,
+        "equal=4 changed=1 b.changed=1",
+    ),
+    "a quoted line break": ({"f.csv": b'a,b\n"x\ny",3\n'}, (b"3", b"4"), [], 1, "changed=1 b.changed=1"),
+    "Latin-1": ({"f.csv": LATER + b"1,M\xfcller\n"}, (b"\xfc", b"\xf6"), [], 2, "--option encoding"),
+    "Latin-1 in a header": ({"f.csv": b"\xfc\n1\n"}, (b"\xfc", b"\xf6"), [], 2, "--option encoding"),
+    "Latin-1 in XML": ({"f.xml": b"<r><a>\xfc</a></r>"}, (b"\xfc", b"\xf6"), ["--option=rowTag=r"], 2, LOST),
+    "Latin-1 in JSON": ({"f.json": b'{"a":"\xfc"}'}, (b"\xfc", b"\xf6"), [], 2, "MALFORMED"),
+    "a named encoding": (
+        {"f.csv": b"k,a\n1,M\xfcller\n"},
+        (b"\xfc", b"\xf6"),
+        ["--option=encoding=latin1"],
+        1,
+        "changed=1 a.changed=1",
+    ),
+    "a column of malformed records": (
+        {"f.csv": b"k,_corrupt_record\n1,3\n"},
+        (b"3", b"4"),
+        [],
+        1,
+        "changed=1 _corrupt_record.changed=1",
+    ),
+    "a lone surrogate": ({"f.json": b'{"k":1,"a":"\\ud803"}'}, (b"3", b"4"), [], 1, "changed=1 a.changed=1"),
+    "a wrong row tag": ({"f.xml": b"<r><a>3</a></r>"}, (b"3", b"4"), ["--option=rowTag=row"], 2, LOST),
+    "codes": ({"f.csv": b"k,a\n1,1D\n"}, (b"D", b"F"), [], 1, "changed=1 a.changed=1"),
+    "two documents on a line": ({"f.json": b'{"a":1}{"a":3}\n'}, (b"3", b"4"), [], 2, "MALFORMED"),
+    "a key twice": ({"f.json": b'{"a":3,"a":1}\n'}, (b"3", b"4"), [], 2, "MALFORMED"),
+    "an empty key": ({"f.json": b'{"":3,"a":1}\n'}, (b"3", b"4"), [], 2, "MALFORMED"),
+    "an empty object": ({"f.json": b'{"a":1,"b":{}}\n'}, (b',"b":{}', b""), [], 1, "equal=1 b:only_in_a"),
+    "a quoted number": ({"f.json": b'{"a":1.50}\n'}, (b"1.50", b'"1.50"'), [], 1, "equal=1 a:type"),
+    "a quoted number among strings": (
+        {"f.json": b'{"k":1,"a":7}\n{"k":2,"a":"x"}\n{"k":3,"a":8}\n'},
+        (b"7", b'"7"'),
+        [],
+        1,
+        "equal=2 changed=1 a.changed=1",
+    ),
+    "rounding in text": ({"f.csv": b"a\n0.3\n"}, (b"3", b"30000000000000004"), [], 0, "rounding=1 a.rounding=1"),
+    "a chosen tolerance": ({"f.csv": b"a\n1.50\n"}, (b"50", b"51"), ["--tolerance=0.1"], 0, "rounding=1 a.rounding=1"),
+    "a condition on text": ({"f.csv": b"a b,c\n1,x\n20,y\n"}, (b"x", b"z"), ["--where=`a b` > 3"], 0, "equal=1"),
+    "a partition's zeros": ({"k=007/f.csv": b"a\n1\n"}, (b"007", b"7"), [], 1, "changed=1 k:type k.changed=1"),
+    "a subdirectory": (
+        {"f.csv": b"k,a\n1,1\n", "more/f.csv": b"k,a\n2,3\n"},
+        (b"3", b"4"),
+        [],
+        1,
+        "equal=1 changed=1 a.changed=1",
+    ),
+}
+# Other ways to name the files of those cases.
+SPELLINGS = {
+    "a pattern of partitions": ("a partition's zeros", "{}/k=*", 1, "changed=1 k:type k.changed=1"),
+    "a path in SQL": ("a subdirectory", "csv.`{}`", 1, "equal=3 changed=1 _c1.changed=1"),
+    "a reader's warning": ("two documents on a line", "(SELECT * FROM json.`{}`)", 2, LOST),
+}
+
+
+def cases_of_files(directory: str) -> dict:
+    cases = {}
+    for i, (name, (files, change, arguments, *outcome)) in enumerate(FILES.items()):
+        for path, content in files.items():
+            changed = path.encode().replace(*change).decode(), content.replace(*change)
+            for side, (own_path, own_content) in ("a", (path, content)), ("b", changed):
+                file = Path(directory, f"{side}{i}", own_path)
+                file.parent.mkdir(parents=True, exist_ok=True)
+                file.write_bytes(own_content)
+        cases[name] = ([f"a{i}", f"b{i}", *arguments], *outcome)
+    for name, (case, spelling, *outcome) in SPELLINGS.items():
+        cases[name] = ([spelling.format(side) for side in cases[case][0]], *outcome)
+    return cases
+
 
 def sparkc(directory: str, *arguments: str) -> subprocess.CompletedProcess:
     return subprocess.run(
@@ -227,7 +315,7 @@ def main() -> int:
         setup = sparkc(directory, "sql", "-S", *LAKE, "--packages=org.apache.spark:spark-avro_2.13:4.2.0", "-e", SETUP)
         if setup.returncode:
             sys.exit(setup.stderr)
-        for name, case in CASES.items():
+        for name, case in (CASES | cases_of_files(directory)).items():
             found = problem(directory, *case)
             failures += bool(found)
             print(f"not ok {name}: {found}" if found else f"ok {name}", flush=True)

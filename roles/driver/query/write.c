@@ -72,7 +72,10 @@ static enum sc_change_operation operation_of(const struct sc_output *o) {
 
 struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
     sc_change_begin_table(x, operation_of(o), o->table);
-    return sc_change_end(x, write_rows(x, plan, o));
+    struct sc_error *e = write_rows(x, plan, o);
+    if (!e)
+        sc_change_note_columns(x, plan);
+    return sc_change_end(x, e);
 }
 
 struct sc_error *sc_sink_discard(struct sc_run *x, const struct sc_logical *plan, int64_t *ret_rows) {

@@ -4,7 +4,10 @@
 #include "metrics/events/statement.h"
 #include "net/store/trial/trial.h"
 #include "recording.h"
+#include "roles/common/column/json.h"
 #include "roles/common/conf/security/redact.h"
+#include "roles/common/formats/format.h"
+#include "roles/common/formats/options/options.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/driver/app/events.h"
 #include "roles/driver/app/redaction.h"
@@ -179,6 +182,26 @@ void sc_change_note_detail(struct sc_run *x, struct sc_str detail) {
     struct sc_object_change *c = sc_change_current(x);
     if (c)
         c->detail = shown(x, detail);
+}
+
+void sc_change_note_columns(struct sc_run *x, const struct sc_logical *rows) {
+    struct sc_object_change *c = sc_trial_directory(x->s->env.storage) ? sc_change_current(x) : NULL;
+    if (!c || c->object.kind != SC_OBJECT_PATH || !sc_format_find(sc_str_c(c->object.format)))
+        return;
+    const struct sc_schema schema = {rows->n_out, SC_NEW_N(x->a, struct sc_field, rows->n_out)};
+    struct sc_option *options = (struct sc_option *)(uintptr_t)c->object.options; /* not written */
+    struct sc_buf json = {.failed = !schema.fields};
+    for (uint32_t i = 0; !json.failed && i < schema.n; i++)
+        schema.fields[i] = (struct sc_field){rows->out[i].name, rows->out[i].type, true};
+    if (!json.failed)
+        sc_schema_json(&json, &schema);
+    struct sc_error *e = json.failed ? sc_error_no_memory()
+                                     : sc_options_append(x->a, &options, &c->object.n_options, SC_STR(SC_TRIAL_COLUMNS),
+                                                         (struct sc_str){(const char *)json.p, json.n});
+    x->effects.is_incomplete |= e != NULL;
+    c->object.options = options;
+    sc_error_free(e);
+    sc_buf_free(&json);
 }
 
 const char *sc_change_label(struct sc_run *x) {

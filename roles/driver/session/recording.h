@@ -24,6 +24,10 @@ void sc_change_describe(struct sc_run *x, const struct sc_data_object *object);
 void sc_change_locate(struct sc_run *x, struct sc_str location);
 void sc_change_note_outcome(struct sc_run *x, enum sc_commit_outcome outcome); /* a commit is never taken back */
 void sc_change_note_detail(struct sc_run *x, struct sc_str detail);
+/* For rows that were written to a path of plain files under a trial: adds their schema, as JSON, to the options of the
+ * change. Trials of release 0.4.0 lack it. */
+#define SC_TRIAL_COLUMNS "sparkc.trial.columns"
+void sc_change_note_columns(struct sc_run *x, const struct sc_logical *rows);
 /* "delta spark_catalog.default.t /warehouse/t, append", for plans. NULL: there is no change, or no memory. */
 const char *sc_change_label(struct sc_run *x);
 

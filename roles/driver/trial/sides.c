@@ -1,13 +1,16 @@
 /* The session reads the real data. The trial's side is a table whose option SC_TRIAL_SETTING gives its scans, on the
  * driver and on executors, the trial's view of the files. */
 #include "private.h"
+#include "roles/common/column/json.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/common/serde/detected.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/catalog/definition.h"
 #include "roles/driver/session/catalogs.h"
+#include "roles/driver/session/recording.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/diverted/diverted.h"
 #include "roles/driver/tables/iceberg/catalog/pointer.h"
@@ -71,6 +74,38 @@ static struct sc_error *exists_really(struct sc_run *x, const struct opening *o,
 
 /* ---- paths ---- */
 
+/* Jobs pass these to writers too. A reader would skip or alter something with them. */
+static bool is_lenient(struct sc_str format, struct sc_str key) {
+    static const char *const keys[] = {"mode",
+                                       "inferSchema",
+                                       "mergeSchema",
+                                       "samplingRatio",
+                                       "autoDetect",
+                                       "comment",
+                                       "multiLine",
+                                       "ignoreCorruptFiles",
+                                       "ignoreMissingFiles",
+                                       "ignoreLeadingWhiteSpace",
+                                       "ignoreTrailingWhiteSpace",
+                                       "ignoreSurroundingSpaces",
+                                       "excludeAttribute",
+                                       "pathGlobFilter"};
+    for (size_t i = 0; sc_format_find(format) && i < SC_COUNTOF(keys); i++)
+        if (sc_str_ieqc(key, keys[i]))
+            return true;
+    return false;
+}
+
+static struct sc_error *find_written(const struct opening *o, const struct sc_type **ret) {
+    const struct sc_data_object *object = &o->target->object;
+    const struct sc_option *json = sc_option_find(object->options, object->n_options, SC_TRIAL_COLUMNS);
+    *ret = json ? sc_type_from_json(o->a, json->value) : NULL;
+    if (json && (!*ret || (*ret)->id != SC_T_STRUCT))
+        return SC_ERR(STORAGE_FAILED, {"action", "read the trial"}, {"path", sc_trial_directory(o->trial)},
+                      {"reason", "the columns of a target are not valid; use a new directory"});
+    return NULL;
+}
+
 /* The writer's options as far as a reader has them. Those that were redacted must be given again. */
 static struct sc_error *reader_options(const struct opening *o, struct sc_trial_side *side) {
     const struct sc_data_object *object = &o->target->object;
@@ -79,9 +114,12 @@ static struct sc_error *reader_options(const struct opening *o, struct sc_trial_
     if (sc_format_knows_option(format, no_header.key))
         SC_TRY(add(o->a, &side->options, &side->n_options, &no_header, 1));
     for (const struct sc_option *p = object->options; p < object->options + object->n_options; p++)
-        if (!memmem(p->value.p, p->value.n, "(redacted)", strlen("(redacted)")) &&
+        if (!memmem(p->value.p, p->value.n, "(redacted)", strlen("(redacted)")) && !is_lenient(format, p->key) &&
             (sc_is_file_system_key(p->key) || !sc_format_find(format) || sc_format_knows_option(format, p->key)))
             SC_TRY(add(o->a, &side->options, &side->n_options, p, 1));
+    if (sc_option_is_on(side->options, side->n_options, "pretty")) /* its documents span lines */
+        SC_TRY(add(o->a, &side->options, &side->n_options,
+                   &(struct sc_option){SC_STR(SC_DETECTED_SEQUENCE), SC_STR("true")}, 1));
     return add(o->a, &side->options, &side->n_options, o->more, o->n_more);
 }
 
@@ -90,6 +128,7 @@ static struct sc_error *open_paths(struct sc_run *x, const struct opening *o) {
     struct sc_trial_sides *sides = o->sides;
     sides->real = (struct sc_trial_side){.path = object->location, .format = object->format};
     SC_TRY(reader_options(o, &sides->real));
+    SC_TRY(find_written(o, &sides->real.written));
     sides->of_trial = sides->real;
     sides->of_trial.exists = true;
     if (o->target->kept)
@@ -139,6 +178,17 @@ static struct sc_error *open_real_table(struct sc_run *x, const struct opening *
     return o->sides->real.exists ? define(x, t, REAL_VIEW, &o->sides->real) : NULL;
 }
 
+/* With its own options, a CSV table does not read back the empty strings and line breaks that were written to it. */
+static struct sc_error *read_csv_as_written(const struct opening *o, const struct sc_table *t,
+                                            struct sc_trial_side *side) {
+    const struct sc_option needed[] = {{SC_STR("nullValue"), SC_STR(SC_TRIAL_CSV_NULL)},
+                                       {SC_STR("multiLine"), SC_STR("true")}};
+    for (size_t i = 0; i < SC_COUNTOF(needed) && sc_format_knows_option(t->format, SC_STR("header")); i++)
+        if (!sc_option_find(t->options, t->n_options, needed[i].key.p))
+            SC_TRY(add(o->a, &side->options, &side->n_options, &needed[i], 1));
+    return NULL;
+}
+
 static struct sc_error *open_tables(struct sc_run *x, const struct opening *o) {
     const struct sc_table *real;
     struct sc_table own;
@@ -148,7 +198,9 @@ static struct sc_error *open_tables(struct sc_run *x, const struct opening *o) {
     SC_TRY(sc_definition_read(x->a, o->trial, sc_str_c(o->target->kept), &own));
     SC_TRY(open_real_table(x, o, real, &own));
     SC_TRY(enter_trial(o, &own.options, &own.n_options));
-    return define(x, own, TRIAL_VIEW, &o->sides->of_trial);
+    SC_TRY(define(x, own, TRIAL_VIEW, &o->sides->of_trial));
+    SC_TRY(read_csv_as_written(o, real ? real : &own, &o->sides->real));
+    return read_csv_as_written(o, &own, &o->sides->of_trial);
 }
 
 /* ---- sinks ---- */
@@ -188,6 +240,8 @@ static struct sc_error *open_sinks(struct sc_run *x, const struct opening *o) {
 /* ---- any target ---- */
 
 static const char *why_skipped(const struct sc_trial_target *t) {
+    if (t->is_model)
+        return "it belongs to a saved model";
     switch (t->object.kind) {
     case SC_OBJECT_VIEW:
     case SC_OBJECT_SCHEMA:

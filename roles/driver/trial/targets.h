@@ -5,6 +5,9 @@
 #include "roles/driver/session/effects.h"
 #include "roles/driver/session/session.h"
 
+/* A nullValue that no file has. With the default, a reader of CSV takes "" for null too. */
+#define SC_TRIAL_CSV_NULL "\x01null\x01"
+
 struct sc_run;
 
 struct sc_trial_target {
@@ -13,6 +16,7 @@ struct sc_trial_target {
     const char *operations; /* "merge, overwrite": each once, in their order */
     int64_t rows;           /* written, by all of them; negative: none has any */
     bool is_gone;           /* it was dropped or renamed last */
+    bool is_model;          /* or a part of one; set by sc_trial_mark_models */
     const char *kept;       /* a sink's files, a table's definition or an Iceberg metadata file; may be NULL */
     const char *problem;    /* why it cannot be compared; may be NULL */
 };
@@ -20,6 +24,8 @@ struct sc_trial_target {
 /* In the order of their first changes. */
 struct sc_error *sc_trial_targets(struct sc_arena *a, const struct sc_storage *trial, struct sc_trial_target **ret,
                                   size_t *ret_n);
+void sc_trial_mark_models(struct sc_arena *a, const struct sc_storage *trial, struct sc_trial_target *targets,
+                          size_t n);
 /* `kept` and `problem` may be NULL. Any thread. */
 struct sc_error *sc_trial_note_change(const struct sc_storage *trial, const struct sc_object_change *change,
                                       const char *kept, const char *problem);
@@ -33,6 +39,7 @@ struct sc_trial_side {
     const char *path, *format;
     struct sc_option *options;
     uint32_t n_options;
+    const struct sc_type *written; /* to the path, as a struct; NULL: unknown */
 };
 
 struct sc_trial_sides {

@@ -1,6 +1,7 @@
 #include "base/remote.h"
 #include "private.h"
 #include "roles/common/formats/io/recode.h"
+#include "roles/common/storage/losses.h"
 #include "roles/common/value/string/utf8.h"
 
 #define FILES_MAX 64u
@@ -43,8 +44,8 @@ void sc_detect_misread(const struct sc_detection *d, const char *remedy, const c
     va_start(args, cause);
     (void)vsnprintf(text, sizeof text, cause, args);
     va_end(args);
-    sc_warn(d->env->warner, SC_STR_FMT ": %s. Use the option %s%sautoDetect true.", SC_STR_ARG(d->table->name), text,
-            remedy ? remedy : "", remedy ? ", or " : "");
+    sc_warn_of_loss(d->env->warner, SC_STR_FMT ": %s. Use the option %s%sautoDetect true.", SC_STR_ARG(d->table->name),
+                    text, remedy ? remedy : "", remedy ? ", or " : "");
 }
 
 void sc_detect_ambiguous(const struct sc_detection *d, const char *format, ...) {
@@ -53,7 +54,7 @@ void sc_detect_ambiguous(const struct sc_detection *d, const char *format, ...) 
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    sc_warn(d->env->warner, SC_STR_FMT ": %s.", SC_STR_ARG(d->table->name), text);
+    sc_warn_of_loss(d->env->warner, SC_STR_FMT ": %s.", SC_STR_ARG(d->table->name), text);
 }
 
 /* ---- samples ---- */

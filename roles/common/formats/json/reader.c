@@ -49,7 +49,7 @@ static struct sc_error *put_plain_line(struct reader *r, bool *ret) {
     struct sc_window *w = &x->window;
     uint32_t row = x->rows.n;
     *ret = false;
-    if (!sc_json_has_plain_lines(&r->options, w) || r->options.variant.n) return NULL;
+    if (!sc_json_has_plain_lines(&r->options, w) || r->options.variant.n || r->options.verbatim) return NULL;
     if (!x->scan->table.n && r->options.forms.mode == SC_PERMISSIVE) { /* an object is one row, even if it is malformed */
         *ret = w->buf[w->at] == '{' && sc_window_line(w, &r->text);
         if (*ret) sc_build_close(&x->rows);
@@ -109,6 +109,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     const struct sc_option *exact = sc_option_find(scan->options, scan->n_options, SC_JSON_EXACT_STRINGS);
     r->json.as_written = !exact || !sc_str_ieqc(exact->value, "false");
     struct sc_error *e = sc_json_options_read(&forms, scan->options, scan->n_options, &r->options);
+    r->json.as_written |= r->options.verbatim;
     if (!e) e = sc_records_init(&r->records);
     if (!e) e = reader_reopen(&r->records.base, split);
     if (e) reader_close(&r->records.base);

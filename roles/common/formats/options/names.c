@@ -115,10 +115,14 @@ static void check_name(const struct sc_warner *warner, const char *format, struc
             similar ? SC_F("Did you mean '%s'?", similar) : "The manual's page on data sources lists the options.");
 }
 
+static bool is_internal(struct sc_str key) {
+    return sc_str_starts(key, SC_STR("sparkc."));
+}
+
 void sc_options_check_names(const struct sc_warner *warner, struct sc_str format, const struct sc_option *options,
                             uint32_t n) {
     const struct sc_format *f = sc_format_find(format);
     for (uint32_t i = 0; f && bit_of(f->name) && i < n; i++)
-        if (!sc_is_file_system_key(options[i].key))
+        if (!sc_is_file_system_key(options[i].key) && !is_internal(options[i].key))
             check_name(warner, f->name, options[i].key);
 }

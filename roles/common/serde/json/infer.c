@@ -310,6 +310,7 @@ static const struct sc_type *type_of(const struct sc_json_infer *x, struct sc_ar
     if (n->kind == VOID && loose) return sc_type_of(SC_T_VOID);
     if (n->kind == DECIMAL) return sc_type_decimal(a, n->precision, n->scale);
     if (n->kind != ARRAY && n->kind != STRUCT) return sc_type_of((enum sc_type_id)ids[n->kind]);
+    if (n->kind == STRUCT && !n->n && !loose && x->options->verbatim) return sc_type_of(SC_T_STRING);
     uint32_t most = n->kind == ARRAY ? 1 : n->n;
     struct sc_type *t = SC_NEW(a, struct sc_type);
     struct sc_field *f = SC_NEW_N(a, struct sc_field, most);

@@ -18,6 +18,7 @@ static struct sc_error *flags(const struct sc_option *o, uint32_t n, struct sc_j
         {"wholeFile", &r->multi_line, false}, {"sortKeys", &r->sort_keys, false},
         {SC_DETECTED_SEQUENCE, &r->sequence, false}, {SC_JSON_ALLOW_EMPTY, &r->empty_is_null, false},
         {SC_JSON_PARTIAL_RESULTS, &r->no_partial, true}, {SC_JSON_IGNORES_CASE, &r->ignores_case, false},
+        {SC_JSON_VERBATIM, &r->verbatim, false},
     };
     for (size_t i = 0; i < SC_COUNTOF(table); i++) {
         const struct sc_option *x = sc_option_find(o, n, table[i].key);
@@ -33,6 +34,10 @@ struct sc_error *sc_json_options_read(const struct sc_forms_env *env, const stru
     const struct sc_option *x;
     SC_TRY(sc_forms_read(env, o, n, &ret->forms));
     SC_TRY(flags(o, n, ret));
+    ret->primitives_as_string |= ret->verbatim;
+    ret->prefers_decimal &= !ret->verbatim;
+    ret->infer_timestamp &= !ret->verbatim;
+    ret->drop_all_null &= !ret->verbatim;
     if ((x = sc_option_find(o, n, "lineSep"))) {
         if (!x->value.n) return sc_option_bad(x, "it must not be empty");
         ret->line_sep = x->value;

@@ -15,12 +15,16 @@ struct sc_json_options {
     bool empty_is_null;     /* SC_JSON_ALLOW_EMPTY */
     bool no_partial;        /* SC_JSON_PARTIAL_RESULTS is false */
     bool ignores_case;      /* SC_JSON_IGNORES_CASE */
+    bool verbatim;          /* SC_JSON_VERBATIM */
     double sampling;       /* part of the records that inference looks at */
     struct sc_str line_sep; /* empty: \n, \r and \r\n */
     struct sc_str variant;  /* singleVariantColumn: the only column of files, which has each record as it is; empty: none */
 };
 
 #define SC_JSON_IGNORES_CASE "sparkc.json.ignoreCase" /* of keys, as Hive's SerDes do */
+/* For comparing files: every single value is a string of its JSON, so that of a JSON string has its quotes. A key that
+ * is empty or comes twice, or text after the document, makes a record malformed. */
+#define SC_JSON_VERBATIM "sparkc.json.verbatim"
 
 /* Settings that are passed among the options. */
 #define SC_JSON_PARTIAL_RESULTS "spark.sql.json.enablePartialResults"

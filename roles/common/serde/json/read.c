@@ -110,7 +110,7 @@ static enum got put_struct(struct ctx *x, struct sc_build *to) {
     bool whole = true, first = true;
     struct json_token name, t;
     while (json_more(&x->j, '}', &first)) {
-        put_usual_members(x, to, &guess);
+        if (!x->r->options->verbatim) put_usual_members(x, to, &guess);
         if (!json_name(&x->j, &name)) break;
         const struct sc_str key = name.escaped ? text_of(x, &name) : name.text;
         uint32_t f = find_field(to, key, &guess);
@@ -118,10 +118,12 @@ static enum got put_struct(struct ctx *x, struct sc_build *to) {
         json_read(&x->j, &t);
         if (x->j.broken) break;
         if (f == UINT32_MAX) {
+            whole &= key.n || !x->r->options->verbatim;
             json_skip(&x->j, &t, NULL);
             continue;
         }
         struct sc_build *c = &to->child[f];
+        whole &= c->n == row || !x->r->options->verbatim;
         if (c->n > row) sc_build_cut(c, row); /* of two members of a name the last one counts */
         enum got g = convert(x, &t, c);
         if (g == FAIL && x->r->options->no_partial && to != x->root) {
@@ -224,11 +226,30 @@ static enum got put_number(const struct sc_forms *forms, struct sc_build *to, co
     return keep(to, is_integer && sc_forms_store_int(to->type, v, slot));
 }
 
+/* May decoding have replaced one? */
+static bool has_lone_surrogate(struct sc_str raw, struct sc_str decoded) {
+    if (!decoded.n || (!memmem(raw.p, raw.n, "\\ud", 3) && !memmem(raw.p, raw.n, "\\uD", 3))) return false;
+    size_t n = 0;
+    for (size_t i = 0; i < decoded.n; i++) n += decoded.p[i] == '?';
+    for (size_t i = 0; i < raw.n; i++) n -= raw.p[i] == '?';
+    return n || memmem(decoded.p, decoded.n, "\xef\xbf\xbd", 3);
+}
+
+static struct sc_str quoted(struct ctx *x, struct sc_str s) {
+    char *p = s.p ? sc_arena_alloc(x->r->heap, s.n + 2) : NULL;
+    x->no_memory |= !p;
+    if (!p) return SC_STR("");
+    memcpy(p + 1, s.p, s.n);
+    p[0] = p[s.n + 1] = '"';
+    return (struct sc_str){p, s.n + 2};
+}
+
 /* Strings take any value as JSON. */
 static enum got put_text(struct ctx *x, struct sc_build *to, const struct json_token *t) {
     struct sc_str s = t->text;
     if (t->kind == JK_STRING) {
         s = text_of(x, t);
+        if (x->r->options->verbatim) s = quoted(x, has_lone_surrogate(t->text, s) ? t->text : s);
     } else if (x->r->as_written) {
         json_skip(&x->j, t, &s);
     } else if (t->kind < JK_STRING || (t->kind == JK_NUMBER && (!t->integral || sc_str_eqc(s, "-0")))) {
@@ -356,8 +377,15 @@ static bool is_sound(const struct json *from) {
     return !j.broken;
 }
 
+static bool is_one_value(struct json j) {
+    const struct json_token t = json_next(&j);
+    if (!j.broken) json_skip(&j, &t, NULL);
+    return !j.broken && json_ends(&j);
+}
+
 struct sc_error *sc_json_begin(struct sc_json_reader *r, struct sc_str text, enum sc_json_got *ret) {
     SC_TRY(start(r, text, ret));
+    if (*ret == SC_JSON_WHOLE && r->options->verbatim && !is_one_value(r->j)) *ret = SC_JSON_BROKEN;
     if (*ret != SC_JSON_WHOLE) return NULL;
     r->in_array = json_peek(&r->j) == '[';
     r->first = true;
