@@ -54,6 +54,7 @@ struct sc_remote_client {
 
     pthread_mutex_t lock; /* of what changes in `state` */
     struct sc_credential_cache *credentials;
+    atomic_bool *lacks_instance_role; /* of all clients: the machine was asked for its role in vain */
     atomic_bool has_answered;
     atomic_bool is_understood;      /* it has sent a whole document, so it is the right kind of server */
     atomic_bool honours_conditions; /* it has refused to replace an object */

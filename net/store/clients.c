@@ -134,6 +134,7 @@ static struct sc_error *open_client(const struct sc_storage_view *v, struct sc_r
     client->stores = v->stores;
     client->transport = &v->stores->transport;
     client->libraries = &v->stores->libraries;
+    client->lacks_instance_role = &v->stores->lacks_instance_role;
     client->identity = v->identity;
     client->scheme = sc_text_copy(t, sc_scheme_of(c->path));
     client->authority = sc_text_copy(t, authority_of(c->path));

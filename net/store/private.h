@@ -36,6 +36,7 @@ struct sc_stores {
     pthread_mutex_t leases_lock;
     struct sc_store_lease *leases; /* those that this process renews */
     struct sc_trials trials;
+    atomic_bool lacks_instance_role; /* see sc_remote_client */
 };
 
 /* ---- router.c ---- */

@@ -95,6 +95,46 @@ def test_outside_ec2(tmp_path):
     s3(tmp_path).refuses(read("x.csv"), "no AWS credential was found", conf=NO_KEYS, **env)
 
 
+def signers(store):
+    return {r.headers["authorization"].split("Credential=")[1].split("/")[0] for r in store.mock.server.requests}
+
+
+def with_profile(directory, text="aws_access_key_id=profile\naws_secret_access_key=s"):
+    (directory / "credentials").write_text(f"[default]\n{text}\n")
+    return {"AWS_SHARED_CREDENTIALS_FILE": str(directory / "credentials")}
+
+
+def test_the_instances_role_precedes_what_hadoop_does_not_read(tmp_path):
+    store, sts = with_file(s3, tmp_path), in_turn(sts_error("InvalidIdentityToken"))
+    env = instance()[1] | {
+        "AWS_ROLE_ARN": "role",
+        "AWS_WEB_IDENTITY_TOKEN_FILE": "jwt",
+        "AWS_ENDPOINT_URL_STS": sts.url,
+    }
+    assert store.sql(read("x.csv"), NO_KEYS, **env, **with_profile(tmp_path, "credential_process=x")) == ["7"]
+    assert store.sql(read("x.csv"), NO_KEYS, **env, **with_profile(tmp_path)) == ["7"]
+    assert signers(store) == {"a"} and not sts.requests
+    sdk = {"fs.s3a.aws.credentials.provider": "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider"}
+    assert store.sql(read("x.csv"), NO_KEYS | sdk, **instance()[1], **with_profile(tmp_path)) == ["7"]
+    assert signers(store) == {"a", "profile"}
+
+
+@pytest.mark.parametrize("status", [403, 404])
+def test_a_machine_without_a_role_is_asked_once(tmp_path, status):
+    store, service = with_file(s3, tmp_path), in_turn((status, ""))
+    env = instance()[1] | {"AWS_EC2_METADATA_SERVICE_ENDPOINT": service.url} | with_profile(tmp_path)
+    text = "; ".join(f"SET fs.s3a.attempts.maximum={n}; {read('x.csv')}" for n in (3, 4, 5))  # each has its own client
+    assert store.sql(text, NO_KEYS, **env).count("7") == 3
+    assert signers(store) == {"profile"} and [r.command for r in service.requests] == ["PUT", "GET"]
+
+
+def test_a_failing_metadata_service_does_not_change_the_identity(tmp_path):
+    store, service = with_file(s3, tmp_path), in_turn((500, ""))
+    env = instance()[1] | {"AWS_EC2_METADATA_SERVICE_ENDPOINT": service.url} | with_profile(tmp_path)
+    store.refuses(read("x.csv"), "HTTP 500", conf=NO_KEYS | {"spark.sparkc.storage.maxAttempts": 1}, **env)
+    assert not signers(store)
+
+
 def test_an_expired_instance_credential_is_kept(tmp_path):
     store, counts = with_file(s3, tmp_path), []
     for expiration in ("2999-01-01T00:00:00Z", "2001-01-01T00:00:00Z"):

@@ -268,6 +268,39 @@ static struct sc_error *from_anywhere(struct sc_remote_call *c, struct sc_creden
     return from_sdk_chain(c, ret);
 }
 
+/* The sources that only the SDKs have. */
+static struct sc_error *from_beyond_hadoop(struct sc_remote_call *c, struct sc_credential *ret) {
+    SC_TRY(from_web_identity(c, ret));
+    return ret->id ? NULL : from_profile(c, ret);
+}
+
+/* A metadata service that refuses from the start gives nothing, as where pods are kept from their node's role. One that
+ * fails for the moment must not change the identity. Once the others have stood in, it is not waited for again. */
+static struct sc_error *from_instance_or_beyond(struct sc_remote_call *c, struct sc_credential *ret) {
+    const bool is_first = !atomic_load(&c->client->has_answered);
+    if (atomic_load(c->client->lacks_instance_role))
+        SC_TRY(from_beyond_hadoop(c, ret));
+    struct sc_error *refusal = ret->id ? NULL : from_instance(c, ret);
+    if (refusal ? refusal->cls != SC_E_STORAGE_DENIED || !is_first : ret->id != NULL)
+        return refusal;
+    struct sc_error *e = from_beyond_hadoop(c, ret);
+    if (!e && !ret->id)
+        return refusal;
+    sc_error_free(refusal);
+    if (!e)
+        atomic_store(c->client->lacks_instance_role, true);
+    return e;
+}
+
+/* The default: first the sources of Hadoop's core-default.xml, so that a job has the identity that it has in Spark. */
+static struct sc_error *from_hadoop_chain(struct sc_remote_call *c, struct sc_credential *ret) {
+    static sc_credential_source *const sources[] = {from_settings, from_environment, from_container,
+                                                    from_instance_or_beyond};
+    for (size_t i = 0; i < SC_COUNTOF(sources) && !ret->id; i++)
+        SC_TRY(sources[i](c, ret));
+    return NULL;
+}
+
 static struct sc_error *from_classes(struct sc_remote_call *c, const char *setting, bool may_assume,
                                      bool *ret_is_anonymous, struct sc_credential *ret);
 
@@ -305,7 +338,7 @@ static struct sc_error *from_classes(struct sc_remote_call *c, const char *setti
                                      bool *ret_is_anonymous, struct sc_credential *ret) {
     struct sc_str rest = sc_str_c(sc_s3_setting(c->client, setting));
     if (!rest.n)
-        return from_anywhere(c, ret);
+        return from_hadoop_chain(c, ret);
     for (struct sc_str class; !ret->id && !*ret_is_anonymous && sc_text_next(&rest, ',', &class);) {
         struct sc_str name = sc_str_c(sc_class_name(sc_text_copy(&c->text, class)));
         size_t i = 0;
@@ -321,19 +354,24 @@ static struct sc_error *from_classes(struct sc_remote_call *c, const char *setti
     return NULL;
 }
 
-struct sc_error *sc_aws_find_credential(struct sc_remote_call *c, struct sc_credential *ret) {
-    bool is_anonymous = false;
-    SC_TRY(from_classes(c, "aws.credentials.provider", true, &is_anonymous, ret));
-    if (ret->id || is_anonymous)
-        return NULL;
+static struct sc_error *none_found(struct sc_remote_call *c) {
     return sc_store_call_fail(
         c, SC_E_STORAGE_DENIED,
         "no AWS credential was found; set fs.s3a.access.key and fs.s3a.secret.key, or for a public "
         "bucket set fs.s3a.aws.credentials.provider to org.apache.hadoop.fs.s3a.AnonymousAWSCredentialsProvider");
 }
 
+struct sc_error *sc_aws_find_credential(struct sc_remote_call *c, struct sc_credential *ret) {
+    bool is_anonymous = false;
+    SC_TRY(from_classes(c, "aws.credentials.provider", true, &is_anonymous, ret));
+    return ret->id || is_anonymous ? NULL : none_found(c);
+}
+
 struct sc_error *sc_aws_find_service_credential(struct sc_remote_call *c, struct sc_credential *ret) {
-    if (sc_s3_setting(c->client, "access.key") || sc_s3_setting(c->client, "aws.credentials.provider"))
-        SC_TRY(from_sdk_chain(c, ret));
-    return ret->id ? NULL : sc_aws_find_credential(c, ret);
+    SC_TRY(from_sdk_chain(c, ret));
+    if (!ret->id && !sc_s3_setting(c->client, "aws.credentials.provider"))
+        SC_TRY(from_settings(c, ret));
+    else if (!ret->id)
+        return sc_aws_find_credential(c, ret);
+    return ret->id ? NULL : none_found(c);
 }
