@@ -239,7 +239,18 @@ static struct sc_error *find(struct server *x) {
 }
 
 static struct sc_error *make_directory(struct server *x) {
-    return x->storage->remote->mark_directory(x->storage->self, x->words[0]);
+    const struct sc_storage *s = x->storage;
+    const bool is_plain = !sc_storage_is_remote(s, x->words[0]) && !sc_trial_directory(s);
+    return (is_plain ? s->make_dir : s->remote->mark_directory)(s->self, x->words[0]);
+}
+
+/* A local path that is to be created. Gives the umask for it, if one is set. */
+static struct sc_error *give_umask(struct server *x) {
+    struct sc_file_modes modes;
+    SC_TRY(sc_stores_file_modes(x->storage, x->words[0], &modes));
+    if (modes.is_set)
+        give(x, sc_str_c(SC_F("%u", modes.umask)));
+    return NULL;
 }
 
 static struct sc_error *move(struct server *x) {
@@ -285,6 +296,7 @@ static const struct {
     {"configure", 0, false, configure},
     {"delegate", 0, true, delegate},
     {"locate", 1, true, locate},
+    {"umask", 1, true, give_umask},
     {"expand", 1, true, expand},
     {"list", 1, true, list},
     {"read", 6, true, read_range},

@@ -1,7 +1,11 @@
 #include "protection.h"
 
+#include "base/file_modes.h"
+#include "private.h"
+
 #define DEFAULT_UMASK 022u
 #define ALL_PERMISSIONS 0777u
+#define INVALID_UMASK SC_UMASK_KEY " is %.40s, but must be octal, as 027, or symbolic, as u=rwx,g=rx,o="
 
 /* The first key with a value that begins so; NULL: none. */
 static const char *key_with_prefix(const struct sc_remote_client *client, struct sc_str prefix) {
@@ -86,19 +90,29 @@ static bool parse_symbolic(struct sc_str text, unsigned *ret_allowed) {
     return true;
 }
 
-struct sc_error *sc_store_call_umask(struct sc_remote_call *c, unsigned *ret) {
-    const char *text = sc_remote_setting(c->client, SC_UMASK_KEY);
+static bool parse_umask(const char *text, unsigned *ret) {
     unsigned allowed;
-    *ret = DEFAULT_UMASK;
-    if (!text)
-        return NULL;
     if (strlen(text) <= strlen("0022") && !text[strspn(text, "01234567")])
         *ret = (unsigned)strtoul(text, NULL, 8) & ALL_PERMISSIONS;
     else if (parse_symbolic(sc_str_c(text), &allowed))
         *ret = ~allowed & ALL_PERMISSIONS;
     else
-        return sc_store_call_fail(
-            c, SC_E_STORAGE_SETTING,
-            SC_UMASK_KEY " is %.40s, but must be octal, as 027, or symbolic, as u=rwx,g=rx,o=", text);
-    return NULL;
+        return false;
+    return true;
+}
+
+struct sc_error *sc_store_call_umask(struct sc_remote_call *c, unsigned *ret) {
+    const char *text = sc_remote_setting(c->client, SC_UMASK_KEY);
+    *ret = DEFAULT_UMASK;
+    return !text || parse_umask(text, ret) ? NULL : sc_store_call_fail(c, SC_E_STORAGE_SETTING, INVALID_UMASK, text);
+}
+
+struct sc_error *sc_stores_file_modes(const struct sc_storage *storage, struct sc_str path, struct sc_file_modes *ret) {
+    const struct sc_storage_view *v = sc_view_of(storage);
+    const struct sc_str text = v ? sc_view_setting(v, SC_UMASK_KEY) : SC_STR("");
+    *ret = (struct sc_file_modes){.is_set = text.n > 0};
+    if (!text.n || parse_umask(text.p, &ret->umask))
+        return NULL;
+    return SC_ERR(STORAGE_SETTING, {"action", "create"}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))},
+                  {"reason", SC_F(INVALID_UMASK, text.p)});
 }

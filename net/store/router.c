@@ -1,4 +1,5 @@
 /* The storage that sends each path to the local backend or to a remote one, and its views. */
+#include "base/file_modes.h"
 #include "base/map.h"
 #include "net/kafka/kafka.h"
 #include "private.h"
@@ -33,6 +34,14 @@ static bool is_local(struct sc_str path) {
 
 #define LOCAL(function, ...) local_of(self)->function(local_of(self)->self, __VA_ARGS__)
 
+static struct sc_error *modes_of(void *self, struct sc_str path, struct sc_file_modes *ret) {
+    return sc_stores_file_modes(&((const struct sc_storage_view *)self)->storage, path, ret);
+}
+
+/* For what may create a file. A local storage that has a `self` of its own is a simulation, without modes. */
+#define LOCAL_WITH(modes, function, ...) \
+    local_of(self)->function(local_of(self)->self ? local_of(self)->self : (modes), __VA_ARGS__)
+
 enum sc_storage_kind sc_stores_kind(struct sc_str path) {
     const struct sc_store_backend *backend = is_local(path) ? NULL : sc_backend_of(sc_scheme_of(path));
     return backend ? backend->kind : is_local(path) ? SC_STORAGE_LOCAL : SC_STORAGE_FILE_SYSTEM;
@@ -59,7 +68,11 @@ static struct sc_error *list_dirs(void *self, struct sc_arena *a, struct sc_str 
 }
 
 static struct sc_error *make_dir(void *self, struct sc_str path) {
-    return is_local(path) ? LOCAL(make_dir, path) : sc_remote_make_directory(self, path);
+    struct sc_file_modes modes;
+    if (!is_local(path))
+        return sc_remote_make_directory(self, path);
+    SC_TRY(modes_of(self, path, &modes));
+    return LOCAL_WITH(&modes, make_dir, path);
 }
 
 static struct sc_error *list_from(void *self, struct sc_arena *a, struct sc_str path, const char *first,
@@ -72,8 +85,11 @@ static int64_t directory_time(void *self, struct sc_str path) {
 }
 
 static struct sc_error *put_if_absent(void *self, struct sc_str path, struct sc_str content, bool *ret_created) {
-    return is_local(path) ? LOCAL(put_if_absent, path, content, ret_created)
-                          : sc_remote_put_if_absent(self, path, content, ret_created);
+    struct sc_file_modes modes;
+    if (!is_local(path))
+        return sc_remote_put_if_absent(self, path, content, ret_created);
+    SC_TRY(modes_of(self, path, &modes));
+    return LOCAL_WITH(&modes, put_if_absent, path, content, ret_created);
 }
 
 static struct sc_error *move(void *self, struct sc_str from, struct sc_str to) {
@@ -170,12 +186,18 @@ static struct sc_error *prefetch(void *self, struct sc_file *f, const struct sc_
 
 /* ---- writing ---- */
 
+static struct sc_error *create_local(void *self, struct sc_str path, struct sc_sink **ret) {
+    struct sc_file_modes modes;
+    SC_TRY(modes_of(self, path, &modes));
+    return LOCAL_WITH(&modes, create, path, ret);
+}
+
 static struct sc_error *create_upload(void *self, struct sc_str path, struct sc_str staged, struct sc_sink **ret) {
     struct sc_sink *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
     bool is_plain_file = is_local(path) && !staged.n;
     return unless_failed(
-        s, ret, is_plain_file ? LOCAL(create, path, &s->local) : sc_remote_create(self, path, staged, &s->remote));
+        s, ret, is_plain_file ? create_local(self, path, &s->local) : sc_remote_create(self, path, staged, &s->remote));
 }
 
 static struct sc_error *create(void *self, struct sc_str path, struct sc_sink **ret) {
@@ -209,12 +231,19 @@ static void abort_sink(void *self, struct sc_sink *s) {
 
 /* ---- locks ---- */
 
+static struct sc_error *try_local_lock(void *self, struct sc_str path, unsigned flags, struct sc_lock **ret) {
+    struct sc_file_modes modes = {0};
+    if (flags & SC_LOCK_CREATE)
+        SC_TRY(modes_of(self, path, &modes));
+    return LOCAL_WITH(&modes, try_lock, path, flags, ret);
+}
+
 static struct sc_error *try_lock(void *self, struct sc_str path, unsigned flags, struct sc_lock **ret) {
     struct sc_lock *lock = calloc(1, sizeof *lock);
     bool is_granted = false;
     *ret = NULL;
     SC_TRY_ALLOC(lock);
-    struct sc_error *e = is_local(path) ? LOCAL(try_lock, path, flags, &lock->local)
+    struct sc_error *e = is_local(path) ? try_local_lock(self, path, flags, &lock->local)
                                         : sc_lease_try(self, path, flags, &is_granted, &lock->lease);
     if (!e && (is_granted || lock->local))
         *ret = lock;

@@ -16,6 +16,7 @@
  * its requests, but only their retries. */
 #define SC_STORE_FINISHES "sparkc.storage.finishes"
 
+struct sc_file_modes; /* base/file_modes.h */
 struct sc_kafka_pool; /* net/kafka/kafka.h */
 struct sc_stores;
 
@@ -30,6 +31,9 @@ struct sc_error *sc_stores_new(const struct sc_stores_options *o, struct sc_stor
 void sc_stores_free(struct sc_stores *s);
 /* It has no settings: see `bind` in base/remote.h. */
 const struct sc_storage *sc_stores_root(struct sc_stores *s);
+/* What fs.permissions.umask-mode of a view asks of new local files; nothing for another storage, or NULL.
+ * STORAGE_SETTING, which names `path`, if it is not valid. */
+struct sc_error *sc_stores_file_modes(const struct sc_storage *storage, struct sc_str path, struct sc_file_modes *ret);
 /* The idle Kafka clients that are kept with the other connections of a storage; NULL if it is not one of these. */
 struct sc_kafka_pool *sc_stores_kafka_pool(const struct sc_storage *storage);
 

@@ -306,21 +306,30 @@ static void sink_free(struct sc_sink *s) {
     free(s);
 }
 
+static bool is_set(const struct sc_file_modes *m) { return m && m->is_set; }
+
+/* Opens a new file. Its mode is never wider than asked; restoring what the process's umask took may fail, since some file systems have no modes. */
+static int open_new(const struct sc_file_modes *m, int dir, const char *name, int access, mode_t widest) {
+    const int fd = openat(dir, name, access | O_CREAT | O_EXCL | O_CLOEXEC, sc_file_mode(m, widest));
+    if (fd >= 0 && is_set(m)) (void)fchmod(fd, sc_file_mode(m, widest));
+    return fd;
+}
+
 /* Opens a new hidden file beside the target under a name that nobody has. 0 or an errno. */
-static int create_temp(struct sc_sink *s, size_t name_len, mode_t mode) {
+static int create_temp(const struct sc_file_modes *m, struct sc_sink *s, size_t name_len, mode_t mode) {
     for (int tries = 0; tries < 16; tries++) {
         uint64_t r;
         if (getrandom(&r, sizeof r, 0) != sizeof r) return errno ? errno : EIO;
         /* a name of nearly NAME_MAX bytes leaves no room for more: its end is left out */
         snprintf(s->temp, NAME_MAX + 1, ".%.*s.%016" PRIx64 ".tmp", (int)SC_MIN(name_len, NAME_MAX - 32u), s->name, r);
-        s->fd = openat(s->dir, s->temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+        s->fd = open_new(m, s->dir, s->temp, O_WRONLY, mode);
         if (s->fd >= 0) return 0;
         if (errno != EEXIST) return errno;
     }
     return EEXIST;
 }
 
-static struct sc_error *create(struct sc_str path, mode_t mode, struct sc_sink **ret) {
+static struct sc_error *create(const struct sc_file_modes *m, struct sc_str path, mode_t mode, struct sc_sink **ret) {
     char name[PATH_MAX];
     SC_TRY(local_name(path, name));
     char *slash = strrchr(name, '/');
@@ -334,7 +343,7 @@ static struct sc_error *create(struct sc_str path, mode_t mode, struct sc_sink *
     if (!e) {
         if (slash) *slash = 0;
         s->dir = open(!slash ? "." : *name ? name : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        e = s->dir < 0 ? errno : create_temp(s, strlen(s->name), mode);
+        e = s->dir < 0 ? errno : create_temp(m, s, strlen(s->name), mode);
     }
     if (e) {
         struct sc_error *err = io_error("create", s->path, e);
@@ -346,11 +355,12 @@ static struct sc_error *create(struct sc_str path, mode_t mode, struct sc_sink *
 }
 
 static struct sc_error *local_create(void *self, struct sc_str path, struct sc_sink **ret) {
-    (void)self;
-    return create(path, 0666, ret);
+    return create(self, path, 0666, ret);
 }
 
-struct sc_error *sc_storage_create_restricted(struct sc_str path, struct sc_sink **ret) { return create(path, 0660, ret); }
+struct sc_error *sc_storage_create_restricted(const struct sc_file_modes *modes, struct sc_str path, struct sc_sink **ret) {
+    return create(modes, path, 0660, ret);
+}
 
 static struct sc_error *local_write(void *self, struct sc_sink *s, const void *buf, size_t n) {
     (void)self;
@@ -426,33 +436,55 @@ static struct sc_error *local_put_if_absent(void *self, struct sc_str path, stru
 
 /* ---- folders and names ---- */
 
+/* False with errno: it stays wider than asked. A directory keeps the set-group-ID bit that it has inherited. */
+static bool apply_modes(const struct sc_file_modes *m, const char *name) {
+    struct stat st;
+    if (!is_set(m)) return true;
+    if (stat(name, &st) != 0) return false;
+    const mode_t mode = sc_file_mode(m, S_ISDIR(st.st_mode) ? 0777 : 0666);
+    return (st.st_mode & 0777) == mode || chmod(name, mode | (st.st_mode & S_ISGID)) == 0 || !(st.st_mode & m->umask);
+}
+
+struct sc_error *sc_local_apply_modes(const struct sc_file_modes *modes, struct sc_str path) {
+    char name[PATH_MAX];
+    SC_TRY(local_name(path, name));
+    return apply_modes(modes, name) ? NULL : io_error("set the permissions of", name, errno);
+}
+
+/* 0 or an errno. */
+static int make_one_dir(const struct sc_file_modes *m, const char *name) {
+    if (mkdir(name, sc_file_mode(m, 0777)) != 0) return errno;
+    (void)apply_modes(m, name); /* as in open_new */
+    return 0;
+}
+
 static struct sc_error *local_make_dir(void *self, struct sc_str path) {
-    (void)self;
     char name[PATH_MAX];
     SC_TRY(local_name(path, name));
     struct stat st;
-    int e = mkdir(name, 0777) != 0 ? errno : 0;
+    int e = make_one_dir(self, name);
     for (char *p = name + 1; *p && e == ENOENT; p++) { /* a folder above is missing: from the top, those that are there do not mind */
         if (*p != '/') continue;
         *p = 0;
-        mkdir(name, 0777);
+        make_one_dir(self, name);
         *p = '/';
     }
-    if (e == ENOENT) e = mkdir(name, 0777) != 0 ? errno : 0;
+    if (e == ENOENT) e = make_one_dir(self, name);
     if (!e || (e == EEXIST && stat(name, &st) == 0 && S_ISDIR(st.st_mode))) return NULL;
     if (e == ENOENT || e == ENOTDIR || e == EEXIST) /* no path is missing: it cannot be */
         return SC_ERR(IO, {"action", "create the directory"}, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(path))}, {"reason", strerror(e)});
     return io_error("create the directory", SC_F(SC_STR_FMT, SC_STR_ARG(path)), e);
 }
 
-/* Moves a regular file to another file system: it appears there whole and durable before the original goes. */
+/* Moves a regular file to another file system: it appears there whole, durable and with its mode before the original goes. */
 static struct sc_error *move_across(const char *from, struct sc_str to) {
     struct sc_sink *s = NULL;
     struct stat st;
     int fd = open(from, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return io_error("rename", from, errno);
-    struct sc_error *e = fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? local_create(NULL, to, &s) : io_error("rename", from, EXDEV);
+    struct sc_error *e = fstat(fd, &st) == 0 && S_ISREG(st.st_mode)
+        ? create(&(struct sc_file_modes){.is_set = true}, to, st.st_mode & 0777, &s) : io_error("rename", from, EXDEV);
     for (ssize_t n = 1; !e && n;) {
         n = SC_WAIT(DISK, sendfile(s->fd, fd, NULL, (size_t)1 << 30));
         if (n < 0 && errno != EINTR)
@@ -520,11 +552,13 @@ struct sc_lock {
     int fd;
 };
 
-static int open_for_lock(const char *name, unsigned flags) {
+static int open_for_lock(const struct sc_file_modes *m, const char *name, unsigned flags) {
     if (!(flags & SC_LOCK_FILE))
         return open(name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     /* NFS grants exclusive locks only to descriptors that can write. */
-    int fd = open(name, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | (flags & SC_LOCK_CREATE ? O_CREAT : 0), 0666);
+    int fd = flags & SC_LOCK_CREATE && is_set(m) ? open_new(m, AT_FDCWD, name, O_RDWR, 0666) : -1;
+    if (fd < 0)
+        fd = open(name, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | (flags & SC_LOCK_CREATE ? O_CREAT : 0), sc_file_mode(m, 0666));
     if (fd < 0 && (errno == EACCES || errno == EROFS))
         fd = open(name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     return fd;
@@ -537,11 +571,10 @@ static bool is_still_named(int fd, const char *name) {
 }
 
 static struct sc_error *local_try_lock(void *self, struct sc_str path, unsigned flags, struct sc_lock **ret) {
-    (void)self;
     char name[PATH_MAX];
     *ret = NULL;
     SC_TRY(local_name(path, name));
-    int fd = open_for_lock(name, flags);
+    int fd = open_for_lock(self, name, flags);
     if (fd < 0)
         return io_error("lock", name, errno);
     int e = flock(fd, (flags & SC_LOCK_EXCLUSIVE ? LOCK_EX : LOCK_SH) | LOCK_NB) != 0 ? errno : 0;

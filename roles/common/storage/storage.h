@@ -2,6 +2,7 @@
 #ifndef SC_STORAGE_STORAGE_H
 #define SC_STORAGE_STORAGE_H
 
+#include "base/file_modes.h"
 #include "base/storage.h"
 
 /* Local files: `/x`, `x`, `file:/x`, `file:///x`. Static; any thread. */
@@ -9,7 +10,9 @@ const struct sc_storage *sc_storage_local(void);
 /* Creates a directory of spark.local.dir with its parents, unless it exists: a new machine has empty disks. */
 struct sc_error *sc_local_dir_create(const char *path);
 /* Its `create` for a file that only the owner and the group may read, whatever the umask allows. */
-struct sc_error *sc_storage_create_restricted(struct sc_str path, struct sc_sink **ret);
+struct sc_error *sc_storage_create_restricted(const struct sc_file_modes *modes, struct sc_str path, struct sc_sink **ret);
+/* Gives a file or directory that another program has made the mode that it would have got here. */
+struct sc_error *sc_local_apply_modes(const struct sc_file_modes *modes, struct sc_str path);
 
 /* Expands a path of a query: a file, a folder (recursively; names that begin with `_` or `.` or end with `._COPYING_`
  * are left out) or a glob with * ? [] {}. Files sorted by path. PATH_NOT_FOUND when nothing matches. */

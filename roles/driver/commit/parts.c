@@ -4,6 +4,7 @@
 
 #include "base/remote.h"
 #include "commit.h"
+#include "net/store/store.h"
 #include "net/store/trial/trial.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
@@ -11,6 +12,7 @@
 struct sc_part_files {
     struct sc_commit commit;
     struct sc_storage unsynced;
+    struct sc_file_modes modes; /* for the directory and the files, which the program and its tasks create */
 };
 
 static struct sc_error *skip_sync(void *self, struct sc_str path) {
@@ -45,7 +47,10 @@ struct sc_error *sc_part_files_begin(struct sc_arena *a, const struct sc_locker 
     if (!sc_storage_is_remote(l->storage, path))
         SC_TRY(check_empty(a, l->storage, path));
     if (!sc_storage_is_remote(l->storage, path) && !sc_trial_directory(l->storage)) {
+        SC_TRY(sc_stores_file_modes(l->storage, path, &p->modes));
+        SC_TRY(sc_ignore_not_found(sc_local_apply_modes(&p->modes, path)));
         p->unsynced = *sc_storage_local();
+        p->unsynced.self = &p->modes;
         p->unsynced.sync = skip_sync;
         p->unsynced.commit = commit_unsynced;
         locker.storage = &p->unsynced;
@@ -71,6 +76,11 @@ struct sc_error *sc_part_files_add(struct sc_part_files *p, struct sc_str name, 
     struct sc_commit *c = &p->commit;
     if (!is_staged_name(name) || c->uploads != (upload.n > 0))
         return SC_ERR(PROTOCOL, {"peer", "a task"}, {"reason", "its result is not a staged file"});
+    if (p->modes.is_set) {
+        const struct sc_str staged = sc_path_join(c->a, c->folder, name);
+        SC_TRY_ALLOC(staged.p);
+        SC_TRY(sc_local_apply_modes(&p->modes, staged));
+    }
     const char *dot = memrchr(name.p, '.', name.n);
     const struct sc_str extension = dot ? sc_str_sub(name, (size_t)(dot - name.p), name.n) : SC_STR("");
     struct sc_commit_file f = {sc_arena_str(c->a, name), .order = c->files.n, .upload = sc_arena_str(c->a, upload)};

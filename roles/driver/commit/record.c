@@ -3,11 +3,13 @@
 #include <xxhash.h>
 
 #include "base/remote.h"
+#include "net/store/store.h"
 #include "net/store/trial/trial.h"
 #include "roles/common/storage/storage.h"
 
 static struct sc_error *write_record(const struct sc_storage *s, struct sc_str path, const char *mark,
-                                     const struct sc_buf *body, enum sc_durable how, bool is_restricted) {
+                                     const struct sc_buf *body, enum sc_durable how,
+                                     const struct sc_file_modes *restricted) {
     struct sc_buf head = {0};
     struct sc_sink *sink = NULL;
     sc_put_bytes(&head, mark, 4);
@@ -16,7 +18,7 @@ static struct sc_error *write_record(const struct sc_storage *s, struct sc_str p
     bool failed = !path.p || head.failed || body->failed || body->n > UINT32_MAX;
     struct sc_error *e = failed ? sc_error_no_memory() : NULL;
     if (!e)
-        e = is_restricted ? sc_storage_create_restricted(path, &sink) : s->create(s->self, path, &sink);
+        e = restricted ? sc_storage_create_restricted(restricted, path, &sink) : s->create(s->self, path, &sink);
     if (!e)
         e = s->write(s->self, sink, head.p, head.n);
     if (!e)
@@ -30,7 +32,7 @@ static struct sc_error *write_record(const struct sc_storage *s, struct sc_str p
 
 struct sc_error *sc_record_write(const struct sc_storage *s, struct sc_str path, const char *mark,
                                  const struct sc_buf *body, enum sc_durable how) {
-    return write_record(s, path, mark, body, how, false);
+    return write_record(s, path, mark, body, how, NULL);
 }
 
 struct sc_error *sc_record_write_secret(const struct sc_storage *s, struct sc_str path, const char *mark,
@@ -38,7 +40,9 @@ struct sc_error *sc_record_write_secret(const struct sc_storage *s, struct sc_st
     struct sc_arena a = {0};
     struct sc_error *e = path.p && sc_trial_directory(s) ? sc_trial_redirect(&a, s, &path) : NULL;
     const bool is_local = !e && sc_storage_kind(s, path) == SC_STORAGE_LOCAL;
-    e = e ? e : write_record(is_local ? sc_storage_local() : s, path, mark, body, how, is_local);
+    struct sc_file_modes modes;
+    e = is_local ? sc_stores_file_modes(s, path, &modes) : e;
+    e = e ? e : write_record(is_local ? sc_storage_local() : s, path, mark, body, how, is_local ? &modes : NULL);
     sc_arena_free(&a);
     return e;
 }

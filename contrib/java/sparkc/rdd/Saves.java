@@ -170,6 +170,9 @@ public final class Saves {
     try (Storage storage = new Storage(conf)) {
       boolean uploads = storage.isObjectStore(path);
       storage.ask("check", path);
+      if (!(files instanceof EngineFileSystem) && !directory.isRoot()) {
+        storage.ask("mkdir", EngineFileSystem.textOf(directory.getParent())); // under the umask
+      }
       claim(files, directory);
       String staging = new Path(Storage.text(storage.ask("begin", path).get(0))).getName();
       var settings =

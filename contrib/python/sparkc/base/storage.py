@@ -24,10 +24,23 @@ def connect(settings: Mapping[str, str]) -> Storage:
     return Storage(find_binary(), storage_settings(settings))
 
 
+def _has_site_files() -> bool:
+    return bool(os.environ.get("HADOOP_CONF_DIR") or os.environ.get("YARN_CONF_DIR"))
+
+
+def umask(settings: Mapping[str, str]) -> int | None:
+    """Hadoop's, for new local files; None if it is not set."""
+    if not _has_site_files() and not any(key.endswith("fs.permissions.umask-mode") for key in settings):
+        return None
+    with connect(settings) as storage:
+        answer = storage.ask("umask", "a local file")
+    return int(answer[0]) if answer else None
+
+
 def may_be_remote(path: str, settings: Mapping[str, str]) -> bool:
     """Without starting a process."""
     has_default = any(key.endswith("fs.defaultFS") for key in settings)
-    has_default |= bool(os.environ.get("HADOOP_CONF_DIR") or os.environ.get("YARN_CONF_DIR"))
+    has_default |= _has_site_files()
     return bool(SCHEME.match(path)) or (has_default and not path.startswith("file:"))
 
 

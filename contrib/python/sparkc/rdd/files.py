@@ -184,6 +184,7 @@ def _claim(storage: Storage, directory: str) -> bool:
     """False if it exists. Only a local directory can be created exclusively."""
     if is_reference(directory):
         return storage.entries(path_of(directory)) is None
+    storage.ask("mkdir", os.fsencode(os.path.dirname(os.path.abspath(directory))))  # under Hadoop's umask
     try:
         os.makedirs(directory)
     except FileExistsError:
@@ -197,8 +198,7 @@ def save(path: str, write: Callable[[str], list[bytes]], reader: str | None = No
     exists = StorageError("PATH_ALREADY_EXISTS", f"Output directory {name_of(directory)} already exists")
     with _as_job_errors(), contextlib.closing(Output(find_binary())) as output:
         settings = remote.application_settings()  # while the process starts
-        if is_reference(directory):
-            output.configure(storage_settings(settings))
+        output.configure(storage_settings(settings))
         output.ask("check", path_of(directory))
         if not _claim(output, directory):
             raise exists

@@ -37,7 +37,9 @@ def _accepted(statuses: list[FileStatus], path_filter: Any) -> list[FileStatus]:
 
 
 def _local_store(conf: Configuration, hides_checksums: bool) -> Store:
-    return TrialStore(conf._storage_settings(), hides_checksums) if trial.IS_ON else LocalStore(hides_checksums)
+    if trial.IS_ON:
+        return TrialStore(conf._storage_settings(), hides_checksums)
+    return LocalStore(conf._storage_settings, hides_checksums)
 
 
 @throws_io

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import io
 import os
 import shutil
 import stat
+from collections.abc import Callable, Mapping
 from typing import IO
+
+from sparkc.base import storage
 
 from .path import Path
 from .status import FileStatus
@@ -30,8 +34,30 @@ class _Output(io.BufferedWriter):
 
 
 class LocalStore(Store):
-    def __init__(self, hides_checksums: bool = True) -> None:
+    def __init__(self, settings: Callable[[], Mapping[str, str]], hides_checksums: bool = True) -> None:
+        self._settings = settings
         self.hides_checksums = hides_checksums
+
+    @functools.cached_property
+    def _umask(self) -> int | None:
+        return storage.umask(self._settings())
+
+    def _make_directories(self, name: str) -> None:
+        if self._umask is None or os.path.isdir(name):
+            os.makedirs(name, exist_ok=True)
+            return
+        self._make_directories(os.path.dirname(name))
+        os.makedirs(name, 0o777 & ~self._umask, exist_ok=True)
+        with contextlib.suppress(OSError):  # it only restores what the process's umask has taken
+            os.chmod(name, 0o777 & ~self._umask | os.stat(name).st_mode & stat.S_ISGID)
+
+    def _open_for_writing(self, name: str, flags: int) -> int:
+        if self._umask is None:
+            return os.open(name, flags, 0o666)
+        descriptor = os.open(name, flags, 0o666 & ~self._umask)
+        with contextlib.suppress(OSError):
+            os.fchmod(descriptor, 0o666 & ~self._umask)
+        return descriptor
 
     def status(self, path: Path) -> FileStatus | None:
         try:
@@ -46,7 +72,7 @@ class LocalStore(Store):
         return [status for name in shown if (status := self.status(directory._child(name)))]
 
     def make_directory(self, path: Path) -> None:
-        os.makedirs(path._path, exist_ok=True)
+        self._make_directories(path._path)
 
     def delete(self, path: Path, recursive: bool) -> bool:
         if not os.path.lexists(path._path):
@@ -82,7 +108,7 @@ class LocalStore(Store):
 
     def _merge(self, source: Path, target: Path) -> None:
         if not os.path.isdir(target._path):
-            os.makedirs(os.path.dirname(target._path), exist_ok=True)
+            self._make_directories(os.path.dirname(target._path))
             _drop_checksum(target)
             shutil.move(source._path, target._path)
             _drop_checksum(source)
@@ -98,9 +124,9 @@ class LocalStore(Store):
         return io.BufferedReader(io.FileIO(file.getPath()._path))
 
     def create(self, path: Path, overwrite: bool) -> _Output:
-        os.makedirs(os.path.dirname(path._path), exist_ok=True)
+        self._make_directories(os.path.dirname(path._path))
         _drop_checksum(path)
-        return _Output(io.FileIO(path._path, "w" if overwrite else "x"))
+        return _Output(io.FileIO(path._path, "w" if overwrite else "x", opener=self._open_for_writing))
 
     def append(self, file: FileStatus) -> _Output:
         _drop_checksum(file.getPath())
