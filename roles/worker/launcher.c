@@ -76,10 +76,11 @@ static int open_in(const char *dir, const char *name) {
         errno = ENAMETOOLONG;
         return -1;
     }
-    return high(open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0664));
+    return high(open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0660));
 }
 
-/* The folder and those above it. */
+/* The folder and those above it. It gets rows and settings, so only the group, through which a worker reaches the files of
+ * another user's child, may enter. */
 static bool make_dir(const char *dir) {
     char path[PATH_MAX];
     if (strlen(dir) >= sizeof path) return false;
@@ -89,7 +90,7 @@ static bool make_dir(const char *dir) {
         if (mkdir(path, 0775) != 0 && errno != EEXIST) return false;
         *slash = '/';
     }
-    return mkdir(path, 0775) == 0 || errno == EEXIST;
+    return mkdir(path, 0770) == 0 || errno == EEXIST;
 }
 
 static struct sc_error *prepare(struct child *c, struct sc_fork *s, int ends[2], int failure[2]) {

@@ -201,6 +201,11 @@ static void a_child_has_its_folder_orders_and_output(void **state) {
     assert_int_equal(f->running, 1);
     assert_int_equal(f->code, 7);
     assert_string_equal(content(f, "stdout", buf), "orders hello");
+    for (const char *const *name = (const char *const[]){".", "stdout", "stderr", NULL}; *name; name++) {
+        struct stat status;
+        assert_int_equal(stat(SC_F("%s/app/1/%s", f->dir, *name), &status), 0);
+        assert_int_equal(status.st_mode & S_IRWXO, 0);
+    }
     assert_string_equal(content(f, "stderr", buf), "woe");
 }
 
