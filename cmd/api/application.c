@@ -43,6 +43,7 @@ void sc_app_all_options(struct sc_app_flags *f, const struct sc_opt *own, size_t
         ret[i + 1] = (struct sc_opt){ignored[i].option, NULL, ignored[i].value, NULL, ignored[i].help, &f->ignored[i]};
     for (size_t i = 0; i < SC_COUNTOF(conditional); i++)
         ret[conditional[i].id + 1].help = conditional[i].help;
+    ret[SC_IGNORED_PROXY_USER + 1].help = "refused: impersonation is not supported";
 }
 
 /* Spark reads settings and its default time zone from the JVM's system properties, so these change results. */
@@ -56,7 +57,7 @@ static struct sc_error *java_option(struct sc_conf *c, struct sc_str word, const
         /* Without the value, which may be a password. */
         struct sc_str name = equals ? sc_str_sub(word, 0, n) : word;
         if (name.n && warns)
-            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored except for JARs and packages: the driver is not a JVM.\n", SC_STR_ARG(name),
+            fprintf(stderr, "WARN: " SC_STR_FMT " in %s is ignored except for JARs, packages and ${system:NAME}: the driver is not a JVM.\n", SC_STR_ARG(name),
                     origin);
         return NULL;
     }
@@ -205,6 +206,8 @@ struct sc_error *sc_app_flags_conf(const struct sc_app_flags *f, struct sc_conf 
         {f->keytab, "spark.kerberos.keytab", "--keytab"},
         {f->key_file, "spark.sparkc.keyFile", "--key-file"},
     };
+    if (f->ignored[SC_IGNORED_PROXY_USER]) /* the job would run with the rights of whoever submits it */
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "impersonation, which --proxy-user asks for. Run the command as that user, or remove the option to act as yourself"});
     if (f->java_options)
         SC_TRY(java_options(c, f->java_options, "--driver-java-options", !f->runs_jvm));
     SC_TRY(settings_files(f, c));

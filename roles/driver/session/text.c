@@ -1,5 +1,6 @@
 /* A statement's text before it is parsed: where it ends, and the variables in it. */
 #include "run.h"
+#include "roles/common/conf/system.h"
 #include "roles/driver/compiler/parser/lexer.h"
 
 #define DEPTH_MAX 40u                   /* of variables in the values of variables */
@@ -54,6 +55,7 @@ static struct sc_error *value_of(const struct sc_conf *conf, struct sc_arena *a,
     const char *key = sc_arena_strndup(a, name.p + (kind ? kind + 1 : 0), name.n - (kind ? kind + 1 : 0));
     SC_TRY_ALLOC(key);
     *ret = NULL;
+    if (sc_str_eqc(prefix, "system")) return sc_system_property(a, conf, key, ret);
     if (sc_str_eqc(prefix, "env")) *ret = getenv(key);
     else if (!kind || sc_str_eqc(prefix, "hivevar") || sc_str_eqc(prefix, "hiveconf") || sc_str_eqc(prefix, "spark") || sc_str_eqc(prefix, "sparkconf")) {
         *ret = sc_conf_shown(conf, sc_str_c(key));
