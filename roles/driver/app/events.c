@@ -2,8 +2,10 @@
 #include "events.h"
 
 #include "private.h"
+#include "redaction.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/proto/messages.h"
+#include "roles/common/value/string/redactor.h"
 
 #define HELD_MAX 4096u
 
@@ -62,6 +64,8 @@ void sc_app_event_post(struct sc_posted_event *e, const struct sc_error *why) {
 
 struct sc_error *sc_app_prepare_events(struct sc_app *a, struct sc_when started) {
     const char *user = getenv("USER");
+    SC_TRY(sc_string_pattern_check(SC_STR(SC_STRING_REGEX), sc_str_c(sc_conf_get(a->o.conf, SC_STRING_REGEX))));
+    SC_TRY(sc_string_pattern_check(SC_STR(SC_SQL_STRING_REGEX), sc_str_c(sc_conf_get(a->o.conf, SC_SQL_STRING_REGEX))));
     a->announcements.started = started;
     a->announcements.is_observed = a->bus.n > 0;
     SC_TRY_ALLOC(a->announcements.user = sc_arena_strdup(&a->mem, user ? user : "root"));

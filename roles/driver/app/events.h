@@ -28,8 +28,9 @@ void sc_app_event_post(struct sc_posted_event *e, const struct sc_error *why);
 
 /* execution.c. The runner is an application's own, one that stands before that, or any other: then nobody listens. */
 bool sc_runner_is_observed(struct sc_runner *runner);
-/* Copies a statement, or a step of an action, to the owner's execution. It begins one if no job has. */
-void sc_execution_add_statement(struct sc_runner *runner, struct sc_job_owner *owner,
+/* Copies a statement, or a step of an action, to the owner's execution. It begins one if no job has, which hides
+ * what the pattern `hidden` matches (see sc_redactor). */
+void sc_execution_add_statement(struct sc_runner *runner, struct sc_job_owner *owner, const char *hidden,
                                 const struct sc_statement_info *statement);
 
 #endif

@@ -5,6 +5,7 @@
 #include "metrics/events/statement.h"
 #include "plan_graph.h"
 #include "private.h"
+#include "roles/common/value/string/redactor.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/plan/adaptive.h"
 #include "side_data.h"
@@ -18,6 +19,7 @@
 struct sc_execution {
     struct sc_posted_event *end; /* its arena has everything, also this structure */
     const char *description;
+    const char *hidden; /* the pattern of a sc_redactor, as it was at the start */
     sc_ms started;
     struct sc_statement_copy statement;
     uint64_t n_jobs;
@@ -28,11 +30,19 @@ struct sc_execution {
     } plans[PLANS_MAX];
 };
 
-static struct sc_execution *execution_new(struct sc_app *a, const struct sc_job_owner *owner) {
+static const char *copy_description(struct sc_arena *a, const char *hidden, struct sc_str text) {
+    struct sc_arena scratch = {0};
+    const char *copy = sc_redact_copy(a, sc_redact_matches(&scratch, hidden, sc_str_trim(text)), DESCRIPTION_BYTES_MAX);
+    sc_arena_free(&scratch);
+    return copy;
+}
+
+static struct sc_execution *execution_new(struct sc_app *a, const struct sc_job_owner *owner, const char *hidden) {
     struct sc_posted_event *end = sc_app_event_new(a, SC_EV_SQL_END);
     struct sc_execution *x = end ? SC_NEW(&end->mem, struct sc_execution) : NULL;
-    if (!x) {
-        free(end);
+    if (!x || (hidden && !(x->hidden = sc_app_event_copy(end, hidden)))) {
+        if (end)
+            sc_app_event_free(end);
         return NULL;
     }
     const struct sc_job_properties *properties = &owner->properties;
@@ -40,7 +50,7 @@ static struct sc_execution *execution_new(struct sc_app *a, const struct sc_job_
     x->end = end;
     end->ends = x;
     x->started = owner->started;
-    x->description = sc_redact_copy(&end->mem, sc_str_trim(text), DESCRIPTION_BYTES_MAX);
+    x->description = copy_description(&end->mem, hidden, text);
     end->event.session = sc_app_event_copy(end, properties->session);
     return x;
 }
@@ -65,7 +75,7 @@ static const char *describe_job(struct wait *w, const struct sc_execution *x) {
     const char *own = w->origin.description;
     if (x && (!own || w->origin.owner->properties.description))
         return copy_label(w, x->description);
-    return own ? sc_redact_copy(&w->mem, sc_str_trim(sc_str_c(own)), DESCRIPTION_BYTES_MAX) : NULL;
+    return own ? copy_description(&w->mem, w->labels.hidden, sc_str_c(own)) : NULL;
 }
 
 void sc_app_label_job(struct sc_app *a, struct wait *w) {
@@ -79,15 +89,16 @@ void sc_app_label_job(struct sc_app *a, struct wait *w) {
     sc_app_check_pool(a, w->labels.pool);
     if (!a->announcements.is_observed)
         return;
+    w->labels.hidden = copy_label(w, sc_string_pattern(w->conf));
     if (owner && !owner->execution)
-        owner->execution = execution_new(a, owner);
+        owner->execution = execution_new(a, owner, sc_string_pattern(w->conf));
     struct sc_execution *x = w->execution = owner ? owner->execution : NULL;
     w->description = describe_job(w, x);
     if (!x)
         return;
     x->n_jobs++;
     if (x->n_plans < (w->retain ? PLANS_MAX / 2 : PLANS_MAX) &&
-        sc_plan_graph_make(&x->end->mem, w->query, &x->plans[x->n_plans].graph))
+        sc_plan_graph_make(&x->end->mem, w->query, x->hidden, &x->plans[x->n_plans].graph))
         w->plan = &x->plans[x->n_plans++];
 }
 
@@ -123,10 +134,10 @@ bool sc_runner_is_observed(struct sc_runner *runner) {
     return a && a->announcements.is_observed;
 }
 
-void sc_execution_add_statement(struct sc_runner *runner, struct sc_job_owner *owner,
+void sc_execution_add_statement(struct sc_runner *runner, struct sc_job_owner *owner, const char *hidden,
                                 const struct sc_statement_info *statement) {
     if (!owner->execution)
-        owner->execution = execution_new(app_behind(runner), owner);
+        owner->execution = execution_new(app_behind(runner), owner, hidden);
     struct sc_execution *x = owner->execution;
     if (!x)
         return;
@@ -158,11 +169,11 @@ static void mark_inputs(const struct sc_plan *p, bool *is_read, uint32_t n_stage
 }
 
 /* The tree that ends in this stage. */
-static bool draw_tree(struct sc_arena *a, const struct sc_query *q, uint32_t stage, const struct sc_live_figures *live,
-                      struct sc_plan_graph *ret) {
+static bool draw_tree(struct sc_arena *a, const struct sc_query *q, const char *hidden, uint32_t stage,
+                      const struct sc_live_figures *live, struct sc_plan_graph *ret) {
     struct sc_query part = *q;
     part.n_stages = stage + 1;
-    if (!sc_plan_graph_make(a, &part, ret))
+    if (!sc_plan_graph_make(a, &part, hidden, ret))
         return false;
     sc_plan_graph_measure(ret, live->first_stage, live->figures, live->n_figures);
     return true;
@@ -188,12 +199,12 @@ static bool join_trees(struct sc_arena *a, const struct sc_plan_graph *trees, ui
     return ret->text != NULL;
 }
 
-static bool describe_live(struct sc_arena *a, const struct sc_query *q, const struct sc_live_figures *live,
-                          struct sc_plan_info *ret) {
+static bool describe_live(struct sc_arena *a, const struct sc_query *q, const char *hidden,
+                          const struct sc_live_figures *live, struct sc_plan_info *ret) {
     struct sc_plan_graph trees[TREES_MAX];
     uint32_t n_trees = 0, n_nodes = 0;
     if (q->stages[q->n_stages - 1].output == SC_OUT_RESULT) {
-        if (!draw_tree(a, q, q->n_stages - 1, live, trees))
+        if (!draw_tree(a, q, hidden, q->n_stages - 1, live, trees))
             return false;
         *ret = (struct sc_plan_info){trees->text, trees->nodes, trees->n_nodes};
         return true;
@@ -206,7 +217,7 @@ static bool describe_live(struct sc_arena *a, const struct sc_query *q, const st
     for (uint32_t i = q->n_stages; i-- && n_trees < TREES_MAX && n_nodes < SC_GRAPH_NODES_MAX;) {
         if (is_read[i])
             continue;
-        if (!draw_tree(a, q, i, live, &trees[n_trees]))
+        if (!draw_tree(a, q, hidden, i, live, &trees[n_trees]))
             return false;
         n_nodes += trees[n_trees++].n_nodes;
     }
@@ -220,7 +231,7 @@ void sc_app_emit_live_plan(struct sc_app *a, struct wait *w, bool is_milestone) 
     struct sc_live_figures live;
     struct sc_plan_info plan;
     if (!w->execution || !q->n_stages || !sc_sched_live_figures(sc_core_sched(a->core), w->job, &mem, &live) ||
-        !describe_live(&mem, q, &live, &plan)) {
+        !describe_live(&mem, q, w->execution->hidden, &live, &plan)) {
         sc_arena_free(&mem);
         return;
     }
@@ -263,7 +274,7 @@ void sc_app_measure_job(struct wait *w) {
     if (!result && copy_live_plan(mem, w, &live)) /* how far it came */
         plan->graph = (struct sc_plan_graph){
             .text = live.text, .n_nodes = live.n_nodes, .nodes = (struct sc_plan_node *)(uintptr_t)live.nodes};
-    if (!result || (final != w->query && !sc_plan_graph_make(mem, final, &graph)))
+    if (!result || (final != w->query && !sc_plan_graph_make(mem, final, w->execution->hidden, &graph)))
         return;
     sc_plan_graph_measure(&graph, result->stage + 1 - final->n_stages, result->figures, result->n_figures);
     plan->graph = graph;

@@ -1,6 +1,7 @@
 #include "plan_graph.h"
 
 #include "base/vec.h"
+#include "roles/common/value/string/redactor.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/plan/outline.h"
@@ -10,6 +11,7 @@ struct drawing {
     struct sc_arena *a;
     struct sc_arena scratch; /* of one line */
     const struct sc_query *query;
+    struct sc_redactor redactor;
     struct sc_buf text, line;
     SC_VEC(struct sc_plan_node) nodes;
     SC_VEC(struct sc_graph_source) sources;
@@ -46,12 +48,14 @@ static void describe(struct drawing *d, const struct sc_plan *p, const struct sc
     while (input && whole.n && !sc_str_ends(whole, SC_STR(", stage ")))
         whole.n--;
     whole.n -= input && whole.n ? strlen(", stage ") : 0;
+    whole = sc_redactor_apply(&d->redactor, &d->scratch, whole);
     const char *line = d->line.failed ? NULL : sc_redact_copy(d->a, whole, SC_GRAPH_LINE_BYTES);
     ret->name = reused ? sc_arena_printf(d->a, "Reused%s", name) : name;
     d->text.failed |= !line || !ret->name;
     if (!line || !ret->name)
         return;
-    ret->detail = line + strlen(name) + (line[strlen(name)] == ' ');
+    const size_t named = sc_str_starts(sc_str_c(line), sc_str_c(name)) ? strlen(name) : 0; /* the name may be hidden */
+    ret->detail = line + named + (line[named] == ' ');
     sc_put_c(&d->text, reused ? "Reused" : "");
     sc_put_c(&d->text, line);
     sc_put_u8(&d->text, '\n');
@@ -87,14 +91,15 @@ static bool draw(struct drawing *d, const struct sc_plan *p, uint32_t stage, con
     return true;
 }
 
-bool sc_plan_graph_make(struct sc_arena *a, const struct sc_query *q, struct sc_plan_graph *ret) {
-    struct drawing d = {.a = a, .query = q, .is_drawn = SC_NEW_N(a, bool, q->n_stages)};
+bool sc_plan_graph_make(struct sc_arena *a, const struct sc_query *q, const char *hidden, struct sc_plan_graph *ret) {
+    struct drawing d = {.a = a, .query = q, .redactor = {hidden}, .is_drawn = SC_NEW_N(a, bool, q->n_stages)};
     if (!d.is_drawn || !q->n_stages)
         return false;
     sc_put_c(&d.text, "== Physical Plan ==\n");
     draw(&d, q->stages[q->n_stages - 1].root, q->n_stages - 1, &(struct sc_branch){0});
     if (d.is_cut)
         sc_put_c(&d.text, "... (the rest of the plan is omitted; EXPLAIN shows all of it)\n");
+    sc_redactor_close(&d.redactor);
     sc_buf_free(&d.line);
     sc_arena_free(&d.scratch);
     *ret = (struct sc_plan_graph){sc_buf_to_arena(a, &d.text), (uint32_t)d.nodes.n, d.nodes.v, d.sources.v};

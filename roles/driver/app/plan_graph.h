@@ -23,8 +23,8 @@ struct sc_plan_graph {
     } * sources;            /* by node */
 };
 
-/* In `a`, and independent of the query. False: out of memory. */
-bool sc_plan_graph_make(struct sc_arena *a, const struct sc_query *q, struct sc_plan_graph *ret);
+/* In `a`, and independent of the query. `hidden` is the pattern of a sc_redactor. False: out of memory. */
+bool sc_plan_graph_make(struct sc_arena *a, const struct sc_query *q, const char *hidden, struct sc_plan_graph *ret);
 /* After the query has run. `first_stage`: the number that the scheduler gave to its first one. */
 void sc_plan_graph_measure(struct sc_plan_graph *g, uint32_t first_stage, const struct sc_op_figures *figures,
                            uint32_t n_figures);

@@ -12,4 +12,7 @@ struct sc_error *sc_redaction_pattern(const struct sc_conf *conf, struct sc_rege
 /* Is the whole value to be hidden? Other values may still have credentials that sc_redact_text finds. */
 bool sc_is_secret_setting(struct sc_arena *a, struct sc_regex *pattern, struct sc_str key, struct sc_str value);
 
+/* CONFIG_INVALID if the key is one of those in redactor.h, and the value is not a regular expression. */
+struct sc_error *sc_string_pattern_check(struct sc_str key, struct sc_str value);
+
 #endif

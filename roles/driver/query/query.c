@@ -1,6 +1,7 @@
 /* Queries: optimised, planned, run; or explained. */
 #include "query.h"
 #include "roles/common/conf/security/redact.h"
+#include "roles/common/value/string/redactor.h"
 #include "roles/driver/scheduler/profile.h"
 #include "roles/driver/cache/ranges.h"
 #include "roles/common/column/json.h"
@@ -199,7 +200,8 @@ static struct sc_error *explain(struct sc_run *x, uint8_t mode, const struct sc_
     if (target && mode != SC_EXPLAIN_CODEGEN)
         SC_TRY(sc_explain_target(x, target, analyzed, &files));
     SC_TRY_ALLOC(text = sc_arena_printf(x->a, "%s%s%s%s", before, text, after, files));
-    return sc_run_row(x, &(struct sc_str){text, strlen(text)});
+    const struct sc_str shown = sc_redact_matches(x->a, sc_string_pattern(&x->s->conf), sc_str_c(text));
+    return sc_run_row(x, &shown);
 }
 
 struct sc_error *sc_run_explain_plan(struct sc_run *x, uint8_t mode, const struct sc_logical *analyzed, const char *target) {

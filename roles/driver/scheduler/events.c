@@ -37,7 +37,7 @@ static struct sc_stage_info *describe_stage(struct job *j, struct stage *st) {
     uint32_t *parents = SC_NEW_N(&j->mem, uint32_t, n_parents);
     *info = (struct sc_stage_info){.stage = st->wire,
                                    .n_tasks = st->plan->gang,
-                                   .name = sc_stage_name(&j->mem, st->plan->root),
+                                   .name = sc_stage_name(&j->mem, st->plan->root, j->labels.hidden),
                                    .parents = parents,
                                    .operators = operators};
     for (; operators && info->n_operators < n_operators; info->n_operators++)

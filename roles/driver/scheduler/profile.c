@@ -3,6 +3,7 @@
 #include "metrics/web/ui/page.h"
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/plan/outline.h"
+#include "roles/common/value/string/redactor.h"
 
 #define SOURCE_BYTES_MAX 120
 
@@ -21,20 +22,22 @@ static void put_python_labels(struct sc_arena *a, const struct sc_plan *p, struc
         sc_put_fmt(b, "%s\n", sc_operator_label(a, p));
 }
 
-const char *sc_stage_name(struct sc_arena *a, const struct sc_plan *root) {
+const char *sc_stage_name(struct sc_arena *a, const struct sc_plan *root, const char *hidden) {
     const struct sc_plan *leaf = root;
     const struct sc_plan *last = NULL;
     for (; leaf->n_children; leaf = leaf->children[0])
         if (!last && leaf->op != SC_OP_PROJECT && leaf->op != SC_OP_FILTER)
             last = leaf;
-    const char *source = leaf->op == SC_OP_SCAN ? sc_redact_copy(a, leaf->scan.name, SOURCE_BYTES_MAX) : NULL;
+    const char *source = leaf->op == SC_OP_SCAN
+                             ? sc_redact_copy(a, sc_redact_matches(a, hidden, leaf->scan.name), SOURCE_BYTES_MAX)
+                             : NULL;
     return sc_arena_printf(a, "%s%s%s%s%s", sc_operator_name(leaf), source ? " " : "", source ? source : "",
                            last ? " → " : "", last ? sc_operator_name(last) : "");
 }
 
 static void put_profile(struct sc_arena *a, struct sc_buf *b, const struct sc_stage *s,
                         const struct sc_stage_profile *p) {
-    const char *name = sc_stage_name(a, s->root);
+    const char *name = sc_stage_name(a, s->root, NULL);
     struct sc_buf operators = {0};
     struct sc_finding finding;
     put_python_labels(a, s->root, &operators);

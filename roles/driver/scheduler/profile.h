@@ -17,8 +17,9 @@ const char *sc_operator_label(struct sc_arena *a, const struct sc_plan *p);
 
 /* These return a text in `a`, or NULL without memory. */
 
-/* Its first input and its last operator that does more than pass rows on: "Scan orders → HashAggregate". */
-const char *sc_stage_name(struct sc_arena *a, const struct sc_plan *root);
+/* Its first input and its last operator that does more than pass rows on: "Scan orders → HashAggregate".
+ * `hidden` is the pattern of a sc_redactor. */
+const char *sc_stage_name(struct sc_arena *a, const struct sc_plan *root, const char *hidden);
 /* `plan`, which may be NULL, followed by a paragraph for each stage of `q` that has run. */
 const char *sc_append_profiles(struct sc_arena *a, const char *plan, const struct sc_query *q,
                                const struct sc_explain *how);

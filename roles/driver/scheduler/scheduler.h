@@ -122,6 +122,7 @@ struct sc_job_labels {
     const char *session, *group, *pool;
     const char *const *tags;
     uint32_t n_tags;
+    const char *hidden; /* the pattern of a sc_redactor, for the names of its stages */
 };
 
 struct sc_sched_job {

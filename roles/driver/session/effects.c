@@ -10,6 +10,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/driver/app/events.h"
+#include "roles/common/value/string/redactor.h"
 #include "roles/driver/app/redaction.h"
 
 #define INTERNAL_OPTIONS "fs.sparkc."
@@ -284,6 +285,15 @@ static struct sc_statement_object event_change(const struct sc_object_change *c,
     return to;
 }
 
+static void hide_in_object(struct sc_redactor *r, struct sc_arena *a, struct sc_statement_object *o) {
+    static const enum sc_statement_field named_by_user[] = {SC_FIELD_NAME, SC_FIELD_LOCATION, SC_FIELD_EXTERNAL_NAME,
+                                                            SC_FIELD_DETAIL};
+    for (size_t i = 0; i < SC_COUNTOF(named_by_user); i++) {
+        const char **field = &o->fields[named_by_user[i]];
+        *field = *field ? sc_redactor_apply(r, a, sc_str_c(*field)).p : NULL;
+    }
+}
+
 /* For the listener bus, which gets it when the owner's execution ends. */
 static void add_to_execution(struct sc_run *x, const struct sc_effects *effects) {
     const uint32_t n = effects->n_reads + effects->n_changes;
@@ -295,10 +305,15 @@ static void add_to_execution(struct sc_run *x, const struct sc_effects *effects)
                                    objects ? objects + effects->n_reads : NULL,
                                    .is_incomplete = effects->is_incomplete || (n && !objects)};
     for (; objects && to.n_reads < effects->n_reads; to.n_reads++)
-        *objects++ = event_object(&effects->reads[to.n_reads]);
+        objects[to.n_reads] = event_object(&effects->reads[to.n_reads]);
     for (; objects && to.n_changes < effects->n_changes; to.n_changes++)
-        *objects++ = event_change(&effects->changes[to.n_changes], effects->error != NULL);
-    sc_execution_add_statement(x->s->env.runner, x->owner, &to);
+        objects[to.n_reads + to.n_changes] = event_change(&effects->changes[to.n_changes], effects->error != NULL);
+    struct sc_redactor redactor = {sc_string_pattern(&x->s->conf)};
+    to.text = to.text ? sc_redactor_apply(&redactor, x->a, sc_str_c(to.text)).p : NULL;
+    for (uint32_t i = 0; objects && i < n; i++)
+        hide_in_object(&redactor, x->a, &objects[i]);
+    sc_redactor_close(&redactor);
+    sc_execution_add_statement(x->s->env.runner, x->owner, redactor.pattern, &to);
 }
 
 void sc_run_report_effects(struct sc_run *x, const struct sc_error *why) {

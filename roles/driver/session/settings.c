@@ -214,6 +214,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_str name, struct sc_str 
     else if (sc_str_starts(key, SC_STR("spark.jars"))) /* storing it would hide the application's packages */
         return row(x, name, value);
     SC_TRY(check_word(key, value));
+    SC_TRY(sc_string_pattern_check(key, value));
     if (sc_str_eqc(key, "spark.sql.defaultPath")) SC_TRY(sc_run_check_path(x, value));
     if (zone && !value.n) { /* SET TIME ZONE LOCAL */
         sc_conf_unset(&x->s->conf, key);

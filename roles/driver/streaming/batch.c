@@ -9,6 +9,7 @@
 #include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/plan/record.h"
+#include "roles/common/value/string/redactor.h"
 #include "roles/driver/cache/file_index.h"
 #include "roles/driver/compiler/analyzer/relation/origin.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
@@ -163,7 +164,8 @@ static void on_job(struct sc_run *x, const struct sc_query *job, const struct sc
     for (uint32_t i = 0; i < job->n_stages; i++)
         count_rows(t, job->stages[i].root, figures, n);
     const char *text = sc_query_explain(x->a, job);
-    char *copy = text ? strdup(text) : NULL; /* without memory, explain() has nothing to show */
+    /* Without memory, explain() has nothing to show. */
+    char *copy = text ? strdup(sc_redact_matches(x->a, sc_string_pattern(&x->s->conf), sc_str_c(text)).p) : NULL;
     pthread_mutex_lock(&t->query->lock);
     free(t->query->plan_text);
     t->query->plan_text = copy;

@@ -1,4 +1,5 @@
 /* explain() of a query and of a streaming DataFrame. */
+#include "roles/common/value/string/redactor.h"
 #include "roles/driver/compiler/explain.h"
 
 #include "private.h"
@@ -26,7 +27,9 @@ static struct sc_error *explain(struct sc_run *x, void *arg) {
                                analyzed);
     if (!text || !head)
         return sc_error_no_memory();
-    SC_TRY_ALLOC(*e->ret = sc_arena_printf(e->a, "%s== Optimized Logical Plan ==\n%s\n%s", head, text, e->physical));
+    SC_TRY_ALLOC(text = sc_arena_printf(x->a, "%s== Optimized Logical Plan ==\n%s\n", head, text));
+    text = sc_redact_matches(x->a, sc_string_pattern(&x->s->conf), sc_str_c(text)).p;
+    SC_TRY_ALLOC(*e->ret = sc_arena_printf(e->a, "%s%s", text, e->physical));
     return NULL;
 }
 

@@ -1,5 +1,6 @@
 /* EXPLAIN of commands other than INSERT, MERGE, UPDATE and DELETE. It only looks names up. */
 #include "roles/common/conf/security/redact.h"
+#include "roles/common/value/string/redactor.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/statement_kinds.h"
 #include "roles/driver/query/query.h"
@@ -94,5 +95,6 @@ struct sc_error *sc_run_explain_command(struct sc_run *x, const struct sc_ast_st
         mode == SC_EXPLAIN_CODEGEN ? SC_NO_CODEGEN : sc_arena_printf(x->a, "== Physical Plan ==\nExecute %s\n", target);
     SC_TRY_ALLOC(text);
     SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
-    return sc_run_row(x, &(struct sc_str){text, strlen(text)});
+    const struct sc_str shown = sc_redact_matches(x->a, sc_string_pattern(&x->s->conf), sc_str_c(text));
+    return sc_run_row(x, &shown);
 }

@@ -1,6 +1,7 @@
 /* Descriptions of schemas and plans, for AnalyzePlan. */
 #include "base/uri.h"
 #include "roles/common/plan/explain.h"
+#include "roles/common/value/string/redactor.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/streaming/query.h"
 #include "service.h"
@@ -148,7 +149,9 @@ struct sc_error *sc_describe_plan(struct sc_request *r, const struct sc_datafram
     SC_TRY(e);
     if (mode == SC_EXPLAIN_EXTENDED) { /* a DataFrame is analyzed from the start */
         sc_put_c(&b, "== Parsed Logical Plan ==\n");
-        put_or_fail(&b, sc_logical_explain(&r->mem, df->plan));
+        const char *parsed = sc_logical_explain(&r->mem, df->plan);
+        const char *hidden = sc_string_pattern(sc_session_conf(r->session->sql));
+        put_or_fail(&b, parsed ? sc_redact_matches(&r->mem, hidden, sc_str_c(parsed)).p : NULL);
         sc_put_u8(&b, '\n');
     }
     for (uint64_t i = 0; i < rows.n; i++)
