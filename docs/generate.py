@@ -146,6 +146,9 @@ def section_of(setting: Setting) -> str:
 
 PROTECTED = {
     "APPLICATION": "The application",
+    "WEB_UI": "The web UI of a driver, a master or a worker, and the history server",
+    "SUBMISSION_API": "The submission API of a master",
+    "CONNECT": "A shared Spark Connect server",
     "PARQUET": "Writing Parquet",
     "ORC": "Writing ORC",
     "DELTA": "Changing Delta tables on S3",

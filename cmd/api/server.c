@@ -7,8 +7,10 @@
 #include "cmd/interrupt.h"
 #include "roles/driver/app/app.h"
 
-struct sc_error *sc_server_open_users(const struct sc_conf *conf, const char *option, struct sc_users **ret) {
-    const char *path = option ? option : sc_conf_str(conf, SC_K_USERS_FILE);
+struct sc_error *sc_server_open_users(struct sc_conf *conf, const char *option, struct sc_users **ret) {
+    if (option) /* the web UI has the same users */
+        SC_TRY(sc_conf_set(conf, sc_str_c(sc_conf_info(SC_K_USERS_FILE)->key), sc_str_c(option), "--users-file"));
+    const char *path = sc_conf_str(conf, SC_K_USERS_FILE);
     return path && *path ? sc_users_open(path, ret) : NULL;
 }
 

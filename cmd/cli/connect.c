@@ -8,6 +8,7 @@
 #include "cmd/api/server.h"
 #include "cmd/api/statements.h"
 #include "cmd/cmd.h"
+#include "roles/common/conf/security/protections.h"
 #include "cmd/interrupt.h"
 #include "cmd/jvm/connectors.h"
 #include "net/daemon/systemd.h"
@@ -87,6 +88,7 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
     if (!o->port)
         listen->port = (uint16_t)sc_conf_int(conf, SC_K_CONNECT_PORT);
     if (s->parent_fd < 0) { /* a private server does not use the shared one's users and certificate from the defaults */
+        SC_TRY(sc_protections_check_conf(SC_PROTECTS_CONNECT, conf));
         SC_TRY(sc_server_open_users(conf, o->users_file, &listen->users));
         listen->certificate = sc_conf_str(conf, SC_K_CONNECT_CERTIFICATE);
         listen->key = sc_conf_str(conf, SC_K_CONNECT_PRIVATE_KEY);

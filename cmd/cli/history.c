@@ -69,7 +69,7 @@ static struct sc_error *read_retention(const struct sc_conf *conf, struct sc_his
     return sc_cmd_daemon_count(conf, sc_conf_info(SC_K_HISTORY_CLEANER_NUMBER)->key, &ret->logs_max);
 }
 
-static struct sc_error *open_history(struct server *s) {
+static struct sc_error *open_history(struct server *s, const struct sc_web_access *access) {
     const struct sc_conf *conf = &s->conf;
     struct sc_history_options options = {
         .loop = s->daemon.loop,
@@ -78,6 +78,8 @@ static struct sc_error *open_history(struct server *s) {
                    count(conf, SC_K_UI_RETAINED_TASKS), count(conf, SC_K_UI_RETAINED_EXECUTORS),
                    count(conf, SC_K_UI_RETAINED_EXECUTIONS)},
         .warner = &s->warner,
+        .has_acls = access->acl_mode != SC_ACLS_OFF,
+        .acls = access->acls,
     };
     SC_TRY(sc_cmd_daemon_count(conf, sc_conf_info(SC_K_HISTORY_RETAINED)->key, &options.retained_applications));
     SC_TRY(sc_cmd_daemon_duration(conf, sc_conf_info(SC_K_HISTORY_UPDATE_INTERVAL)->key, 1000, UPDATE_INTERVAL_MS_MIN,
@@ -90,10 +92,12 @@ static struct sc_error *open_history(struct server *s) {
 
 static struct sc_error *start(struct server *s, const struct options *o) {
     const char *host = o->host ? o->host : "127.0.0.1";
+    struct sc_web_settings web;
     SC_TRY(configure(s, o));
+    SC_TRY(sc_conf_history_web(&s->conf, &web));
     SC_TRY(sc_daemon_begin(&s->daemon, o->key_file ? o->key_file : sc_conf_str(&s->conf, SC_K_KEY_FILE)));
-    SC_TRY(open_history(s));
-    s->site = (struct sc_site){.settings = sc_conf_web(&s->conf),
+    SC_TRY(open_history(s, &web.access));
+    s->site = (struct sc_site){.settings = web,
                                .host = host,
                                .public_host = sc_cmd_public_host(host, s->public_host),
                                .option = "--port",

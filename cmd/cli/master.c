@@ -2,6 +2,7 @@
 #include "cmd/cmd.h"
 #include "daemons.h"
 #include "options.h"
+#include "roles/common/conf/security/protections.h"
 #include "roles/common/conf/web.h"
 #include "roles/master/run.h"
 
@@ -40,9 +41,10 @@ static int run(const char *cmd, struct sc_conf *c, struct sc_master_run *o, cons
     o->default_cores = (uint32_t)sc_conf_int(c, SC_K_DEPLOY_DEFAULT_CORES);
     o->pack = !sc_conf_bool(c, SC_K_DEPLOY_SPREAD_OUT);
     if (!o->key_file) o->key_file = sc_conf_str(c, SC_K_KEY_FILE);
-    o->web = sc_conf_web(c);
+    if (!e) e = sc_conf_web(c, &o->web);
     o->can_kill = sc_conf_bool(c, SC_K_UI_KILL_ENABLED);
     o->serves_rest = sc_conf_bool(c, SC_K_MASTER_REST_ENABLED);
+    if (!e && o->serves_rest) e = sc_protections_check_conf(SC_PROTECTS_SUBMISSION_API, c);
     o->rest_port = (uint16_t)sc_conf_int(c, SC_K_MASTER_REST_PORT);
     o->ready = ready, o->say = sc_cmd_say, o->arg = (void *)(uintptr_t)cmd;
     sc_cmd_daemon_begin();

@@ -43,10 +43,10 @@ static int run(const char *cmd, const struct sc_conf *c, struct sc_worker_run *o
     if (sc_conf_bool(c, SC_K_WORKER_CLEANUP)) o->cleanup_interval_ms = sc_conf_int(c, SC_K_WORKER_CLEANUP_INTERVAL);
     o->cleanup_ttl_ms = sc_conf_int(c, SC_K_WORKER_CLEANUP_TTL);
     if (sc_conf_bool(c, SC_K_DECOMMISSION_ENABLED)) o->decommission_ms = sc_conf_int(c, SC_K_DECOMMISSION_TIMEOUT);
-    o->web = sc_conf_web(c);
     o->ready = ready, o->say = sc_cmd_say, o->arg = (void *)(uintptr_t)cmd;
     sc_cmd_daemon_begin();
     struct sc_error *e = sc_cmd_daemon_duration(c, "spark.worker.driverTerminateTimeout", 1, 1, &o->driver_stop_ms);
+    if (!e) e = sc_conf_web(c, &o->web);
     if (!e) e = o->work_dir ? sc_worker_run(o) : sc_error_no_memory();
     sc_arena_free(&a);
     return sc_cmd_daemon_end(e);

@@ -32,15 +32,23 @@ static bool shows_bearer(const struct gate *g, const char *authorization) {
     return has_scheme(authorization, "Bearer", &p) && is_token(g, p, strlen(p));
 }
 
-static bool shows_password(const struct gate *g, const char *authorization) {
+enum { BASIC_BYTES = 512 };
+
+/* Basic's password, in `text`; .p NULL: there is none. */
+static struct sc_str password_of(const char *authorization, unsigned char text[BASIC_BYTES]) {
     const char *p;
-    unsigned char text[512];
     size_t n = 0;
     if (!has_scheme(authorization, "Basic", &p) ||
-        sodium_base642bin(text, sizeof text, p, strlen(p), NULL, &n, NULL, sodium_base64_VARIANT_ORIGINAL))
-        return false;
+        sodium_base642bin(text, BASIC_BYTES, p, strlen(p), NULL, &n, NULL, sodium_base64_VARIANT_ORIGINAL))
+        return (struct sc_str){0};
     const unsigned char *colon = memchr(text, ':', n);
-    return colon && is_token(g, (const char *)colon + 1, n - (size_t)(colon + 1 - text));
+    return colon ? (struct sc_str){(const char *)colon + 1, n - (size_t)(colon + 1 - text)} : (struct sc_str){0};
+}
+
+static bool shows_password(const struct gate *g, const char *authorization) {
+    unsigned char text[BASIC_BYTES];
+    const struct sc_str password = password_of(authorization, text);
+    return password.p && is_token(g, password.p, password.n);
 }
 
 /* Without the port; brackets of IPv6 taken off. */
@@ -88,17 +96,22 @@ static bool is_our_form(const struct gate *g, const struct gate_request *r) {
            equals_secret(g->form_key, r->form_key, strlen(r->form_key));
 }
 
-static bool may_read_without_token(const struct gate *g, const struct gate_request *r) {
+static bool is_own_user(const struct gate_request *r) {
     unsigned uid;
-    if (r->open ? !g->access.protect_metrics : g->access.public_pages && !r->confidential) return true;
     return sc_peer_uid(&r->peer, &r->own, &uid) && (uid == geteuid() || uid == 0);
 }
 
-unsigned gate_check(const struct gate *g, const struct gate_request *r, const char **ret_why) {
+static bool may_read_without_token(const struct gate *g, const struct gate_request *r) {
+    if (r->open ? !g->access.protect_metrics : g->access.public_pages && !r->confidential) return true;
+    return is_own_user(r);
+}
+
+static unsigned authenticate(const struct gate *g, const struct gate_request *r, const char **ret_why) {
     bool accepted = gate_accepts_token(g, r);
     bool login = accepted && r->login && is_token(g, r->login, strlen(r->login));
-    bool bearer = accepted && shows_bearer(g, r->authorization);
-    bool token = bearer || (accepted && (shows_password(g, r->authorization) || is_our_form(g, r)));
+    const char *rest;
+    bool bearer = r->caller.user ? has_scheme(r->authorization, "Bearer", &rest) : accepted && shows_bearer(g, r->authorization);
+    bool token = bearer || r->caller.user || (accepted && (shows_password(g, r->authorization) || is_our_form(g, r)));
     /* DNS rebinding cannot supply these credentials, and scrapers on other machines use names that we do not know. */
     bool any_host = bearer || login || (accepted && is_logged_in(g, r->cookie)) ||
                     (r->open && !g->access.protect_metrics && !sc_peer_is_local(&r->peer, &r->own));
@@ -125,6 +138,49 @@ unsigned gate_check(const struct gate *g, const struct gate_request *r, const ch
     *ret_why = "Authentication required: send the token that `sparkc token` prints (Authorization: Bearer), or open "
                "the login link that `sparkc token URL` prints.";
     return 401;
+}
+
+/* ---- access control lists ---- */
+
+/* A credential decides alone, so that a proxy or a tunnel of our own user lends nothing to those behind it. */
+void gate_identify(const struct gate *g, struct gate_request *r, char name[SC_USER_CHARS]) {
+    unsigned char text[BASIC_BYTES];
+    const char *bearer;
+    struct sc_user user;
+    if (g->access.acl_mode == SC_ACLS_OFF) return;
+    r->caller.is_own = !r->authorization && is_own_user(r);
+    const struct sc_str token = has_scheme(r->authorization, "Bearer", &bearer) ? sc_str_c(bearer) : password_of(r->authorization, text);
+    if (gate_accepts_token(g, r) && sc_users_find(g->users, token, &user)) r->caller.user = memcpy(name, user.name, SC_USER_CHARS);
+}
+
+static bool is_listed(const char *list, const char *user) {
+    for (const char *p = list; p && *(p += strspn(p, ",")); p += strcspn(p, ",")) {
+        const struct sc_str item = sc_str_trim((struct sc_str){p, strcspn(p, ",")});
+        if (sc_str_eqc(item, "*") || sc_str_eqc(item, user)) return true;
+    }
+    return false;
+}
+
+bool sc_http_admits(const struct sc_web_acls *acls, struct sc_http_caller caller, bool writes) {
+    if (!caller.user) return caller.is_own;
+    return (acls->owner && !strcmp(acls->owner, caller.user)) || is_listed(acls->admins, caller.user) ||
+           is_listed(writes ? acls->modifiers : acls->viewers, caller.user);
+}
+
+unsigned sc_http_denial(struct sc_http_caller caller, const char **ret_why) {
+    *ret_why = caller.user ? "This user is not the owner, and is not listed in spark.admin.acls, or in spark.ui.view.acls to "
+                             "view and spark.modify.acls to kill."
+                           : "Access control lists are enabled: send the token that `sparkc token --user NAME` has added to "
+                             "spark.sparkc.usersFile (Authorization: Bearer, or as the password).";
+    return caller.user ? 403 : 401;
+}
+
+unsigned gate_check(const struct gate *g, const struct gate_request *r, const char **ret_why) {
+    const unsigned status = authenticate(g, r, ret_why);
+    if (status == 403 || g->access.acl_mode != SC_ACLS_OF_SERVER || r->open) return status;
+    /* A login is the cluster token's, so it is refused too. */
+    if (!r->login && sc_http_admits(&g->access.acls, r->caller, r->writes) && !status) return 0;
+    return sc_http_denial(r->caller, ret_why);
 }
 
 /* ---- tokens ---- */

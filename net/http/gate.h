@@ -5,6 +5,7 @@
 #include "net/http/http.h"
 #include "net/loop/socket.h"
 #include "net/secure/keys.h"
+#include "net/secure/users.h"
 
 struct gate {
     const char *token;        /* NULL: none */
@@ -19,6 +20,7 @@ struct gate {
     /* For the same reason the cookie alone must not write: no page shows this key, only the answer to a login does. */
     bool forms;
     char form_key[SC_HTTP_TOKEN_CHARS];
+    struct sc_users *users; /* may be NULL */
 };
 
 struct gate_request {
@@ -28,7 +30,11 @@ struct gate_request {
     struct sc_address peer, own;               /* the connection's two ends */
     bool confidential;                         /* the route is */
     const char *form_key;                      /* NULL: absent */
+    struct sc_http_caller caller;              /* from gate_identify */
 };
+
+/* Sets r->caller, whose name lies in `name`. */
+void gate_identify(const struct gate *g, struct gate_request *r, char name[SC_USER_CHARS]);
 
 /* 0: let in; else the status (401, 403) and *ret_why in a few words. */
 unsigned gate_check(const struct gate *g, const struct gate_request *r, const char **ret_why);

@@ -7,7 +7,8 @@
  * - from another machine the token counts only under TLS, unless access.plaintext_token;
  * - what is not GET or HEAD needs the token, and an Origin that is our own where there is one; GET never changes anything;
  * - the Host must be an address, localhost or one of `hosts`, so that no web page gets here under a name of its own; a GET that shows a
- *   Bearer token or is logged in may use any, as may one from another machine for an open route.
+ *   Bearer token or is logged in may use any, as may one from another machine for an open route;
+ * - under access.acl_mode a user's token counts like the token, and then the lists decide (sc_http_admits).
  * The token comes as `Authorization: Bearer TOKEN`, or from a browser as Basic's password with any user name.
  * GET /login?token=TOKEN sets a cookie that allows reading. With `forms` it also redirects to /#key=FORM_KEY, for the page
  * to keep in its origin's storage: the cookie, our Origin and ?key=FORM_KEY together stand for the token.
@@ -21,6 +22,12 @@
 #include "net/loop/loop.h"
 
 struct sc_keyring;
+struct sc_users;
+
+struct sc_http_caller { /* zeroed unless there are ACLs */
+    const char *user;   /* whose token it has shown; NULL: nobody's */
+    bool is_own;        /* it has shown no credential, and runs on this machine as our user or as root */
+};
 
 struct sc_http_argument { /* of the query, percent-decoded */
     const char *name, *value; /* neither is NULL */
@@ -37,6 +44,7 @@ struct sc_http_request {
     size_t n_arguments;
     sc_ms received_at; /* on the loop's clock */
     bool is_anonymous; /* its route is both open and confidential, and it was let in only because of the first */
+    struct sc_http_caller caller;
 };
 /* The first value, or NULL; borrowed. Header names match in any case. */
 const char *sc_http_header(const struct sc_http_request *r, const char *name);
@@ -59,6 +67,11 @@ struct sc_http_response {
 /* Sets the status and a line of text. Returns NULL, for a route to return. */
 struct sc_error *sc_http_refuse(struct sc_http_response *ret, unsigned status, const char *text);
 
+/* Is it our own user, the owner, an administrator, or in the list for reading or for writing? */
+bool sc_http_admits(const struct sc_web_acls *acls, struct sc_http_caller caller, bool writes);
+/* The status and the reason for one that is not admitted. */
+unsigned sc_http_denial(struct sc_http_caller caller, const char **ret_why);
+
 struct sc_http_route {
     const char *method, *path; /* a path that ends in * matches all that begins like it; the first match counts */
     /* An error becomes status 500 (PATH_NOT_FOUND: 404, INVALID_ARGUMENT: 400) with its message. */
@@ -80,6 +93,7 @@ struct sc_http_options {
     bool forms;                    /* a browser that used the login link may write */
     unsigned connections_max;      /* 0: 256 */
     const char *option;            /* what the port can be changed with, for errors; NULL: --webui-port */
+    struct sc_users *users;        /* for ACLs; borrowed; may be NULL */
 };
 
 struct sc_http_server;

@@ -45,6 +45,9 @@ struct request { /* from its headers to the end of its answer */
     struct deferred *finished; /* the answer, when a block thread has made it */
     sc_ms received_at;
     bool is_anonymous;
+    struct sc_http_caller caller;
+    char user[SC_USER_CHARS]; /* the caller's name */
+    const char *challenge;    /* for a route's status 401 */
     struct request *next;              /* these two: while it is postponed */
     struct MHD_Connection *connection;
 };
@@ -231,12 +234,13 @@ static enum MHD_Result answer(struct sc_http_server *s, struct MHD_Connection *c
     if (arguments.n > SC_HTTP_ARGUMENTS_MAX) return reply_text(c, 400, "The query has too many parameters.", NULL, NULL);
     struct sc_http_request r = {.method = q->route->method, .path = path, .rest = prefix ? path + prefix : "", .connection = c,
                                 .body = {(const char *)q->body.p, q->body.n}, .arguments = arguments.items, .n_arguments = arguments.n,
-                                .received_at = q->received_at, .is_anonymous = q->is_anonymous};
+                                .received_at = q->received_at, .is_anonymous = q->is_anonymous, .caller = q->caller};
     struct sc_http_response a = {.status = 200, .content_type = "text/plain; charset=utf-8"};
     struct sc_error *e = q->route->answer(q->arg, &r, &a);
     if (!e && a.is_postponed) return postpone(s, c, q, &a);
     if (!e && a.finish && defer(s, c, q, &a)) return MHD_YES;
     free(a.job);
+    if (!e && a.status == 401 && !a.body.failed) return reply(c, &a, "WWW-Authenticate", q->challenge);
     return conclude(c, &a, !e && a.finish ? sc_error_no_memory() : e);
 }
 
@@ -301,6 +305,8 @@ static enum MHD_Result begin(struct sc_http_server *s, struct MHD_Connection *c,
     const struct sc_http_route *route = find(s, method, path, &arg, &allow);
     struct gate_request asked = {.open = route && route->open, .confidential = route && route->confidential};
     if (!describe(s, c, path, method, &asked)) return MHD_NO;
+    char user[SC_USER_CHARS];
+    gate_identify(&s->gate, &asked, user);
     unsigned status = gate_check(&s->gate, &asked, &why);
     /* Basic makes a browser prompt for the token, which it must not do where the token would travel in the clear. */
     const char *challenge = gate_accepts_token(&s->gate, &asked) ? "Basic realm=\"sparkc\"" : "Bearer realm=\"sparkc\"";
@@ -313,6 +319,8 @@ static enum MHD_Result begin(struct sc_http_server *s, struct MHD_Connection *c,
     struct request *q = calloc(1, sizeof *q);
     if (!q) return MHD_NO;
     *q = (struct request){.route = route, .arg = arg, .body.limit = route->body_max + 1, .received_at = sc_now(sc_loop_clock(s->loop))};
+    q->challenge = challenge;
+    q->caller = (struct sc_http_caller){asked.caller.user ? memcpy(q->user, user, sizeof user) : NULL, asked.caller.is_own};
     asked.open = false;
     q->is_anonymous = route->open && route->confidential && gate_check(&s->gate, &asked, &why);
     *state = q;
@@ -370,6 +378,7 @@ static struct sc_error *copy_options(struct sc_http_server *s, const struct sc_h
     s->gate.tls = o->certificate != NULL;
     s->gate.access = o->access;
     s->gate.forms = o->forms;
+    s->gate.users = o->users;
     gate_rekey(&s->gate, o->keys);
     return NULL;
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "net/loop/socket.h"
+#include "net/secure/users.h"
 
 #define PEM_MAX_BYTES ((size_t)256 << 10)
 
@@ -44,6 +45,8 @@ struct sc_error *sc_site_prepare(struct sc_site *s) {
         SC_TRY(read_pem(certificate, &s->certificate));
         SC_TRY(read_pem(key, &s->key));
     }
+    if (s->settings.access.acl_mode != SC_ACLS_OFF && s->settings.users_file)
+        SC_TRY(sc_users_open(s->settings.users_file, &s->users));
     return sc_http_prepare();
 }
 
@@ -70,6 +73,7 @@ struct sc_error *sc_site_listen(struct sc_site *s, struct sc_loop *loop, const s
         .option = s->option,
         .forms = s->forms,
         .purpose = s->purpose,
+        .users = s->users,
     };
     s->tls = options.certificate != NULL;
     struct sc_error *e =
@@ -84,5 +88,7 @@ struct sc_error *sc_site_listen(struct sc_site *s, struct sc_loop *loop, const s
 void sc_site_close(struct sc_site *s) {
     sc_http_server_free(s->server);
     s->server = NULL;
+    sc_users_free(s->users);
+    s->users = NULL;
     forget_pem(s);
 }

@@ -17,6 +17,7 @@ struct sc_site {
     bool fixed_port;         /* a port that is in use is an error */
 
     struct sc_buf certificate, key; /* between sc_site_prepare and sc_site_listen */
+    struct sc_users *users;         /* from sc_site_prepare; NULL: no ACLs need them */
 
     /* Set by sc_site_listen. */
     struct sc_http_server *server;
@@ -25,7 +26,7 @@ struct sc_site {
     char url[SC_SITE_URL_CHARS];
 };
 
-/* Loads the library and the TLS files. May block; any thread. */
+/* Loads the library, the TLS files and the users. May block; any thread. */
 struct sc_error *sc_site_prepare(struct sc_site *s);
 /* After sc_site_prepare, on the loop's thread. Takes the next free port if `port` is in use. `keys` may be NULL. */
 struct sc_error *sc_site_listen(struct sc_site *s, struct sc_loop *loop, const struct sc_keyring *keys, uint16_t port);

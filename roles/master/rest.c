@@ -294,6 +294,7 @@ struct sc_error *sc_rest_listen(struct sc_rest *r, const struct sc_site *web, ui
                                .option = "spark.master.rest.port",
                                .purpose = SC_HTTP_SUBMISSIONS,
                                .fixed_port = true};
+    r->site.settings.access.acl_mode = SC_ACLS_OFF; /* they are about pages, and a user's token submits nothing */
     SC_TRY_ALLOC(r->retry = sc_timer_new(r->daemon->loop, retry_postponed, r));
     SC_TRY(sc_site_prepare(&r->site));
     SC_TRY(sc_site_listen(&r->site, r->daemon->loop, r->daemon->keys, port));

@@ -81,9 +81,9 @@ def options_warn_without_showing_values(directory):
 
 def a_properties_file_warns_unless_an_option_restores_the_default(directory):
     path = Path(directory) / "job.conf"
-    path.write_text("spark.history.ui.acls.enable true\nspark.sql.cbo.joinReorder.enabled true\n")
+    path.write_text("spark.history.kerberos.enabled true\nspark.sql.cbo.joinReorder.enabled true\n")
     lines = warnings(directory, "--properties-file", path, "--conf", "spark.sql.cbo.joinReorder.enabled=false")
-    assert keys_of(lines) == ["spark.history.ui.acls.enable"], lines
+    assert keys_of(lines) == ["spark.history.kerberos.enabled"], lines
 
 
 def set_warns_once(directory):

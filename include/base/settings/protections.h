@@ -20,6 +20,9 @@ enum sc_protection_scope {
     SC_PROTECTS_GCS_IDENTITY, /* the same, unless fs.gs.auth.type is set */
     SC_PROTECTS_POSTGRESQL,   /* connecting with the property */
     SC_PROTECTS_MYSQL,
+    SC_PROTECTS_WEB_UI, /* the start of that server */
+    SC_PROTECTS_SUBMISSION_API,
+    SC_PROTECTS_CONNECT,
 };
 
 struct sc_protection {

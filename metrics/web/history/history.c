@@ -2,6 +2,7 @@
 
 #include "base/remote.h"
 #include "cache.h"
+#include "metrics/status/model.h"
 #include "metrics/web/rest/rest.h"
 #include "metrics/web/ui/app.h"
 #include "pages.h"
@@ -153,6 +154,35 @@ static struct sc_error *answer_from(const struct sc_history_app *app, const stru
                         request, ret);
 }
 
+static const char *setting_of(const struct sc_status *status, const char *key) {
+    for (size_t i = 0; status && i < status->settings.n; i++)
+        if (!strcmp(status->settings.items[i].key, key))
+            return status->settings.items[i].value;
+    return NULL;
+}
+
+/* An application's lists are among the settings in its log. Without a `view`, only its owner is known. */
+static bool admits(const struct sc_history *h, const struct sc_history_app *app, const struct sc_history_view *view,
+                   struct sc_http_caller caller) {
+    const struct sc_status *status = view ? view->status : NULL;
+    const struct sc_web_acls acls = {app->summary.user, setting_of(status, "spark.admin.acls"),
+                                     setting_of(status, "spark.ui.view.acls")};
+    return !h->options.has_acls || sc_http_admits(&h->options.acls, caller, false) ||
+           sc_http_admits(&acls, caller, false);
+}
+
+static struct sc_error *deny(struct sc_http_caller caller, struct sc_http_response *ret) {
+    const char *why = NULL;
+    const unsigned status = sc_http_denial(caller, &why);
+    return sc_http_refuse(ret, status, why);
+}
+
+static struct sc_error *answer_summary(const struct sc_history_app *app, struct sc_http_response *ret) {
+    ret->content_type = "application/json";
+    sc_rest_put_application(&ret->body, &app->summary);
+    return NULL;
+}
+
 static struct sc_error *answer_app(struct sc_history *h, const struct sc_http_request *request, bool is_page,
                                    struct sc_http_response *ret) {
     size_t length = 0;
@@ -166,18 +196,21 @@ static struct sc_error *answer_app(struct sc_history *h, const struct sc_http_re
                            (h->options.update_interval_ms + 999) / 1000),
                       ret);
     const char *path = request->rest + length;
-    if (!is_page && (!*path || !strcmp(path, "/"))) {
-        ret->content_type = "application/json";
-        sc_rest_put_application(&ret->body, &app->summary);
-        return NULL;
-    }
+    const bool is_summary = !is_page && (!*path || !strcmp(path, "/"));
+    const bool is_admitted = admits(h, app, NULL, request->caller);
+    if (!is_admitted && !request->caller.user)
+        return deny(request->caller, ret);
+    if (is_admitted && is_summary)
+        return answer_summary(app, ret);
     bool is_current;
     const struct sc_history_view *view = sc_history_cache_get(&h->cache, app, request->received_at, &is_current);
     if (!is_current && postpone(h, request, is_page, ret))
         return NULL;
     if (!view)
         return refuse(is_page, 503, "The event log is being read.", ret);
-    return answer_from(app, view, path, is_page, request, ret);
+    if (!admits(h, app, view, request->caller))
+        return deny(request->caller, ret);
+    return is_summary ? answer_summary(app, ret) : answer_from(app, view, path, is_page, request, ret);
 }
 
 static struct sc_error *answer_app_page(void *arg, const struct sc_http_request *request,

@@ -19,6 +19,8 @@ struct sc_history_options { /* what it points to is borrowed */
     uint32_t retained_applications; /* at least 1 */
     struct sc_status_limits limits; /* of each */
     const struct sc_warner *warner; /* called on the loop's thread; may be NULL */
+    bool has_acls;                  /* an application is shown only to those whom its own lists or the next admit */
+    struct sc_web_acls acls;
 };
 
 struct sc_history;

@@ -169,6 +169,9 @@ static bool warn_of_protection(const struct sc_warner *w, struct sc_str key, str
         enum sc_protection_scope scope;
         const char *prefix, *refused;
     } places[] = {{SC_PROTECTS_APPLICATION, "", "the application"},
+                  {SC_PROTECTS_WEB_UI, "", "the web UI"},
+                  {SC_PROTECTS_SUBMISSION_API, "", "a master's submission API"},
+                  {SC_PROTECTS_CONNECT, "", "a shared Spark Connect server"},
                   {SC_PROTECTS_PARQUET, SC_HADOOP_PREFIX, "writing Parquet"},
                   {SC_PROTECTS_ORC, SC_HADOOP_PREFIX, "writing ORC"},
                   {SC_PROTECTS_ICEBERG, SC_CATALOG_PREFIX, "the catalog"}};

@@ -5,15 +5,12 @@
 #include "base/web.h"
 #include "conf.h"
 
-/* The strings are borrowed from `c`. */
-static inline struct sc_web_settings sc_conf_web(const struct sc_conf *c) {
-    return (struct sc_web_settings){
-        .access.public_pages = sc_conf_bool(c, SC_K_UI_PUBLIC),
-        .access.protect_metrics = sc_conf_bool(c, SC_K_UI_PROTECT_METRICS),
-        .access.plaintext_token = sc_conf_bool(c, SC_K_UI_PLAINTEXT_TOKEN),
-        .certificate_file = sc_conf_str(c, SC_K_UI_CERTIFICATE),
-        .key_file = sc_conf_str(c, SC_K_UI_PRIVATE_KEY),
-    };
-}
+#define SC_ADMIN_ACLS "spark.admin.acls"
+#define SC_VIEW_ACLS "spark.ui.view.acls"
+
+/* The strings are borrowed from `c`. Fails if the settings ask for a guard that the server lacks. */
+struct sc_error *sc_conf_web(const struct sc_conf *c, struct sc_web_settings *ret);
+/* The same for the history server. Its `acls` has only those who may view every application. */
+struct sc_error *sc_conf_history_web(const struct sc_conf *c, struct sc_web_settings *ret);
 
 #endif

@@ -196,7 +196,8 @@ static void listen_now(struct sc_app *a) {
 
 static void load(void *arg) {
     struct sc_app *a = arg;
-    a->web->why = sc_site_prepare(&a->web->site);
+    a->web->why = sc_conf_web(a->o.conf, &a->web->site.settings);
+    if (!a->web->why) a->web->why = sc_site_prepare(&a->web->site);
     if (a->o.keys) return;
     /* Only the standalone cluster requires a key, and none is created. Without one, no token is accepted. */
     char path[PATH_MAX];
@@ -226,8 +227,7 @@ struct sc_error *sc_app_web_start(struct sc_app *a) {
     if (!sc_conf_bool(a->o.conf, SC_K_UI_ENABLED)) return NULL;
     struct web *w = a->web = calloc(1, sizeof *w);
     SC_TRY_ALLOC(w);
-    w->site = (struct sc_site){.settings = sc_conf_web(a->o.conf), .host = a->bind_host, .public_host = a->host,
-                               .option = "--conf spark.ui.port"};
+    w->site = (struct sc_site){.host = a->bind_host, .public_host = a->host, .option = "--conf spark.ui.port"};
     const struct sc_status_limits limits = read_limits(a->o.conf);
     SC_TRY(sc_status_new(&limits, &w->status));
     if (!sc_bus_subscribe(&a->bus, sc_status_event, w->status))
