@@ -20,6 +20,7 @@ REFUSED = [row for row in ROWS if row.macro != "SC_HONORED"]
 ICEBERG = "org.apache.iceberg.spark.SparkCatalog"
 WHERE_THEY_ACT = {
     "spark.io.encryption.enabled": "cluster/test_encryption.py",
+    **dict.fromkeys(["spark.acls.enable", "spark.history.ui.acls.enable"], "python/test_access.py"),
     "s3.delete-enabled": "python/test_iceberg_rest.py",
     "iceberg.engine.hive.lock-enabled": "python/test_metastore.py",
     "hive.metastore.sasl.enabled": "external/check_metastore.py",
@@ -77,6 +78,46 @@ def test_applications(spark, tmp_path, scope, key, value):
     (tmp_path / "defaults.conf").write_text(f"{key} {value}\n")
     assert key in error_of(tmp_path, "--properties-file", "defaults.conf")
     refuses(key, spark.conf.set, key, value)
+
+
+@settings_of("WEB_UI", "SUBMISSION_API", "CONNECT")
+def test_servers(tmp_path, scope, key, value):
+    (tmp_path / "defaults.conf").write_text(f"{key} {value}\nspark.master.rest.enabled true\nspark.master.rest.port 0")
+    master = ["master", "--host", "127.0.0.1", "--port", "0", "--webui-port", "0"]
+    commands = {
+        "WEB_UI": [master, ["worker", "--host", "127.0.0.1", "spark://127.0.0.1:1"], ["history", "--port", "0"]],
+        "SUBMISSION_API": [master],
+        "CONNECT": [["connect", "--port", "0"]],
+    }
+
+    def run(*command):
+        command = [SPARKC, *command, "--properties-file", "defaults.conf"]
+        return subprocess.run(
+            command,
+            cwd=tmp_path,
+            env=environment(tmp_path),
+            capture_output=True,
+            text=True,
+            timeout=WAIT_S,
+            check=False,
+        )
+
+    for command in commands[scope]:
+        done = run(*command)
+        assert done.returncode == 1 and key in done.stderr.partition("[UNSUPPORTED_FEATURE]")[2], done
+    job = run(
+        "sql",
+        "--master",
+        "local-cluster[1,1,512]",
+        "--conf",
+        "spark.ui.enabled=true",
+        "--conf",
+        "spark.ui.port=0",
+        "-e",
+        "SELECT 1",
+    )
+    assert job.stdout == "1\n" and key in job.stderr
+    assert ("The web UI is unavailable" in job.stderr) == (scope == "WEB_UI")
 
 
 @settings_of("PARQUET", "ORC")

@@ -1,10 +1,8 @@
 """Secrets stay out of SET, descriptions, errors, pages, logs, other clients' settings and world-readable files."""
 
-import html
 import re
 import stat
 import sys
-from urllib.parse import urljoin
 
 from programs import SESSION, output
 from pyspark.errors import PySparkException
@@ -13,7 +11,7 @@ from server import ROOT, SPARKC, connect_server
 
 sys.path.append(str(ROOT / "tests/support"))
 from harness import until
-from history import Client, logging_to
+from history import crawl, logging_to
 from ports import reserved_port
 
 SETTINGS = {
@@ -69,18 +67,6 @@ URLS += ["s3a://key:x/canary@bucket/t", "https://127.0.0.1:1/t?X-Amz-Signature=c
 NAMES = ["executorEnv.MYSQL_PWD", "executorEnv.OPENAI_API_KEY", "executorEnv.AZURE_STORAGE_CONNECTION_STRING"]
 NAMES += [f"sql.catalog.c.{key}" for key in ("credential", "header.Authorization", "token", "s3.secret-access-key")]
 NAMES += ["hadoop.fs.azure.account.key.a", "hadoop.fs.gs.encryption.key", "kafka.basic.auth.user.info", "my.pin"]
-
-
-def crawl(url):
-    """The text of each page that links lead to, and of the REST API."""
-    api = f"/api/v1/applications/{Client(url).applications(1)[0]['id']}"
-    pages, todo = {}, ["/", *(f"{api}/{name}" for name in ("jobs", "stages", "environment", "sql?details=true"))]
-    while todo:
-        if (path := todo.pop()) not in pages:
-            pages[path] = Client(url).page(path)
-            links = map(html.unescape, re.findall(r'href="([./][^"#]*)', pages[path]))
-            todo += [urljoin(path, link) for link in links if "?" not in link or "id=" in link]
-    return pages
 
 
 def statements(directory):

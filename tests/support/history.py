@@ -1,20 +1,22 @@
 """A `sparkc history` on loopback, and requests to it or to Spark's history server."""
 
+import html
 import json
 import re
 import urllib.error
 import urllib.request
+from urllib.parse import urljoin
 
 from harness import WAIT_S, until
 
 
 class Client:
-    def __init__(self, url):
-        self.url = url
+    def __init__(self, url, method="GET"):
+        self.url, self.method = url, method
 
     def request(self, path, headers=None):
         """(status, text)"""
-        request = urllib.request.Request(self.url + path, headers=headers or {})
+        request = urllib.request.Request(self.url + path, headers=headers or {}, method=self.method)
         try:
             with urllib.request.urlopen(request, timeout=WAIT_S) as response:
                 return response.status, response.read().decode()
@@ -59,3 +61,15 @@ def logging_to(directory, **settings):
     """The options of an application that logs there. The settings' keys follow spark.eventLog., with _ for a dot."""
     pairs = {"enabled": "true", "dir": directory, **settings}.items()
     return [word for key, value in pairs for word in ("--conf", f"spark.eventLog.{key.replace('_', '.')}={value}")]
+
+
+def crawl(url):
+    """The text of each page that links lead to, and of the REST API."""
+    api = f"/api/v1/applications/{Client(url).applications(1)[0]['id']}"
+    pages, todo = {}, ["/", *(f"{api}/{name}" for name in ("jobs", "stages", "environment", "sql?details=true"))]
+    while todo:
+        if (path := todo.pop()) not in pages:
+            pages[path] = Client(url).page(path)
+            links = map(html.unescape, re.findall(r'href="([./][^"#]*)', pages[path]))
+            todo += [urljoin(path, link) for link in links if "?" not in link or "id=" in link]
+    return pages
