@@ -8,7 +8,7 @@
 #include "net/store/store.h"
 #include "options.h"
 #include "roles/common/conf/storage.h"
-#include "roles/common/conf/web.h"
+#include "roles/common/conf/security/web.h"
 #include "roles/common/storage/storage.h"
 
 enum { UPDATE_INTERVAL_MS_MIN = 10 };

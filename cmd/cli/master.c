@@ -3,7 +3,7 @@
 #include "daemons.h"
 #include "options.h"
 #include "roles/common/conf/security/protections.h"
-#include "roles/common/conf/web.h"
+#include "roles/common/conf/security/web.h"
 #include "roles/master/run.h"
 
 static void ready(void *arg, const char *url, const char *web) { sc_cmd_say(arg, SC_F("listening at %s, status at %s", url, web)); }

@@ -2,7 +2,7 @@
 #include "cmd/cmd.h"
 #include "daemons.h"
 #include "options.h"
-#include "roles/common/conf/web.h"
+#include "roles/common/conf/security/web.h"
 #include "roles/worker/run.h"
 
 enum { LOCAL_DIRS_MAX = 64 };

@@ -1,4 +1,4 @@
-/* Who may read a role's web UI, and whether it uses TLS: what the settings specify (roles/common/conf/web.h) and the
+/* Who may read a role's web UI, and whether it uses TLS: what the settings specify (conf/security/web.h) and the
  * server enforces (net/http/http.h). Zeroed, it holds the defaults. */
 #ifndef SC_BASE_WEB_H
 #define SC_BASE_WEB_H

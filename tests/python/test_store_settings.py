@@ -42,7 +42,6 @@ def token_service():
         (gcs, "fs.gs.requester.pays.mode", "ENABLED"),
         (hdfs, "dfs.encrypt.data.transfer", "true"),
         (hdfs, "hadoop.rpc.protection", "privacy"),
-        (hdfs, UMASK, "099"),
     ],
 )
 def test_what_cannot_act_is_refused(tmp_path, make, key, value):
@@ -174,6 +173,8 @@ def test_gcs_sends_tokens_only_over_tls(tmp_path):
 def test_hdfs_follows_the_umask_and_privacy(tmp_path):
     store = hdfs(tmp_path)
     store.refuses(read("out"), REFUSED, "HADOOP_PROXY_USER", HADOOP_PROXY_USER="other")
+    store.refuses(overwrite("out"), REFUSED, UMASK, conf={UMASK: "099"})
+    assert not requests_of(store)
     conf = {"dfs.data.transfer.protection": "privacy", "dfs.http.policy": "HTTP_AND_HTTPS"}
     store.refuses(read("out"), "https://127.0.0.1", conf=conf)
     assert not requests_of(store)

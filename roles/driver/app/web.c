@@ -12,7 +12,7 @@
 #include "net/http/site.h"
 #include "private.h"
 #include "profiles.h"
-#include "roles/common/conf/web.h"
+#include "roles/common/conf/security/web.h"
 #include "streams.h"
 
 enum { LATER_MS = 1000, URL_PATIENCE_MS = 60000, SAMPLING_TICK_MS = 100, SAMPLING_S_MAX = 300 };

@@ -3,7 +3,7 @@
 #define SC_CONF_WEB_H
 
 #include "base/web.h"
-#include "conf.h"
+#include "roles/common/conf/conf.h"
 
 #define SC_ADMIN_ACLS "spark.admin.acls"
 #define SC_VIEW_ACLS "spark.ui.view.acls"

@@ -1,6 +1,6 @@
 #include "web.h"
 
-#include "security/protections.h"
+#include "protections.h"
 
 /* A mistyped value must not open the pages. */
 static bool asks_for(const struct sc_conf *c, const char *key) {
