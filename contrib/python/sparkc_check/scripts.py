@@ -97,7 +97,8 @@ def _option(project: Project, name: str, value: str, place: Place, runs_jvm: boo
             if key.startswith("-Dspark."):
                 project.use("setting", place, key[2:], setting)
             elif key != HOLE and f"{key}=" not in text and not runs_jvm:
-                message = f"{key} in {name} is ignored except for JARs, packages and ${{system:NAME}}: the driver is not a JVM."
+                uses = "JARs, packages and ${system:NAME}"
+                message = f"{key} in {name} is ignored except for {uses}: the driver is not a JVM."
                 project.add(place, "warning", "submit", message, "Remove it if the job has none.")
 
 
