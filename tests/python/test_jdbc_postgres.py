@@ -492,3 +492,26 @@ def test_a_catalog_has_the_tables_of_the_database(spark, db):
     assert (spark.table(t).dtypes, rows(spark.table(t))) == ([("id", "bigint")], [(1,), (2,), (3,)])
     shown = [f"{verb} {t}" for verb in ("DESCRIBE EXTENDED", "SHOW CREATE TABLE", "EXPLAIN EXTENDED TABLE")]
     assert databases.PASSWORD not in str([spark.sql(statement).collect() for statement in (*shown, "SET")])
+
+
+def test_names_that_the_database_would_cut_are_refused(spark, db):
+    spark.conf.set("spark.sql.catalog.cut", "org.apache.spark.sql.execution.datasources.v2.jdbc.JDBCTableCatalog")
+    for key, value in db.options.items():
+        spark.conf.set(f"spark.sql.catalog.cut.{key}", value)
+    longest = "n" * 63
+    spark.sql(f"CREATE TABLE cut.public.{longest} AS SELECT 1 AS id")
+    for statement in (
+        f"CREATE OR REPLACE TABLE cut.public.{longest}_2024 AS SELECT 2 AS id",
+        f"DROP TABLE cut.public.{longest}_2024",
+        f"CREATE SCHEMA cut.`{'é' * 32}`",
+        f"CREATE TABLE cut.public.wide ({longest}x INT)",
+        f"ALTER TABLE cut.public.{longest} ADD COLUMN {longest}x INT",
+        f"ALTER TABLE cut.public.{longest} RENAME TO public.{longest}x",
+    ):
+        with fails("shorten it"):
+            spark.sql(statement)
+    for table in f"{longest}x", f'public."{longest}."', f'"{longest}"""':
+        with fails("shorten it"):
+            write(spark.range(5), db, table, "overwrite")
+    write(spark.range(1), db, f'public."{longest[1:]}"""')
+    assert rows(spark.table(f"cut.public.{longest}")) == [(1,)]

@@ -16,6 +16,39 @@ void sc_jdbc_put_identifier(struct sc_buf *sql, const struct sc_jdbc_dialect *d,
     sc_db_put_quoted(sql, d->quote, name);
 }
 
+static struct sc_error *check_length(const struct sc_jdbc_dialect *d, struct sc_str shown, size_t n_bytes) {
+    if (!d->name_bytes_max || n_bytes <= d->name_bytes_max)
+        return NULL;
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot use the name " SC_STR_FMT, SC_STR_ARG(shown))},
+                  {"reason", SC_F("the database would cut its %zu bytes to %zu, and could take it for another name; "
+                                  "shorten it",
+                                  n_bytes, d->name_bytes_max)});
+}
+
+struct sc_error *sc_jdbc_check_name(const struct sc_jdbc_dialect *d, struct sc_str name) {
+    return check_length(d, name, name.n);
+}
+
+struct sc_error *sc_jdbc_check_sql_name(const struct sc_jdbc_dialect *d, const char *sql) {
+    const char *part = sql;
+    size_t n_bytes = 0;
+    bool is_quoted = false;
+    for (const char *at = sql;; at++) {
+        if (*at && *at == d->quote) {
+            n_bytes += is_quoted && at[1] == d->quote; /* a doubled one stands for itself */
+            is_quoted = !is_quoted;
+        } else if (*at && (is_quoted || !strchr(". \t\r\n", *at))) {
+            n_bytes++;
+        } else {
+            SC_TRY(check_length(d, (struct sc_str){part, (size_t)(at - part)}, n_bytes));
+            if (!*at)
+                return NULL;
+            part = at + 1;
+            n_bytes = 0;
+        }
+    }
+}
+
 /* Of more than 38 digits, those of the fraction go first. */
 static const struct sc_type *decimal_type(struct sc_arena *a, int64_t precision, int64_t scale) {
     if (precision <= 0 && scale <= 0)

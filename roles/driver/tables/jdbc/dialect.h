@@ -44,6 +44,7 @@ struct sc_jdbc_dialect {
     bool has_like_classes;      /* [a-z] may be a wildcard in LIKE */
     bool lacks_escapes;         /* neither the server nor its client library knows those of JDBC, such as {d '...'} */
     const struct sc_jdbc_catalog_sql *catalog; /* NULL: by the standard information_schema */
+    size_t name_bytes_max;                     /* it cuts longer identifiers without an error; 0: it does not */
 
     /* The dialect for this address, if the backend serves several databases. `product` is as in struct sc_db. */
     const struct sc_jdbc_dialect *(*refine)(const struct sc_db_address *address, const char *product);
@@ -65,6 +66,10 @@ struct sc_jdbc_dialect {
 const struct sc_jdbc_dialect *sc_jdbc_dialect_of(const struct sc_db_address *address,
                                                  const char *product); /* never NULL */
 void sc_jdbc_put_identifier(struct sc_buf *sql, const struct sc_jdbc_dialect *d, struct sc_str name);
+/* INVALID_ARGUMENT if the database would cut the name, and so take it for others that begin alike. */
+struct sc_error *sc_jdbc_check_name(const struct sc_jdbc_dialect *d, struct sc_str name);
+/* The same for each part of a name that is written in the database's SQL, with or without quotes. */
+struct sc_error *sc_jdbc_check_sql_name(const struct sc_jdbc_dialect *d, const char *sql);
 /* The dialect's mapping, or else the common one. The first may return CHAR and VARCHAR. */
 struct sc_error *sc_jdbc_spark_type(const struct sc_jdbc_dialect *d, const struct sc_jdbc_typing *typing,
                                     const struct sc_db_column *column, const struct sc_type **ret);

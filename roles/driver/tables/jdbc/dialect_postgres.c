@@ -70,6 +70,7 @@ const struct sc_jdbc_dialect sc_jdbc_dialect_postgres = {
     .has_transactional_ddl = true,
     .lacks_escapes = true,
     .catalog = &catalog,
+    .name_bytes_max = 63,
     .spark_type = spark_type,
     .database_type = database_type,
     .compares = compares,

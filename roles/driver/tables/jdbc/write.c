@@ -63,6 +63,7 @@ static struct sc_error *define_table(struct jdbc_write *w, struct sc_str *ret) {
     SC_TRY_ALLOC(columns.fields);
     SC_TRY_ALLOC(types);
     for (uint32_t c = 0; c < columns.n; c++) {
+        SC_TRY(sc_jdbc_check_name(w->o.dialect, w->schema.fields[c].name));
         columns.fields[c] = w->schema.fields[c];
         columns.fields[c].type = w->declared[c];
     }
@@ -200,6 +201,7 @@ static struct sc_error *prepare_table(struct jdbc_write *w, const struct sc_outp
     const struct sc_jdbc_dialect *d = w->o.dialect;
     bool exists;
     SC_TRY_ALLOC(probe);
+    SC_TRY(sc_jdbc_check_sql_name(d, w->o.table));
     SC_TRY(w->db->backend->probe(w->db, probe, &exists));
     exists |= w->diverted.state != SC_DIVERTED_NOTHING;
     if (exists && to->if_not_exists) {

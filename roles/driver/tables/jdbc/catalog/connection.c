@@ -16,6 +16,8 @@ struct sc_error *sc_jdbc_catalog_refuse(const struct sc_namespace *ns, const cha
 struct sc_error *sc_jdbc_catalog_quote(const struct sc_jdbc_catalog *c, struct sc_name_parts name, const char **ret) {
     struct sc_buf b = {0};
     struct sc_str text;
+    for (uint32_t i = 0; i < name.n; i++)
+        SC_TRY(sc_jdbc_check_name(c->o.dialect, name.v[i]));
     for (uint32_t i = 0; i < name.n; i++) {
         sc_put_fmt(&b, "%s", i ? "." : "");
         sc_jdbc_put_identifier(&b, c->o.dialect, name.v[i]);
