@@ -10,9 +10,11 @@
 
 #include "roles/common/proto/submission.h"
 #include "roles/common/shuffle/shuffle_files.h"
+#include "roles/common/storage/table_formats.h"
 #include "state.h"
 
-#define DEPTH_MAX 8u /* of what is examined for its age; the logs are at depth 2 */
+#define DEPTH_MAX 8u         /* of what is examined for its age; the logs are at depth 2 */
+#define OUTPUT_DEPTH_MAX 64u /* what is deeper counts as output */
 
 /* app-YYYYMMDDhhmmss-NNNN */
 static DIR *open_directory(int parent, const char *name) {
@@ -54,6 +56,25 @@ static bool is_in_use(int parent, const char *name, sc_ms cutoff_ms, unsigned de
     return used;
 }
 
+/* The names by which the commits of files, streams and table formats show, also with _SUCCESS switched off. */
+static bool marks_output(const char *name) {
+    return !strcmp(name, "_SUCCESS") || !strcmp(name, "_spark_metadata") || !strcmp(name, SC_DELTA_LOG_DIRECTORY) ||
+           sc_str_starts(sc_str_c(name), SC_STR("part-")) || sc_marks_iceberg_table(sc_str_c(name));
+}
+
+/* A driver's relative paths lead into its directory. What a write has only staged there is no output. */
+static bool has_output(int parent, const char *name, unsigned depth) {
+    DIR *directory = sc_str_starts(sc_str_c(name), SC_STR("_temporary")) ? NULL : open_directory(parent, name);
+    if (!directory)
+        return false;
+    bool found = depth == OUTPUT_DEPTH_MAX;
+    for (const struct dirent *entry; !found && (entry = readdir(directory));)
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+            found = (depth && marks_output(entry->d_name)) || has_output(dirfd(directory), entry->d_name, depth + 1);
+    closedir(directory);
+    return found;
+}
+
 static bool is_running(const struct sc_cleanup *c, int work_dir, const char *app_id) {
     for (const char **id = c->running; *id; id++)
         if (!strcmp(*id, app_id))
@@ -80,6 +101,10 @@ static void sweep(void *arg) {
             continue;
         if (is_running(c, fd, name) || is_in_use(fd, name, cutoff_ms, 0))
             continue;
+        if (sc_submission_id_ok(name) && has_output(fd, name, 0)) {
+            c->spared++;
+            continue;
+        }
         sc_shuffle_remove(&c->work_dir, 1, name, NULL);
         if (faccessat(fd, name, F_OK, 0) == 0)
             c->failed++;
@@ -96,7 +121,11 @@ static void on_swept(void *arg) {
     if (c->failed)
         sc_daemon_say(c->daemon, "cannot remove expired application directories from %s: %u; check their permissions",
                       c->work_dir, c->failed);
-    c->removed = c->failed = 0;
+    if (c->spared > c->spared_before)
+        sc_daemon_say(c->daemon, "keeping expired driver directories in %s that hold an application's output: %u",
+                      c->work_dir, c->spared);
+    c->spared_before = c->spared;
+    c->removed = c->failed = c->spared = 0;
     c->sweeping = false;
     sc_arena_free(&c->sweep_mem);
 }

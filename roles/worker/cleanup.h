@@ -2,7 +2,8 @@
  *
  * A directory is removed once nothing in it has changed for ttl_ms, unless the application is running. Workers may
  * share a work directory, so besides the applications that this worker knows, those count as running that have files in
- * any worker's storage directory or an executor that holds its `stdout` locked. Other names are never touched. */
+ * any worker's storage directory or an executor that holds its `stdout` locked. A driver's directory stays if
+ * the application has committed output into it. Other names are never touched. */
 #ifndef SC_WORKER_CLEANUP_H
 #define SC_WORKER_CLEANUP_H
 
@@ -22,7 +23,7 @@ struct sc_cleanup {
     bool sweeping; /* then the rest belongs to a block thread */
     struct sc_arena sweep_mem;
     const char **running; /* application IDs; NULL-terminated */
-    unsigned removed, failed;
+    unsigned removed, failed, spared, spared_before;
 };
 
 /* Sweeps now and then every interval_ms, on a block thread. */

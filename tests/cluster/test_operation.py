@@ -148,6 +148,13 @@ def only_old_directories_of_finished_applications_expire(scratch):
     backdate(expired)
     kept = [make_old_directory(work, name) for name in ("app-20010909014640-0001", "app-notes", "data")]
     (kept[0] / "0/stderr").touch()
+    outputs = "out/_SUCCESS", "a/b/k=1/part-00000", "t/_delta_log", "t/metadata/v1.metadata.json"
+    *with_output, staged = [make_old_directory(work, f"driver-20010909014640-000{i}") for i in range(len(outputs) + 1)]
+    for directory, name in zip([*with_output, staged], [*outputs, "out/_temporary-1/part-00000"], strict=True):
+        (directory / name).parent.mkdir(parents=True)
+        (directory / name).touch()
+        backdate(directory)
+    kept += with_output
     master = scratch.daemon("master")
     often = {"spark.worker.cleanup.interval": "20ms"}
     disabled = scratch.daemon(
@@ -155,7 +162,7 @@ def only_old_directories_of_finished_applications_expire(scratch):
     )
     worker = scratch.daemon("worker", "-d", work, "-m", "2g", master.address, conf=often)
     neighbor = scratch.daemon("worker", "-d", work, no_master(), conf=often)
-    until("the old directory to expire", lambda: not expired.exists())
+    until("the old directory to expire", lambda: not expired.exists() and not staged.exists())
 
     driver = scratch.start(
         "sql", "-S", "--master", master.address, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0
