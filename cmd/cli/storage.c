@@ -253,6 +253,14 @@ static struct sc_error *give_umask(struct server *x) {
     return NULL;
 }
 
+/* An empty file. Gives "1" if it was absent, else "". */
+static struct sc_error *create_new(struct server *x) {
+    bool is_created;
+    SC_TRY(x->storage->put_if_absent(x->storage->self, x->words[0], SC_STR(""), &is_created));
+    give(x, is_created ? SC_STR("1") : SC_STR(""));
+    return NULL;
+}
+
 static struct sc_error *move(struct server *x) {
     struct sc_error *e = x->storage->remote->move_new(x->storage->self, x->words[0], x->words[1]);
     return note(x, note(x, e, SC_OPERATION_RENAME, x->words[0], NULL), SC_OPERATION_CREATE, x->words[1], NULL);
@@ -310,6 +318,7 @@ static const struct {
     {"status", 1, true, status},
     {"find", 3, true, find},
     {"mkdir", 1, true, make_directory},
+    {"create_new", 1, true, create_new},
     {"move", 2, true, move},
     {"remove_tree", 1, true, remove_tree},
     {"remove_empty", 1, true, remove_empty},

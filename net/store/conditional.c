@@ -12,7 +12,7 @@ static struct sc_error *read_back(const struct sc_remote_call *like, struct sc_s
     sc_error_free(cancelled);
     struct sc_error *e = c.client->backend->stat(&c, &file);
     *ret_is_ours = false;
-    if (!e && file.size == content.n) {
+    if (!e && content.n && file.size == content.n) { /* an empty file may be anybody's */
         char *bytes = sc_arena_alloc(&c.text.mem, content.n);
         e = bytes ? c.client->backend->read(&c, &file, (struct sc_byte_range){0, content.n}, bytes)
                   : sc_error_no_memory();

@@ -233,7 +233,7 @@ static struct sc_error *end_sink(struct sc_remote_sink *s, struct sc_error *e) {
 
 static struct sc_error *commit(struct sc_remote_sink *s) {
     const struct sc_store_backend *backend = s->call.client->backend;
-    if (backend->rename)
+    if (backend->kind == SC_STORAGE_FILE_SYSTEM)
         return put_and_rename(s);
     if (!s->has_begun)
         return backend->put(&s->call, sc_body_of(bytes_of(&s->filling)));

@@ -51,6 +51,34 @@ def test_a_rename_on_hdfs_does_not_replace_what_arrives_meanwhile(tmp_path):
     assert store.mock.objects == {"a": b"1", "b": b"2"}
 
 
+def test_a_rename_in_a_hierarchical_namespace_is_one_request(tmp_path):
+    store = hierarchical_azure(tmp_path)
+    store.mock.objects |= {"d": b"", "d/a b": b"1", "f": b"2"}
+    store.mock.directories.add("d")
+
+    def rival(request):
+        if request.headers["x-ms-rename-source"] == "/data/f":
+            store.mock.objects["g"] = b"3"
+
+    store.mock.server.interfere = rival
+    store.program(FILE_SYSTEM + """    assert fs.rename(at("d"), at("e")) and not fs.rename(at("f"), at("g"))""")
+    assert store.mock.objects == {"e": b"", "e/a b": b"1", "f": b"2", "g": b"3"}
+    changes = [r for r in store.mock.server.requests if r.command not in ("GET", "HEAD")]
+    assert [r.headers["x-ms-rename-source"] for r in changes] == ["/data/d", "/data/f"]
+
+
+@pytest.mark.parametrize("make", [s3, azure])
+def test_only_one_client_creates_a_new_file(tmp_path, make):
+    store = make(tmp_path)
+
+    def rival(request):
+        if request.command == "PUT" and request.path.endswith("/lock"):
+            store.mock.objects["lock"] = b""
+
+    store.mock.server.interfere = rival
+    store.program(FILE_SYSTEM + """    assert not fs.createNewFile(at("lock")) and fs.createNewFile(at("free"))""")
+
+
 @pytest.mark.parametrize("target", ["conf", "spark.conf", "(conf := jvm.org.apache.hadoop.conf.Configuration())"])
 def test_credentials_that_are_set_late(tmp_path, target):
     store = s3(tmp_path)

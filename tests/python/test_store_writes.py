@@ -101,15 +101,36 @@ def test_a_folder_with_only_its_marker_exists(tmp_path, make):
 
 
 @either_azure
-def test_azure_removes_directories_and_blobs_with_snapshots(tmp_path, make):
+def test_azure_removes_directories_but_no_snapshots(tmp_path, make):
     store = make(tmp_path)
     store.sql(overwrite("out"))
-    store.mock.snapshots.update(key for key in store.mock.objects if key.endswith(".csv"))
-    assert store.sql(f"{overwrite('out', 'SELECT 2')}; {read('out')}") == ["2"]
+    [blob] = [key for key in store.mock.objects if key.endswith(".csv")]
+    store.mock.snapshots.add(blob)
+    store.refuses(overwrite("out", "SELECT 2"), "SnapshotsPresent")
+    assert blob in store.mock.objects and blob in store.mock.snapshots
+    store.mock.snapshots.clear()
+    assert store.sql(f"{overwrite('out', 'SELECT 3')}; {read('out')}") == ["3"]
     create = "CREATE SCHEMA s LOCATION '@/s'; CREATE TABLE s.t USING csv PARTITIONED BY (p) AS SELECT 1 v, 2 p"
     done = store.attempt(f"{create}; DROP TABLE s.t")
     assert (done.returncode, done.stderr) == (0, "")
     assert not [key for key in store.mock.objects if key.startswith("s/t")]
+
+
+def test_a_stream_does_not_replace_the_log_entry_of_another_engine(tmp_path):
+    store = s3(tmp_path)
+
+    def rival(request):
+        if request.command == "PUT" and request.path.endswith("/offsets/0"):
+            store.mock.objects["state/offsets/0"] = b"Spark's"
+
+    store.mock.server.interfere = rival
+    store.program("""
+    spark.range(1).write.json("in")
+    stream = spark.readStream.schema("id long").json("in").writeStream.trigger(availableNow=True)
+    query = stream.format("noop").option("checkpointLocation", "@/state").start()
+    fails(query.awaitTermination, "CONCURRENT_STREAM_LOG_UPDATE")
+    """)
+    assert store.mock.objects["state/offsets/0"] == b"Spark's"
 
 
 def test_a_journal_that_outlives_its_commit_stops_no_reader(tmp_path):

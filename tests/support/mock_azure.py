@@ -2,6 +2,7 @@
 
 It drops the dots at the end of each name in a path, and refuses to delete a blob with snapshots unless they are
 included. With a hierarchical namespace, directories are blobs, and a name with a slash at its end is invalid.
+It then also answers the rename of the Data Lake API.
 """
 
 import email.utils
@@ -38,6 +39,8 @@ class MockAzure:
                 return self.list(query)
             if self.is_hierarchical and key.endswith("/"):
                 return refusal(400, "InvalidUri")
+            if request.headers["x-ms-rename-source"]:
+                return self.rename(request, key)
             if request.command == "PUT":
                 return self.put(request, key, query)
             if key not in self.objects:
@@ -61,6 +64,22 @@ class MockAzure:
             self.objects[key] = b""
         return 201, ""
 
+    def rename(self, request, key):
+        source = unquote(urlsplit(request.headers["x-ms-rename-source"]).path).split("/", 2)[2]
+        if not self.is_hierarchical:
+            return refusal(400, "UnsupportedHeader")
+        if source not in self.objects:
+            return refusal(404, "SourcePathNotFound")
+        if "/" in key and key.rpartition("/")[0] not in self.directories:
+            return refusal(404, "RenameDestinationParentPathNotFound")
+        if request.headers["If-None-Match"] == "*" and key in self.objects:
+            return refusal(409, "PathAlreadyExists")
+        for old in [name for name in self.objects if f"{name}/".startswith(f"{source}/")]:
+            self.objects[new := key + old[len(source) :]] = self.objects.pop(old)
+            if old in self.directories:
+                self.directories ^= {old, new}
+        return 201, ""
+
     def delete(self, request, key):
         if key in self.directories and any(name.startswith(key + "/") for name in self.objects):
             return refusal(409, "DirectoryIsNotEmpty")
@@ -78,7 +97,8 @@ class MockAzure:
     def get(self, request, key):
         request.headers["Range"] = request.headers["x-ms-range"] or ""
         directory = {"x-ms-meta-hdi_isfolder": "true"} if key in self.directories else {}
-        return serve_bytes(request, self.objects[key], self.properties(key) | directory)
+        kind = {"x-ms-resource-type": "directory" if directory else "file"} if self.is_hierarchical else {}
+        return serve_bytes(request, self.objects[key], self.properties(key) | directory | kind)
 
     def list(self, query):
         entries, prefix = {}, query.get("prefix", "")

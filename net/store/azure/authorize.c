@@ -173,6 +173,21 @@ static const char *http_date(struct sc_text *t) {
                           parts.tm_year + 1900, parts.tm_hour, parts.tm_min, parts.tm_sec);
 }
 
+/* A rename goes to the Data Lake service, and its source needs the signature (may be NULL) too. Gives the origin. */
+static const char *route(struct sc_text *t, const char *origin, const char *signature,
+                         struct sc_remote_request *request) {
+    const char *service = strstr(origin, ".blob.");
+    for (uint32_t i = 0; i < request->n_headers; i++) {
+        if (strcmp(request->headers[i].name, SC_AZURE_RENAME_SOURCE) != 0)
+            continue;
+        if (signature)
+            request->headers[i].value = sc_text_printf(t, "%s?%s", request->headers[i].value, signature);
+        if (service)
+            return sc_text_printf(t, "%.*s.dfs.%s", (int)(service - origin), origin, service + strlen(".blob."));
+    }
+    return origin;
+}
+
 struct sc_error *sc_azure_authorize(struct sc_remote_call *c, const struct sc_remote_operation *o,
                                     struct sc_remote_request *request) {
     const struct sc_azure *z = c->client->state;
@@ -183,16 +198,17 @@ struct sc_error *sc_azure_authorize(struct sc_remote_call *c, const struct sc_re
                                           *o->resource ? "/" : "", o->resource);
     const char *query = o->query ? o->query : "";
     bool has_signature = credential.id && !credential.secret;
-    if (has_signature)
-        query = sc_text_printf(t, "%s%s%s", query, *query ? "&" : "", credential.id + (credential.id[0] == '?'));
+    const char *signature = has_signature ? credential.id + (credential.id[0] == '?') : NULL;
+    if (signature)
+        query = sc_text_printf(t, "%s%s%s", query, *query ? "&" : "", signature);
     /* Whoever sees either can use it, unlike what is signed with the account's key. */
     bool needs_tls = credential.token || (has_signature && sc_origin_is_exposed(z->origin));
     if (needs_tls)
         SC_TRY(sc_store_call_require_tls(c, z->token_origin,
                                          credential.token ? "an OAuth token" : "a shared access signature",
                                          "fs.azure.abfs.endpoint"));
-    request->url =
-        sc_text_printf(t, "%s%s%s%s", needs_tls ? z->token_origin : z->origin, resource, *query ? "?" : "", query);
+    const char *origin = route(t, needs_tls ? z->token_origin : z->origin, signature, request);
+    request->url = sc_text_printf(t, "%s%s%s%s", origin, resource, *query ? "?" : "", query);
     sc_add_header(request, "x-ms-date", http_date(t));
     sc_add_header(request, "x-ms-version", API_VERSION);
     if (credential.token)

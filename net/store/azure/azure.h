@@ -4,6 +4,8 @@
 
 #include "net/store/credentials.h"
 
+#define SC_AZURE_RENAME_SOURCE "x-ms-rename-source" /* the header of the one request to the Data Lake service */
+
 struct sc_azure {
     const char *container, *account;
     const char *hosts[2];      /* the account's name in settings: with .dfs. and with .blob. */

@@ -1,6 +1,7 @@
 /* The operations of Azure's Blob service. An upload is a blob's uncommitted blocks, which no listing shows and the
  * service discards after a week; there is no request that aborts one. */
 #include "azure.h"
+#include "net/store/store.h"
 #include "net/store/vended_client.h"
 #include "net/http/client/xml.h"
 
@@ -20,6 +21,10 @@ static struct sc_error *judge(struct sc_remote_call *c, const struct sc_remote_o
     if (!strcmp(code, "ResourceNotFound") || !strcmp(code, "PublicAccessNotPermitted")) /* to anonymous requests */
         return sc_store_call_fail(c, SC_E_STORAGE_DENIED, "the container is not public (%s); check %s", code,
                                   c->client->credential_settings);
+    if (!strcmp(code, "SnapshotsPresent"))
+        return sc_store_call_fail(c, SC_E_STORAGE_DENIED,
+                                  "a blob has snapshots, which would go with it (SnapshotsPresent); keep it, or delete "
+                                  "the snapshots with Azure's tools if nobody needs them");
     if (!strcmp(code, "AuthorizationFailure")) /* the answer of the account's network rules */
         return sc_store_call_fail(c, SC_E_STORAGE_DENIED,
                                   "the server answered with HTTP 403, %s; check the account's firewall, that it has a "
@@ -145,11 +150,6 @@ static struct sc_error *put_marker(struct sc_remote_call *c) {
 static struct sc_error *remove_at(struct sc_remote_call *c, struct sc_str key) {
     struct sc_remote_operation o = {{"DELETE"}};
     struct sc_error *e = send_to(c, key, &o);
-    if (e && has_code(&o, "SnapshotsPresent")) { /* they cannot outlive their blob */
-        sc_error_free(e);
-        sc_add_header(&o.request, "x-ms-delete-snapshots", "include");
-        e = send_to(c, key, &o);
-    }
     /* A hierarchical namespace has no name that ends with a slash, and refuses to look for one. */
     bool cannot_exist = has_code(&o, "InvalidUri") && sc_str_ends(key, SC_STR("/"));
     if (!e || (e->cls != SC_E_PATH_NOT_FOUND && !cannot_exist && !has_code(&o, "DirectoryIsNotEmpty")))
@@ -165,6 +165,36 @@ static struct sc_error *remove_blob(struct sc_remote_call *c) {
     if (bare.n < c->key.n)
         SC_TRY(sc_ignore_not_found(stat_at(c, bare, &info)));
     return remove_at(c, info.is_dir ? bare : c->key);
+}
+
+/* After a request was repeated: has its first attempt moved the source? A rename keeps the ETag. */
+static bool has_arrived(struct sc_remote_call *c, struct sc_str to_key, uint64_t version) {
+    struct sc_file_info moved = {0};
+    struct sc_error *e = stat_at(c, to_key, &moved);
+    sc_error_free(e);
+    return !e && moved.version == version;
+}
+
+/* Only a hierarchical namespace renames atomically, and only there has a blob a resource type. Commits, which replace
+ * their targets, work as on every object store. */
+static struct sc_error *rename_to(struct sc_remote_call *c, struct sc_str to_key, bool replaces) {
+    const struct sc_azure *z = c->client->state;
+    struct sc_text *t = &c->text;
+    struct sc_remote_operation source = {{"HEAD"}}, o = {{"PUT", .body = sc_body_of(SC_STR(""))}};
+    if (replaces)
+        return sc_stores_cannot_move();
+    SC_TRY(sc_ignore_not_found(send_to(c, c->key, &source))); /* elsewhere a directory need not have a blob */
+    if (!sc_response_header(&source.response, "x-ms-resource-type").n)
+        return sc_stores_cannot_move();
+    const uint64_t version = sc_version_of(sc_response_header(&source.response, "etag"));
+    sc_add_header(&o.request, SC_AZURE_RENAME_SOURCE,
+                  sc_text_printf(t, "/%s/%s", sc_text_encode(t, sc_str_c(z->container)), source.resource));
+    sc_add_header(&o.request, "if-none-match", "*");
+    struct sc_error *e = send_to(c, to_key, &o);
+    if (!e || c->attempts <= 1 || !has_arrived(c, to_key, version))
+        return e;
+    sc_error_free(e);
+    return NULL;
 }
 
 static struct sc_error *begin_upload(struct sc_remote_call *c, struct sc_upload *u) {
@@ -220,6 +250,7 @@ const struct sc_store_backend sc_backend_azure = {
     .put = put,
     .put_new = put_new,
     .remove = remove_blob,
+    .rename = rename_to,
     .part_bytes = BLOCK_BYTES,
     .put_marker = put_marker,
     .begin_upload = begin_upload,

@@ -175,18 +175,14 @@ static struct sc_error *check_absent(const struct sc_storage *s, const struct pa
 
 static struct sc_error *put(const struct sc_metadata_log *log, const char *name, const struct sc_buf *text) {
     const struct sc_storage *s = log->storage;
-    struct sc_sink *sink;
     struct path path;
+    bool is_created;
     SC_TRY(join(log->directory, name, &path));
-    SC_TRY(check_absent(s, &path));
+    SC_TRY(check_absent(s, &path)); /* put_if_absent may take a file with the same text for its own */
     SC_TRY(sc_lock_check(s, log->lock));
     SC_TRY(remove_checksum(log, name));
-    SC_TRY(s->create(s->self, path.str, &sink));
-    struct sc_error *e = s->write(s->self, sink, text->p, text->n);
-    if (!e)
-        return s->commit(s->self, sink, SC_DURABLE);
-    s->abort(s->self, sink);
-    return e;
+    SC_TRY(s->put_if_absent(s->self, path.str, (struct sc_str){(const char *)text->p, text->n}, &is_created));
+    return is_created ? NULL : SC_ERR(STREAM_CONCURRENT, {"path", path.text});
 }
 
 struct sc_error *sc_log_put(const struct sc_metadata_log *log, const char *name, struct sc_buf *text) {

@@ -1,7 +1,7 @@
 /* A metadata log: a directory of small immutable files that are named after batches, as Spark's HDFSMetadataLog.
  *
- * No storage here can create a file only if it is absent, so a writer holds the directory's lock (sc_log_lock) and
- * looks before it writes. One thread at a time. */
+ * A writer holds the directory's lock (sc_log_lock). Spark knows nothing of that lock, so a file is also created only
+ * if it is absent. One thread at a time. */
 #ifndef SC_TABLES_LOG_H
 #define SC_TABLES_LOG_H
 

@@ -283,6 +283,17 @@ public final class EngineFileSystem extends FileSystem {
   }
 
   @Override
+  public boolean createNewFile(Path path) throws IOException {
+    if (exists(path)) {
+      return false;
+    }
+    if (root.getScheme().equals("file")) {
+      mkdirs(makeQualified(path).getParent());
+    }
+    return ask("create_new", text(path)).get(0).length > 0;
+  }
+
+  @Override
   public FSDataOutputStream append(Path path, int bufferBytes, Progressable progress) {
     throw Failures.unsupported("Cannot append to " + path + ". Write another file.");
   }
@@ -308,8 +319,30 @@ public final class EngineFileSystem extends FileSystem {
     }
     boolean isInside = (text(target) + "/").startsWith(text(from) + "/");
     return !isInside
-        && FileUtil.copy(this, from, this, target, false, getConf())
-        && delete(from, true);
+        && (movesAtomically(from, target)
+            || FileUtil.copy(this, from, this, target, false, getConf()) && delete(from, true));
+  }
+
+  /**
+   * Of the object stores, only Azure's hierarchical namespace can. It needs the target's parent.
+   */
+  private boolean movesAtomically(Path from, Path to) throws IOException {
+    if (!root.getScheme().startsWith("abfs") || Storage.isTrial()) {
+      return false;
+    }
+    Path parent = makeQualified(to).getParent();
+    if (!parent.isRoot() && !exists(parent)) {
+      mkdirs(parent);
+    }
+    try {
+      ask("move", text(from), text(to));
+      return true;
+    } catch (IOException error) {
+      if (String.valueOf(error.getMessage()).startsWith("[UNSUPPORTED_FEATURE]")) {
+        return false;
+      }
+      throw error;
+    }
   }
 
   @Override

@@ -244,10 +244,7 @@ class FileSystem(JavaObject):
         return OutputStream(self._store.append(self._file(path)))
 
     def createNewFile(self, path: Path) -> bool:
-        if self.exists(path):
-            return False
-        self.create(path, False).close()
-        return True
+        return not self.exists(path) and self._store.create_new(self.makeQualified(path))
 
     def copyFromLocalFile(self, *arguments: Any) -> None:
         """[delete the source, [overwrite,]] source, target."""

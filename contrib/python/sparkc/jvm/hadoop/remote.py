@@ -13,6 +13,7 @@ from typing import IO, Any, cast
 from sparkc_shared.python39 import zip
 from sparkc_shared.storage import BUFFER_BYTES, FILES_PER_REQUEST, Reader, Storage, StorageError
 
+from sparkc.base import trial
 from sparkc.base.errors import java_error
 
 from . import connections
@@ -149,7 +150,7 @@ class RemoteStore(Store):
         try:
             self.ask("move", str(source.getPath()), str(target))
         except StorageError as error:
-            if error.condition != "PATH_NOT_FOUND" and "FileAlreadyExistsException" not in error.message:
+            if error.condition != "PATH_NOT_FOUND" and "AlreadyExists" not in error.message:
                 raise
             return False  # another client was faster
         return True
@@ -159,8 +160,14 @@ class RemoteStore(Store):
         return io.BufferedReader(reader, min(READ_BYTES, file.getLen() + 1))
 
     def create(self, path: Path, overwrite: bool) -> Any:
-        self.put(path, io.BytesIO())  # programs create markers without closing them
+        if overwrite:
+            self.put(path, io.BytesIO())  # programs create markers without closing them
+        elif not self.create_new(path):
+            raise FileExistsError(f"File already exists: {path}")
         return _Upload(self, path)
+
+    def create_new(self, path: Path) -> bool:
+        return bool(self.ask("create_new", str(path))[0])
 
     def append(self, file: FileStatus) -> Any:
         return _Upload(self, file.getPath(), file)
@@ -230,6 +237,18 @@ class ObjectStore(RemoteStore):
         return True
 
 
+class DataLakeStore(ObjectStore):
+    def _move(self, source: FileStatus, target: Path) -> bool:
+        """Atomically if the account has a hierarchical namespace."""
+        try:
+            if not trial.IS_ON:
+                return RemoteStore._move(self, source, target)
+        except StorageError as error:
+            if error.condition != "UNSUPPORTED_FEATURE":
+                raise
+        return super()._move(source, target)
+
+
 class GcsStore(ObjectStore):
     def create(self, path: Path, overwrite: bool) -> Any:
         return _Upload(self, path)
@@ -269,7 +288,8 @@ class S3Store(ObjectStore):
 # The schemes of net/store/schemes.def that can be listed.
 STORES: dict[str, type[RemoteStore]] = {
     **dict.fromkeys(("hdfs", "webhdfs", "swebhdfs"), RemoteStore),
-    **dict.fromkeys(("abfs", "abfss", "wasb", "wasbs"), ObjectStore),
+    **dict.fromkeys(("abfs", "abfss"), DataLakeStore),
+    **dict.fromkeys(("wasb", "wasbs"), ObjectStore),
     **dict.fromkeys(("s3", "s3a", "s3n"), S3Store),
     "gs": GcsStore,
 }

@@ -39,6 +39,16 @@ class Store(abc.ABC):
     @abc.abstractmethod
     def put(self, path: Path, contents: IO[bytes]) -> None: ...
 
+    def create_new(self, path: Path) -> bool:
+        """An empty file, atomically. False if another client was faster."""
+        try:
+            self.create(path, overwrite=False).close()
+        except FileExistsError:
+            if not self.status(path):  # a file is in the place of its directory
+                raise
+            return False
+        return True
+
     def require(self, path: Path) -> FileStatus:
         if status := self.status(path):
             return status
