@@ -19,8 +19,11 @@
 #include "rows.h"
 #include "trial.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/storage/table_formats.h"
+#include "roles/driver/catalog/transient.h"
 #include "roles/driver/cluster/local_cluster.h"
 #include "roles/driver/dispatch/dispatch.h"
+#include "roles/driver/tables/warehouse/warehouse.h"
 
 /* Tables that outlive the application: in a metastore, or else in the warehouse. */
 static struct sc_error *open_catalog(struct sc_client *c) {
@@ -32,10 +35,15 @@ static struct sc_error *open_catalog(struct sc_client *c) {
     SC_TRY(sc_metastore_attach(c->catalog, &c->conf, &has_metastore));
     if (has_metastore)
         return NULL;
-    const char *folder = sc_arena_printf(&c->conf.mem, "%s/_catalog", sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR));
+    const char *folder = sc_arena_printf(&c->conf.mem, "%s/" SC_CATALOG_DIRECTORY, sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR));
     SC_TRY_ALLOC(folder);
     SC_TRY(sc_storage_with_conf(&c->conf.mem, sc_engine_storage(c->engine), &c->conf, NULL, &storage));
-    return sc_catalog_open(c->catalog, storage, sc_str_c(folder));
+    if (sc_warehouse_is_beside_derby())
+        sc_warn(sc_warnings_sink(c->warnings),
+                "Spark's Derby metastore, metastore_db, is not read: this application's catalog is %s. Register each of "
+                "Spark's tables there once, with CREATE TABLE … USING … LOCATION.", folder);
+    SC_TRY(sc_catalog_open(c->catalog, storage, sc_str_c(folder)));
+    return sc_catalog_note_transient(c->catalog, getenv(SC_DRIVER_DIRECTORY_VARIABLE));
 }
 
 /* The text is borrowed, since it is empty until a cluster has accepted the application. */

@@ -12,6 +12,7 @@
 #include "cmd/python/launch.h"
 #include "deploy.h"
 #include "roles/common/conf/deploy.h"
+#include "roles/driver/catalog/transient.h"
 #include "roles/common/conf/java.h"
 
 static int run_sql(const char *path, struct sc_conf *conf) {
@@ -88,6 +89,9 @@ static int run_here(char **argv, struct sc_conf *conf, const char *remote) {
 
 /* Programs ask for their deploy mode. Spark's driver on Kubernetes says client. */
 static struct sc_error *note_arrival(struct sc_conf *conf) {
+    char directory[PATH_MAX];
+    if (!getcwd(directory, sizeof directory) || setenv(SC_DRIVER_DIRECTORY_VARIABLE, directory, 1) != 0)
+        return SC_ERR(IO, {"action", "record"}, {"path", "the driver's working directory"}, {"reason", strerror(errno)});
     if (sc_str_starts(sc_str_c(sc_conf_str(conf, SC_K_MASTER)), SC_STR("k8s://")))
         return NULL;
     SC_TRY(sc_conf_set(conf, SC_STR(SC_IS_IN_CLUSTER), SC_STR("true"), "the submission"));

@@ -37,6 +37,19 @@ def drivers_run_on_a_worker_and_report_how_they_end(scratch):
     c.wait_until_idle()
 
 
+def a_catalog_in_the_drivers_directory_takes_no_tables(scratch):
+    c = Cluster(scratch)
+    hive = "--conf", "spark.sql.catalogImplementation=hive"
+    table = c.write("table.sql", "CREATE TABLE t AS SELECT 7; TABLE t;")
+    for script in table, c.write("view.sql", "CREATE VIEW v AS SELECT 7;"):
+        failed = c.deploy(*WAIT, *hive, script)
+        assert failed.returncode == 1 and "[CATALOG_IN_DRIVER_DIRECTORY]" in failed.stderr, failed
+    shared = "--conf", f"spark.sql.warehouse.dir={scratch.directory}/shared"
+    temporary = c.write("temporary.sql", "CREATE GLOBAL TEMP VIEW v AS SELECT 7; TABLE global_temp.v;")
+    for arguments in [table], [*hive, *shared, table], [*hive, temporary]:
+        assert c.output(c.submit(*WAIT, *arguments)) == "7\n", arguments
+
+
 def a_drivers_key_cannot_submit_or_join(scratch):
     c = Cluster(scratch, conf={"spark.worker.driverTerminateTimeout": "50ms"})
     driver = c.submit(c.blocking_script())
@@ -87,6 +100,7 @@ def a_decommissioning_worker_waits_for_its_driver_or_a_second_signal(scratch):
 sys.exit(
     run_tests(
         drivers_run_on_a_worker_and_report_how_they_end,
+        a_catalog_in_the_drivers_directory_takes_no_tables,
         a_drivers_key_cannot_submit_or_join,
         a_supervised_driver_dies_with_a_paused_workers_lease,
         a_decommissioning_worker_waits_for_its_driver_or_a_second_signal,

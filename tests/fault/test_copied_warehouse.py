@@ -234,6 +234,36 @@ def an_entry_of_an_earlier_release_has_the_origin_of_the_others(w):
     assert not old.root.exists()
 
 
+def drop_keeps_the_files_of_an_entry_without_an_origin(w):
+    original = beside(w, "original")
+    tables = "".join(f"CREATE TABLE far.{name} {ROWS};" for name in ("plain", "altered", "renamed", "left"))
+    original.run(f"CREATE DATABASE far LOCATION '{original.root}/far'; {tables}")
+    forget_homes(original)
+    before, trial = contents(original), copy(w, "copy", original)
+    trial.run("ALTER TABLE far.altered SET TBLPROPERTIES ('a' = 'b'); ALTER TABLE far.renamed RENAME TO far.other")
+    with Application(trial) as a:
+        expect([a.sql(f"DROP TABLE far.{name}") for name in ("plain", "altered", "other")], [[]] * 3)
+        expect(a.sql("DROP DATABASE far CASCADE"), [])
+        expect(sum("stay" in warning for warning in a.warnings()), 4)
+    expect(contents(original), before)
+
+
+def a_table_of_the_first_release_loses_partitions_only_on_request(w):
+    shutil.copytree(SAMPLES / "v1/state/warehouse", w.root / "warehouse")
+    count = "SELECT count(*) FROM sales.orders"
+    with Application(w) as a:
+        before = a.sql(count)
+        a.sql("CREATE TABLE one AS SELECT * FROM sales.orders LIMIT 1")
+        a.sql("CREATE TABLE every AS SELECT * FROM sales.orders")
+        expect(a.sql("INSERT OVERWRITE sales.orders SELECT * FROM one"), "PARTITION_OVERWRITE_MODE_UNKNOWN")
+        expect([a.sql("INSERT OVERWRITE sales.orders SELECT * FROM every"), a.sql(count)], [[], before])
+        a.sql("ALTER TABLE sales.orders SET TBLPROPERTIES ('a' = 'b')")
+    with Application(w) as a:
+        expect(a.sql("INSERT OVERWRITE sales.orders SELECT * FROM one"), "PARTITION_OVERWRITE_MODE_UNKNOWN")
+        a.sql("ALTER TABLE sales.orders SET SERDEPROPERTIES ('partitionOverwriteMode' = 'static')")
+        expect([a.sql("INSERT OVERWRITE sales.orders SELECT * FROM one"), a.sql(count)], [[], [(1,)]])
+
+
 def drop_keeps_the_files_of_a_table_without_gc(w):
     w.run(f"CREATE DATABASE d; CREATE TABLE t USING iceberg TBLPROPERTIES ('gc.enabled' = 'false') {ROWS}")
     w.run(f"CREATE TABLE d.t USING iceberg TBLPROPERTIES ('gc.enabled' = 'false') {ROWS}")
@@ -273,6 +303,8 @@ def main():
         warehouses_of_earlier_releases_are_followed,
         a_location_of_an_earlier_release_is_followed,
         an_entry_of_an_earlier_release_has_the_origin_of_the_others,
+        drop_keeps_the_files_of_an_entry_without_an_origin,
+        a_table_of_the_first_release_loses_partitions_only_on_request,
         drop_keeps_the_files_of_a_table_without_gc,
         a_partition_is_deleted_only_by_a_value_of_its_type,
     ):

@@ -171,18 +171,24 @@ def test_what_spark_passes_over_is_a_warning(sandbox):
         except Exception:
             print(spark.sql("DESCRIBE HISTORY days").count(), spark.table("days").count())
         spark.range(5, 7).write.mode("overwrite").saveAsTable("days")
-        print(sorted(spark.table("days").collect()), os.path.exists("spark-warehouse/days/_delta_log"))
+        print(sorted(spark.table("days").collect()), spark.sql("DESCRIBE HISTORY days").count())
         spark.sql("DROP TABLE days")
-        spark.range(1).write.format("delta").saveAsTable("days")
-        print(spark.table("days").count())
+        print(spark.read.format("delta").load(os.path.abspath("spark-warehouse/days")).count())
+
+        for source in "delta", None, "parquet":
+            spark.range(1).write.saveAsTable("managed", source, "overwrite")
+            print(os.path.exists("spark-warehouse/managed/_delta_log/00000000000000000000.json"))
 
         for table, columns in ("one", ["id"]), ("two", None):
             spark.range(2).write.partitionBy(columns).save(format="jdbc", url="jdbc:sqlite:a.db", dbtable=table)
             print(spark.read.jdbc("jdbc:sqlite:a.db", table).count())
     """
     result = sandbox.submit(SESSION, program)
-    assert output(result) == ["MANAGED 3 False", "2 3", "[Row(id=5), Row(id=6)] False", "1", "2", "2"]
-    for warning in "EXTERNAL is ignored", "elsewhere, is ignored", "and its history", "partitionBy is ignored":
+    assert output(result) == [
+        *("EXTERNAL 3 False", "2 3", "[Row(id=5), Row(id=6)] 3", "2"),
+        *("True", "True", "False", "2", "2"),
+    ]
+    for warning in "elsewhere, is ignored", "and its history", "partitionBy is ignored":
         assert warning in result.stderr
 
 

@@ -1,7 +1,8 @@
-"""The directory of a Delta or Iceberg table is not read as Parquet without a warning, nor written as plain files."""
+"""The directory of a Delta or Iceberg table is not read as Parquet without a warning, written as plain files, or
+removed with the directory above it."""
 
 import pytest
-from stores import azure, gcs, hierarchical_azure, overwrite, s3
+from stores import azure, gcs, hierarchical_azure, overwrite, readable_hdfs, s3
 from test_rdd_saves import contents, disk
 
 LOG = "_delta_log/00000000000000000000.json"
@@ -20,6 +21,12 @@ def put(store, *names):
             path = store.directory / "disk" / name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.touch()
+
+
+def files(store):
+    """Without the empty directories that a refused write may leave."""
+    directories = getattr(store.mock, "directories", ())
+    return {k: v for k, v in contents(store).items() if v is not None and k not in directories}
 
 
 def table(store, marker):
@@ -101,6 +108,116 @@ def test_writers_are_refused(tmp_path, make):
         refused(lambda: df.write.parquet(file, "overwrite"))
     """)
     assert contents(store) == before
+
+
+@every_store
+@pytest.mark.parametrize("marker", [LOG, METADATA, "_catalog/lock"])
+def test_what_contains_a_table_is_not_removed(tmp_path, make, marker):
+    store = make(tmp_path)
+    put(store, f"a/x/_y/{marker}", f"d/t/{marker}")
+    before = files(store)
+    conf = {"spark.sql.catalogImplementation": "hive"}
+    store.refuses(overwrite("a"), "DIRECTORY_CONTAINS_TABLE", f"{store.url}/a/x/_y")
+    assert files(store) == before
+    create = (
+        "CREATE TABLE e.t USING csv AS SELECT 1 v; CREATE TABLE e.p USING csv PARTITIONED BY (k) AS SELECT 1 v, 1 k"
+    )
+    store.sql(f"CREATE DATABASE e LOCATION '@/e'; {create}", conf)
+    put(store, f"e/t/x/{marker}", f"e/p/k=1/{marker}")
+    before = files(store)
+    store.program(
+        """
+    for statement in (
+        *(f"{verb} e.{name}" for verb in ("DROP TABLE", "TRUNCATE TABLE") for name in "tp"),
+        "INSERT OVERWRITE e.t VALUES (1)",
+        "INSERT OVERWRITE e.p VALUES (1, 2)",
+        "INSERT OVERWRITE e.p PARTITION (k = 1) VALUES (1)",
+        "ALTER TABLE e.p DROP PARTITION (k = 1)",
+        "DROP DATABASE e CASCADE",
+    ):
+        fails(lambda: spark.sql(statement), "DIRECTORY_CONTAINS_TABLE")
+    writer = spark.range(1).write.mode("overwrite")
+    fails(lambda: writer.parquet("@/d"), "DIRECTORY_CONTAINS_TABLE")
+    fails(lambda: writer.saveAsTable("e.t"), "DIRECTORY_CONTAINS_TABLE")
+    fails(lambda: writer.saveAsTable("e.t", path="@/elsewhere"), "DIRECTORY_CONTAINS_TABLE")
+    assert len(spark.catalog.listTables("e")) == 2
+    """,
+        conf,
+    )
+    assert files(store) == before
+
+
+def test_a_model_or_an_iceberg_table_that_contains_a_table_is_not_removed(tmp_path):
+    store = disk(tmp_path)
+    put(store, f"model/t/{LOG}")
+    catalog = {"": "org.apache.iceberg.spark.SparkCatalog", ".type": "hadoop", ".warehouse": store.url}
+    store.program(
+        """
+    import shutil
+    from pyspark.ml import Pipeline
+    from pyspark.ml.feature import Binarizer
+
+    stage = Binarizer(inputCol="a", outputCol="b")
+    for model in stage, Pipeline(stages=[stage]):
+        fails(lambda: model.write().overwrite().save("@/model"), "DIRECTORY_CONTAINS_TABLE")
+    spark.sql("CREATE TABLE c.d.t (v INT)")
+    spark.range(1).write.format("delta").save("@/d/t/inner")
+    fails(lambda: spark.sql("DROP TABLE c.d.t"), "DIRECTORY_CONTAINS_TABLE")
+    shutil.rmtree("@/d/t/inner")
+    spark.sql("DROP TABLE c.d.t")
+    """,
+        {f"spark.sql.catalog.c{key}": value for key, value in catalog.items()},
+    )
+    assert [name for name in contents(store) if name != "d"] == [f"model/t/{LOG}"]
+
+
+def test_a_table_below_a_hidden_directory_of_hdfs_is_found(tmp_path):
+    store = readable_hdfs(tmp_path)
+    put(store, f"a/x/_y/t/{METADATA}")
+    store.refuses(overwrite("a"), "DIRECTORY_CONTAINS_TABLE", f"{store.url}/a/x/_y/t")
+
+
+def test_the_catalog_is_not_overwritten(tmp_path):
+    store = disk(tmp_path)
+    conf = {"spark.sql.catalogImplementation": "hive", "spark.sql.warehouse.dir": f"{store.url}/w"}
+    store.sql("CREATE VIEW v AS SELECT 7", conf)
+    for path in "w", "w/_catalog":
+        store.refuses(overwrite(path), "DIRECTORY_CONTAINS_TABLE", conf=conf)
+    assert store.sql("TABLE v", conf) == ["7"]
+
+
+def test_an_external_table_without_a_location_keeps_its_files(tmp_path):
+    store = disk(tmp_path)
+    for name, definition in ("a", "LIKE f"), ("b", "(v INT) USING delta"), ("c", "(v INT) USING iceberg"):
+        create = f"CREATE TABLE f (v INT) USING parquet; CREATE EXTERNAL TABLE {name} {definition}"
+        store.sql(f"{create}; INSERT INTO {name} VALUES (1); DROP TABLE {name}")
+        assert list(tmp_path.glob(f"spark-warehouse/{name}/**/*.parquet")), name
+
+
+def test_a_link_to_a_table_is_removed_alone(tmp_path):
+    store = disk(tmp_path)
+    put(store, f"t/{LOG}", "out/a")
+    (tmp_path / "disk/out/link").symlink_to(tmp_path / "disk/t")
+    store.sql(overwrite("out"))
+    assert (tmp_path / "disk/t" / LOG).exists() and not (tmp_path / "disk/out/link").exists()
+
+
+def test_the_tables_of_a_derby_metastore_are_explained(tmp_path):
+    store, conf = disk(tmp_path), {"spark.sql.catalogImplementation": "hive"}
+    (tmp_path / "metastore_db").mkdir()
+    (tmp_path / "metastore_db/service.properties").touch()
+    done = store.attempt("INSERT OVERWRITE DIRECTORY 'spark-warehouse/t' USING parquet SELECT 7 AS id", conf)
+    assert "metastore_db, is not read" in done.stderr
+    store.program(
+        """
+    fails(lambda: spark.range(1).write.mode("append").saveAsTable("t"), "LOCATION_ALREADY_EXISTS", "metastore_db")
+    fails(lambda: spark.sql("CREATE TABLE t (id INT)"), "LOCATION_ALREADY_EXISTS", "metastore_db")
+    fails(lambda: spark.sql("INSERT INTO t VALUES (1)"), "TABLE_OR_VIEW_NOT_FOUND", "metastore_db")
+    assert not spark.catalog.tableExists("t")
+    """,
+        conf,
+    )
+    assert store.sql(f"CREATE TABLE t USING parquet LOCATION '{tmp_path}/spark-warehouse/t'; TABLE t", conf) == ["7"]
 
 
 def test_a_managed_table_that_was_converted(tmp_path):

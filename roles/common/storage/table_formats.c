@@ -1,9 +1,16 @@
 #include "table_formats.h"
 
+#include <errno.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "base/remote.h"
+#include "base/vec.h"
+#include "parallel.h"
 #include "path.h"
 
 #define ICEBERG_DATA "data"
+#define CATALOG_KIND "catalog of a warehouse"
 
 enum format { PLAIN = 0, DELTA = 1, ICEBERG = 2 };
 
@@ -172,4 +179,109 @@ struct sc_error *sc_table_formats_warn_of_read(struct sc_arena *a, const struct 
                 x.found == DELTA ? "Read that path with format(\"delta\")."
                                  : "Read that path with format(\"iceberg\").");
     return NULL;
+}
+
+/* ---- what is below a directory ---- */
+
+struct descent {
+    struct sc_arena *a;
+    const struct sc_storage *storage;
+    const struct sc_doomed *doomed;
+    struct sc_str top;
+};
+
+static struct sc_error *refuse_removal(const struct descent *d, const char *kind, struct sc_str nested) {
+    const char *top = sc_arena_str(d->a, d->top).p;
+    const char *path = sc_arena_str(d->a, nested).p;
+    return top && path ? SC_ERR(DIRECTORY_HAS_TABLE, {"path", top}, {"kind", kind}, {"nestedPath", path})
+                       : sc_error_no_memory();
+}
+
+static bool is_aimed_at(const struct descent *d, struct sc_str root) {
+    for (size_t i = 0; i < d->doomed->n_tables; i++) {
+        struct sc_str rest;
+        if (sc_path_is_within(d->doomed->tables[i], root, &rest) && !rest.n)
+            return true;
+    }
+    return false;
+}
+
+/* By the names between the top and the entry. */
+static struct sc_error *check_entry(const struct descent *d, const struct sc_file_info *entry) {
+    struct sc_str path = entry->path, rest;
+    const bool is_marker = sc_str_ends(path, SC_STR("/"));
+    bool is_directory = entry->is_dir || is_marker;
+    path.n -= is_marker;
+    const bool marks_iceberg = !is_directory && sc_marks_iceberg_table(sc_path_base(path));
+    for (unsigned level = 0; sc_path_is_within(path, d->top, &rest) && rest.n; level++, is_directory = true) {
+        const struct sc_str name = sc_path_base(path), parent = sc_path_parent(path);
+        if (is_directory && sc_str_eqc(name, SC_CATALOG_DIRECTORY))
+            return refuse_removal(d, CATALOG_KIND, path);
+        if (is_directory && sc_str_eqc(name, SC_DELTA_LOG_DIRECTORY) && !is_aimed_at(d, parent))
+            return refuse_removal(d, "Delta table", parent);
+        if (marks_iceberg && level == 1 && sc_str_eqc(name, SC_ICEBERG_METADATA_DIRECTORY) && !is_aimed_at(d, parent))
+            return refuse_removal(d, "Iceberg table", parent);
+        path = parent;
+    }
+    return NULL;
+}
+
+static bool is_reached(const struct descent *d, struct sc_str directory) {
+    const char *name = directory.p + (sc_str_starts(directory, SC_STR("file:")) ? strlen("file:") : 0);
+    struct stat status;
+    if (lstat(name, &status) != 0) /* a trial has directories of its own */
+        return errno != EACCES;
+    return (!S_ISLNK(status.st_mode) || sc_str_eq(directory, d->top)) && access(name, R_OK | X_OK) == 0;
+}
+
+/* Only the names of directories are read where that suffices, since a table may have very many files. */
+static struct sc_error *list_local(const struct descent *d, struct sc_str directory, struct sc_listing *ret) {
+    SC_TRY_ALLOC((directory = sc_arena_str(d->a, directory)).p);
+    if (!is_reached(d, directory))
+        return NULL;
+    if (sc_str_eqc(sc_path_base(directory), SC_ICEBERG_METADATA_DIRECTORY))
+        return sc_list_if_exists(d->a, d->storage, directory, &ret->v, &ret->n);
+    return sc_list_dirs_if_exists(d->a, d->storage, directory, SC_STR(""), &ret->v, &ret->n);
+}
+
+static struct sc_error *list_remote(const struct descent *d, struct sc_str directory, struct sc_listing *ret) {
+    const struct sc_find how = {SC_STR(""), .is_recursive = true};
+    struct sc_error *e = d->storage->remote->find(d->storage->self, d->a, directory, &how, ret);
+    if (!e || (e->cls != SC_E_STORAGE_DENIED && e->cls != SC_E_STORAGE_SETTING && e->cls != SC_E_PATH_NOT_FOUND))
+        return e;
+    sc_error_free(e);
+    ret->n = 0;
+    return NULL;
+}
+
+/* Only the listing of an object store shows all levels: that of a remote file system ends at hidden directories. */
+static struct sc_error *descend(struct sc_arena *a, void *arg, size_t i) {
+    struct descent d = *(const struct descent *)arg;
+    SC_VEC(struct sc_str) pending = {0};
+    d.a = a;
+    d.top = d.doomed->directories[i];
+    while (d.top.n > 1 && sc_str_ends(d.top, SC_STR("/")))
+        d.top.n--;
+    if (sc_str_eqc(sc_path_base(d.top), SC_CATALOG_DIRECTORY))
+        return refuse_removal(&d, CATALOG_KIND, d.top);
+    const enum sc_storage_kind kind = sc_storage_kind(d.storage, d.top);
+    SC_TRY_ALLOC(sc_vec_push(a, &pending, d.top));
+    for (size_t next = 0; next < pending.n; next++) {
+        struct sc_listing l = d.doomed->listings ? d.doomed->listings[i] : (struct sc_listing){0};
+        if (!d.doomed->listings)
+            SC_TRY((kind == SC_STORAGE_LOCAL ? list_local : list_remote)(&d, pending.v[next], &l));
+        for (size_t k = 0; k < l.n; k++) {
+            SC_TRY(check_entry(&d, &l.v[k]));
+            if (l.v[k].is_dir && kind != SC_STORAGE_OBJECTS && !d.doomed->listings &&
+                l.v[k].path.n > pending.v[next].n + 1 && !sc_str_eqc(sc_path_base(l.v[k].path), SC_DELTA_LOG_DIRECTORY))
+                SC_TRY_ALLOC(sc_vec_push(a, &pending, l.v[k].path));
+        }
+    }
+    return NULL;
+}
+
+struct sc_error *sc_table_formats_check_removal(struct sc_arena *a, const struct sc_storage *s,
+                                                const struct sc_doomed *doomed) {
+    struct descent d = {.storage = s, .doomed = doomed};
+    return doomed->n ? sc_storage_for_each(a, s, doomed->directories[0], doomed->n, descend, &d) : NULL;
 }

@@ -123,6 +123,8 @@ struct sc_table {
     bool partitions_pending;    /* it tracks partitions, and none of them has been listed */
     const struct sc_external_listing *listing; /* what `partitions` were when they were listed; no copy has it */
     bool hive;                  /* a Hive-format table, whose INSERT OVERWRITE keeps the partitions that it does not write */
+    bool may_be_hive;           /* release 0.1.0 created it, and did not record that */
+    bool may_share_files;       /* it is managed, but they may be those of the warehouse that this one is a copy of */
     bool parts_counted;         /* CREATE TABLE … AS SELECT counted the files of its partitions */
     uint32_t n_part_facts;
     struct sc_option *part_facts; /* what ANALYZE TABLE … PARTITION found: of a folder "445 bytes, 1 rows" */

@@ -261,6 +261,18 @@ static struct sc_error *relocate_table(const struct relocation *r, const struct 
     return has_far_partitions && has_own_directory ? check_journals(r, e) : NULL;
 }
 
+/* Nothing tells a copy from the original here. The doubt is stored with the table, since its next change gives it a
+ * home that proves nothing. */
+static struct sc_error *note_shared(const struct relocation *r, const struct sc_entry *e) {
+    struct sc_table *t = e->kind == SC_ENTRY_TABLE ? (struct sc_table *)(uintptr_t)e->value : NULL; /* just decoded */
+    bool is_inside;
+    if (!t || t->external)
+        return NULL;
+    SC_TRY(sc_place_is_within(r->a, r->store->storage, t->path, r->to, &is_inside, NULL));
+    t->may_share_files = !is_inside;
+    return NULL;
+}
+
 struct sc_error *sc_relocation_read(struct sc_arena *a, const struct sc_store *s, struct sc_origins *origins,
                                     struct sc_str path, struct sc_entry *e, bool *ret_is_in_doubt) {
     struct relocation r = {a, s};
@@ -272,6 +284,8 @@ struct sc_error *sc_relocation_read(struct sc_arena *a, const struct sc_store *s
         SC_TRY(infer_from_entry(&r, e));
     if (!r.from.n)
         SC_TRY(infer_from_origins(&r, e, origins, ret_is_in_doubt));
+    if (*ret_is_in_doubt)
+        SC_TRY(note_shared(&r, e));
     if (!r.from.n || sc_str_eq(r.from, r.to))
         return NULL;
     if (!sc_map_put(&origins->mem, &origins->homes, r.from, origins))

@@ -153,7 +153,7 @@ static bool get_schema(struct sc_arena *a, struct sc_reader *r, struct sc_schema
 }
 
 enum { IS_VIEW = 1, EXTERNAL = 2, NAMES_GIVEN = 4 };
-enum { TRACKS_PARTITIONS = 1, HIVE = 2 };
+enum { TRACKS_PARTITIONS = 1, HIVE = 2, MAY_BE_HIVE = 4, MAY_SHARE_FILES = 8 };
 
 static void put_table(struct sc_buf *b, const struct sc_table *t, bool has_home) {
     const struct sc_str texts[] = {t->schema, t->name, t->comment, t->format, t->path, t->view_text, t->view_schema};
@@ -189,7 +189,8 @@ static void put_table(struct sc_buf *b, const struct sc_table *t, bool has_home)
     for (uint32_t i = 0; i < t->n_columns; i++) put_text(b, t->columns[i].facts.histogram);
     put_text(b, t->metric_text);
     put_names(b, t->cluster, t->n_cluster);
-    sc_put_u8(b, (uint8_t)((t->tracks_partitions ? TRACKS_PARTITIONS : 0) | (t->hive ? HIVE : 0)));
+    sc_put_u8(b, (uint8_t)((t->tracks_partitions ? TRACKS_PARTITIONS : 0) | (t->hive ? HIVE : 0) | (t->may_be_hive ? MAY_BE_HIVE : 0) |
+                           (t->may_share_files ? MAY_SHARE_FILES : 0)));
     sc_put_varint(b, t->n_partitions);
     for (uint32_t i = 0; i < t->n_partitions; i++) {
         sc_put_str(b, t->partitions[i].name);
@@ -203,6 +204,8 @@ static bool get_partitions(struct sc_arena *a, struct sc_reader *r, struct sc_ta
     unsigned flags = sc_get_u8(r);
     t->tracks_partitions = flags & TRACKS_PARTITIONS;
     t->hive = flags & HIVE;
+    t->may_be_hive = flags & MAY_BE_HIVE;
+    t->may_share_files = flags & MAY_SHARE_FILES;
     size_t n = sc_get_count(r, 2);
     t->partitions = SC_NEW_N(a, struct sc_partition, n);
     if (!t->partitions)
@@ -247,6 +250,7 @@ static bool get_table(struct sc_arena *a, struct sc_reader *r, struct sc_table *
     if (partition > n || buckets > INT32_MAX) r->failed = true;
     t->n_partition = (uint32_t)partition;
     t->n_buckets = (uint32_t)buckets;
+    t->may_be_hive = partition > 0; /* unless the flags of version 2 follow */
     if (!get_names(a, r, &t->bucket_columns, &t->n_bucket_columns) || !get_names(a, r, &t->sort_columns, &t->n_sort_columns)) return false;
     if (!sc_get_left(r)) return true; /* written before there was more */
     t->view_settings = get_text(r);

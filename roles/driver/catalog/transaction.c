@@ -4,6 +4,7 @@
 #include "external/external.h"
 #include "intent.h"
 #include "roles/common/storage/path.h"
+#include "transient.h"
 
 #define LOCK_FILE "lock"
 
@@ -316,6 +317,8 @@ struct sc_error *sc_txn_commit(struct sc_txn *t, const struct sc_change *change)
     t->outcome = SC_NOT_COMMITTED;
     if (t->hold != SC_TXN_EXCLUSIVE)
         return SC_ERR(INTERNAL_ERROR, {"message", "The catalog was changed without its lock."});
+    for (size_t i = 0; i < change->entries.n; i++)
+        SC_TRY(change->entries.v[i].value ? sc_catalog_refuse_transient(t->catalog) : NULL);
     SC_TRY(sc_lock_check(t->locker.storage, t->lock));
     struct sc_error *e = announce(t, w, change);
     if (!e)

@@ -15,6 +15,7 @@ struct sc_warehouse {
     struct sc_store store;                /* folder NULL: the catalog is only in memory */
     const struct sc_conf *metastore_conf; /* set if a metastore has the entries, and then `store` has no folder */
     int metastore_kind;
+    bool is_transient;       /* transient.h */
     pthread_rwlock_t access; /* the catalog's lock within the process */
     pthread_mutex_t mutex;   /* of what follows */
     struct sc_changes changes;

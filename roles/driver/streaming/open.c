@@ -122,7 +122,7 @@ static struct sc_error *resume(struct sc_stream_query *q, const struct sc_stream
         return NULL;
     if (q->sink->cannot_recover)
         return refuse_checkpoint(q, "this query does not support recovering from a checkpoint location",
-                                 "Delete the directory to start over");
+                                 "Start it with a new checkpoint location");
     if (done->batch_id < 0 && r->last.batch_id > 0)
         return refuse_checkpoint(q, SC_F("the offsets of batch %" PRId64 " are missing", r->last.batch_id - 1),
                                  "Restore that file, or start the query with a new checkpoint");

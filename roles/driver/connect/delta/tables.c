@@ -55,8 +55,8 @@ static struct sc_error *look_up(struct sc_run *x, void *arg) {
     struct sc_error *e = sc_run_find(x, &probe->name, &t);
     if (!e && sc_table_format_of(x->s, t->format) == &sc_provider_delta)
         probe->is_delta = !(e = sc_provider_delta.describe(x, t, &described));
-    if (!e ||
-        (e->cls != SC_E_TABLE_NOT_FOUND && e->cls != SC_E_TABLE_FORGOTTEN && e->cls != SC_E_DELTA_TABLE_NOT_FOUND))
+    if (!e || (e->cls != SC_E_TABLE_NOT_FOUND && e->cls != SC_E_TABLE_FORGOTTEN && e->cls != SC_E_TABLE_IN_DERBY &&
+               e->cls != SC_E_DELTA_TABLE_NOT_FOUND))
         return sc_ignore_not_found(e);
     sc_error_free(e);
     return NULL;

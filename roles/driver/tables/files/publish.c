@@ -4,6 +4,7 @@
 #include "base/map.h"
 #include "base/remote.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/serde/forms.h"
 #include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
@@ -222,8 +223,9 @@ struct plan {
     struct sc_commit *c;
     struct sc_table table; /* as it will be */
     struct sc_change change;
-    struct sc_map written; /* names of partitions */
-    struct sc_map cleared; /* locations */
+    struct sc_str superseded; /* the directory of the managed table that it replaces; may be empty */
+    struct sc_map written;    /* names of partitions */
+    struct sc_map cleared;    /* locations */
     SC_VEC(struct sc_str) cleared_directories;
     SC_VEC(struct sc_str) touched; /* the other locations that get or lose files */
     SC_VEC(struct sc_partition) partitions;
@@ -279,6 +281,8 @@ struct sc_error *sc_run_clear(struct sc_run *x, struct sc_commit *c, const struc
     struct clearing w = {x->reader.storage, c, directories, SC_NEW_N(x->a, struct sc_listing, n)};
     SC_TRY_ALLOC(w.found);
     SC_TRY(sc_storage_for_each(x->a, w.storage, c->path, n, list_to_clear, &w));
+    const struct sc_doomed doomed = {directories, n, &c->path, 1, c->uploads ? w.found : NULL};
+    SC_TRY(sc_table_formats_check_removal(x->a, w.storage, &doomed));
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < w.found[i].n; k++)
             if (!is_in_staging(c, &w.found[i].v[k], directories[i]))
@@ -372,13 +376,35 @@ static struct sc_error *supersede(struct plan *p) {
         SC_TRY(sc_run_check_empty(x, t));
     if (p->o->replace == SC_REPLACE_PARTITIONS)
         SC_TRY(sc_partitions_discover(x->a, &x->reader, t, &t->partitions, &t->n_partitions));
+    p->superseded = owns_files ? old->path : SC_STR("");
     struct sc_table listed = owns_files ? sc_table_borrow(old) : (struct sc_table){0};
     SC_TRY(sc_run_list_partitions(x, NULL, 0, &listed));
-    for (size_t i = 0; owns_files && i <= listed.n_partitions; i++) {
+    for (size_t i = 0; owns_files && !old->may_share_files && i <= listed.n_partitions; i++) {
         struct sc_str path = i ? listed.partitions[i - 1].location : old->path;
         if (sc_path_is_absolute(path) && !sc_path_is_within(t->path, path, NULL) &&
             !sc_path_is_within(path, t->path, NULL))
             SC_TRY_ALLOC(sc_vec_push(x->a, &p->change.obsolete, path));
+    }
+    return NULL;
+}
+
+/* A STORED AS table keeps the partitions that get no rows, and another loses them. Where the entry does not tell which
+ * kind it is, only the user can. */
+static struct sc_error *check_mode_is_known(struct plan *p) {
+    const struct sc_output *o = p->o;
+    struct sc_run *x = p->x;
+    struct sc_partition *v;
+    uint32_t n;
+    if (!p->table.may_be_hive || o->replace != SC_REPLACE_ALL || !o->n_partition || o->is_static ||
+        sc_option_find(o->options, o->n_options, "partitionOverwriteMode") ||
+        sc_conf_explicit(&x->s->conf, "spark.sql.sources.partitionOverwriteMode"))
+        return NULL;
+    SC_TRY(sc_partitions_of(x->a, &x->reader, &p->table, &v, &n));
+    for (uint32_t i = 0; i < n; i++) {
+        if (sc_map_get(&p->written, v[i].name) || (o->under.n && !sc_path_is_within(v[i].name, o->under, NULL)))
+            continue;
+        return SC_ERR(PARTITION_MODE_UNKNOWN, {"tableName", sc_table_name(x->a, &p->table)},
+                      {"partition", SC_F(SC_STR_FMT, SC_STR_ARG(v[i].name))});
     }
     return NULL;
 }
@@ -399,10 +425,13 @@ static struct sc_error *plan_changes(struct plan *p) {
         SC_TRY(note_written(p, o->under, &location));
         SC_TRY_ALLOC(sc_vec_push(p->x->a, &p->c->directories, location));
     }
+    SC_TRY(check_mode_is_known(p));
     SC_TRY(sc_run_clear(p->x, p->c, p->cleared_directories.v, p->cleared_directories.n));
     if (p->table.tracks_partitions)
         SC_TRY(carry_over(p, &changed));
     SC_TRY(sc_storage_for_each(p->x->a, p->x->reader.storage, p->c->path, p->touched.n, check_touched, p));
+    const struct sc_doomed doomed = {p->change.obsolete.v, p->change.obsolete.n, &p->superseded, p->superseded.n > 0};
+    SC_TRY(sc_table_formats_check_removal(p->x->a, p->x->reader.storage, &doomed));
     if (changed)
         SC_TRY(sc_run_set_partitions(p->x, &p->table, p->partitions.v, p->partitions.n));
     if (changed || (o->creates && is_in_catalog(&p->table)))

@@ -2,6 +2,7 @@
  * managed tables, which alone are removed or moved with them. */
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/table_formats.h"
 #include "private.h"
 #include "roles/driver/catalog/external/external.h"
 #include "warehouse.h"
@@ -78,6 +79,13 @@ static struct sc_error *add_dropped(struct sc_run *x, const struct sc_table *t, 
     SC_TRY_ALLOC(sc_vec_push(x->a, &change->entries, ((struct sc_entry){SC_ENTRY_TABLE, t->schema, t->name})));
     if (t->is_view || t->external)
         return NULL;
+    if (t->may_share_files) {
+        sc_warn(x->reader.warner,
+                "The files in " SC_STR_FMT " stay: they are outside this warehouse, and may belong to one that it was "
+                "copied from.",
+                SC_STR_ARG(t->path));
+        return NULL;
+    }
     if (format && format->shares_files && !t->in_metastore)
         SC_TRY(format->shares_files(x, t, &is_shared));
     if (is_shared && change->purges)
@@ -96,6 +104,19 @@ static struct sc_error *add_dropped(struct sc_run *x, const struct sc_table *t, 
     return NULL;
 }
 
+static struct sc_error *add_all_dropped(struct sc_run *x, const struct sc_table *const *tables, uint32_t n,
+                                        struct sc_change *change) {
+    SC_VEC(struct sc_str) own = {0};
+    for (uint32_t i = 0; i < n; i++) {
+        const size_t before = change->obsolete.n;
+        SC_TRY(add_dropped(x, tables[i], change));
+        if (change->obsolete.n > before)
+            SC_TRY_ALLOC(sc_vec_push(x->a, &own, tables[i]->path));
+    }
+    const struct sc_doomed doomed = {change->obsolete.v, change->obsolete.n, own.v, own.n};
+    return sc_table_formats_check_removal(x->a, x->reader.storage, &doomed);
+}
+
 static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespace *ns, bool cascade) {
     struct sc_catalog *catalog = x->s->env.catalog;
     const struct sc_str name = ns->name.v[0];
@@ -112,8 +133,7 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_namespa
     SC_TRY(sc_catalog_functions(catalog, x->a, name, &functions, &n_functions));
     if ((n_tables || n_functions) && !cascade)
         return schema_error(x, SC_E_SCHEMA_NOT_EMPTY, ns, &info);
-    for (uint32_t i = 0; i < n_tables; i++)
-        SC_TRY(add_dropped(x, tables[i], &change));
+    SC_TRY(add_all_dropped(x, tables, n_tables, &change));
     for (uint32_t i = 0; i < n_functions; i++)
         SC_TRY_ALLOC(
             sc_vec_push(x->a, &change.entries, ((struct sc_entry){SC_ENTRY_FUNCTION, info.name, functions[i]})));
@@ -148,7 +168,7 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     if (format && format->purge && t->external) /* in Spark that would remove its files */
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
                       {"operation", "PURGE, since it is external"});
-    SC_TRY(add_dropped(x, t, &change));
+    SC_TRY(add_all_dropped(x, &t, 1, &change));
     return sc_txn_commit(&x->txn, &change);
 }
 
@@ -180,7 +200,8 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
     SC_TRY(sc_run_current(x, &t, &other));
     if (other)
         return SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, other)});
-    if (old->is_view || old->external || sc_table_format_has(old->format, SC_TABLE_FIXED_LOCATION))
+    if (old->is_view || old->external || old->may_share_files ||
+        sc_table_format_has(old->format, SC_TABLE_FIXED_LOCATION))
         return sc_txn_commit(&x->txn, &change);
     SC_TRY(sc_warehouse_directory(x, old->schema, t.name, &t.path));
     SC_TRY(sc_warehouse_vacate(x, t.path, &occupied));

@@ -4,9 +4,11 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/glob.h"
+#include "roles/driver/catalog/transient.h"
 #include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/objects.h"
+#include "warehouse.h"
 
 /* Locks the catalog and settles the table's path. A managed table lies below the warehouse, in a directory that nobody
  * else uses. *ret_exists: the name has been taken meanwhile, which IF NOT EXISTS accepts. */
@@ -34,7 +36,7 @@ static struct sc_error *register_table(struct sc_run *x, const struct sc_ast_cre
     return sc_run_store(x, t, false, false);
 }
 
-/* Spark drops a managed Delta table, with its history, when a writer that names no format overwrites it. */
+/* Spark drops a managed Delta table, with its history, when a writer that names another format overwrites it. */
 static bool drops_table_format(struct sc_run *x, const struct sc_table *old, const struct sc_table *t) {
     if (old->external || t->external || !sc_str_eq(old->path, t->path) || !sc_table_format_of(x->s, old->format) ||
         sc_table_format_has(old->format, SC_TABLE_FIXED_LOCATION))
@@ -131,6 +133,10 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
         t->n_options = from->n_options;
         SC_TRY(sc_table_remove_vended(x->a, t));
     }
+    if (c->external && !t->external) {
+        SC_TRY(sc_warehouse_place_external(x, t));
+        SC_TRY(x->reader.storage->make_dir(x->reader.storage->self, t->path));
+    }
     SC_TRY(sc_run_locate(x, &t->path));
     return register_table(x, c, t);
 }
@@ -213,6 +219,10 @@ struct sc_error *sc_warehouse_create_table(struct sc_run *x, const struct sc_nam
         return SC_ERR(DELTA_CLONE_EXISTS, {"relationName", sc_table_name(x->a, old)});
     if (old && !c->or_replace)
         return c->if_not_exists ? NULL : SC_ERR(TABLE_EXISTS, {"relationName", sc_table_name(x->a, old)});
+    if (old && !c->format.n && !c->stored_as.n && sc_table_format_of(x->s, old->format))
+        t.format = old->format; /* Spark would take the default format, and drop the table's history */
+    if (!sc_names_table_path(c->name.parts, c->name.n)) /* before any rows are written */
+        SC_TRY(sc_catalog_refuse_transient(x->s->env.catalog));
     SC_TRY(sc_run_split_options(x, c, &t));
     SC_TRY(sc_run_typed_columns(x, c, &t));
     if (sc_table_format_of(x->s, t.format))
@@ -220,6 +230,6 @@ struct sc_error *sc_warehouse_create_table(struct sc_run *x, const struct sc_nam
     struct sc_error *e = !sc_format_is_files(x, t.format) ? create_provided(x, c, old, &t)
                          : c->like.n                      ? create_like(x, c, &t)
                                                           : create_of_files(x, c, &t);
-    sc_change_describe_table(x, &t); /* only now does it have its format and directory */
-    return e;
+    sc_change_describe_table(x, &t);         /* only now does it have its format and directory */
+    return sc_warehouse_explain_error(x, e); /* a DataFrame's writer does not pass through the dispatcher */
 }

@@ -79,3 +79,8 @@ struct sc_error *sc_warehouse_directory(struct sc_run *x, struct sc_str schema, 
         SC_TRY_ALLOC((*ret = sc_str_c(sc_arena_printf(x->a, SC_STR_FMT "-%u", SC_STR_ARG(usual), i))).p);
     return NULL;
 }
+
+struct sc_error *sc_warehouse_place_external(struct sc_run *x, struct sc_table *t) {
+    t->external = true;
+    return sc_warehouse_directory(x, t->schema, t->name, &t->path);
+}

@@ -1,4 +1,6 @@
-/* Tables whose files have outlived a catalog that was in memory. */
+/* Tables whose files have outlived a catalog that was in memory, or that only Spark's Derby metastore has. */
+#include <unistd.h>
+
 #include "private.h"
 #include "roles/common/storage/path.h"
 #include "warehouse.h"
@@ -21,10 +23,19 @@ static struct sc_error *has_directory(struct sc_run *x, struct sc_str text, bool
     return sc_path_exists(x->reader.storage, path, ret);
 }
 
+bool sc_warehouse_is_beside_derby(void) {
+    return access("metastore_db/service.properties", F_OK) == 0;
+}
+
 struct sc_error *sc_warehouse_explain_error(struct sc_run *x, struct sc_error *e) {
     bool is_left = false;
-    if (!e || sc_catalog_lasts(x->s->env.catalog))
+    if (!e || (e->cls != SC_E_TABLE_NOT_FOUND && e->cls != SC_E_LOCATION_EXISTS))
         return e;
+    if (sc_catalog_lasts(x->s->env.catalog)) {
+        if (!x->txn.external && sc_warehouse_is_beside_derby())
+            e->cls = e->cls == SC_E_TABLE_NOT_FOUND ? SC_E_TABLE_IN_DERBY : SC_E_LOCATION_IN_DERBY;
+        return e;
+    }
     if (e->cls == SC_E_TABLE_NOT_FOUND)
         sc_error_free(has_directory(x, sc_str_c(sc_error_param(e, SC_STR("relationName"))), &is_left));
     if (is_left || e->cls == SC_E_LOCATION_EXISTS)

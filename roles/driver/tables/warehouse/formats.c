@@ -59,9 +59,6 @@ struct sc_error *sc_warehouse_create_in_format(struct sc_run *x, const struct sc
         return sc_run_not_found(x, &c->name);
     if (is_named)
         SC_TRY(sc_txn_schema(&x->txn, t->schema, &schema));
-    if (is_named && c->external && !t->external)
-        sc_warn(x->s->env.warner,
-                "EXTERNAL is ignored without a LOCATION: the table is managed, and DROP TABLE deletes its files.");
     SC_TRY(sc_run_make_entry(x, t, &entry));
     if (is_named && x->txn.external && sc_table_format_has(t->format, SC_TABLE_POINTER)) {
         struct sc_ast_create located = *c; /* the format makes the entry itself, with its first commit */
@@ -69,6 +66,8 @@ struct sc_error *sc_warehouse_create_in_format(struct sc_run *x, const struct sc
         entry.external = entry.in_metastore = true;
         return after_race(x, c, t, sc_run_define(x, &located, &entry, false));
     }
+    if (is_named && c->external && !t->external)
+        SC_TRY(sc_warehouse_place_external(x, t));
     return after_race(
         x, c, t, is_named && !t->external ? create_managed(x, c, &entry) : create_external(x, c, t, &entry, is_named));
 }

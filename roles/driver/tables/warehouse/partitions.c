@@ -6,6 +6,7 @@
 #include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/table_formats.h"
 #include "private.h"
 
 struct alter {
@@ -181,7 +182,8 @@ static struct sc_error *drop_partitions(struct alter *c) {
         if (!sc_map_get(&in_use, directory))
             SC_TRY_ALLOC(sc_vec_push(c->x->a, &c->change.obsolete, directory));
     }
-    return NULL;
+    const struct sc_doomed doomed = {c->change.obsolete.v, c->change.obsolete.n};
+    return sc_table_formats_check_removal(c->x->a, c->x->reader.storage, &doomed);
 }
 
 static struct sc_error *move_directory(void *arg, enum sc_commit_outcome *ret) {

@@ -15,6 +15,9 @@ struct sc_error *sc_warehouse_alter_table(struct sc_run *x, const struct sc_name
 
 /* For a managed table: the one of its name, or NAME-1 and so on if a table that was renamed has kept that. */
 struct sc_error *sc_warehouse_directory(struct sc_run *x, struct sc_str schema, struct sc_str name, struct sc_str *ret);
+/* Gives an EXTERNAL table without a location that directory. Spark would make it managed, and drop its files with it.
+ */
+struct sc_error *sc_warehouse_place_external(struct sc_run *x, struct sc_table *t);
 /* Removes what a crash has left of a table that was being dropped, or that never came to be. */
 struct sc_error *sc_warehouse_remove_leftovers(struct sc_run *x, struct sc_str directory);
 /* Removes the directory if it holds nothing but that; *ret_occupied if it stays. */

@@ -5,6 +5,7 @@
 #include "kinds.h"
 #include "metadata_file.h"
 #include "roles/common/storage/path.h"
+#include "roles/common/storage/table_formats.h"
 #include "roles/driver/tables/log.h"
 
 #define PART_BYTES_MAX 255u
@@ -251,6 +252,8 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     if (purge)
         SC_TRY(check_purge(x, ns, v));
     SC_TRY(shares_files(x, v, &is_shared));
+    if (!is_shared)
+        SC_TRY(sc_table_formats_check_removal(x->a, v.storage, &(struct sc_doomed){&v.path, 1, &v.path, 1}));
     SC_TRY(sc_iceberg_directory_forget(x->a, v.storage, v.path));
     x->txn.outcome = SC_COMMITTED;
     sc_run_forget_table(x, v.path);
