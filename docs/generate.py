@@ -148,6 +148,7 @@ PROTECTED = {
     "APPLICATION": "The application",
     "WEB_UI": "The web UI of a driver, a master or a worker, and the history server",
     "SUBMISSION_API": "The submission API of a master",
+    "KUBERNETES": "Submitting a driver to Kubernetes",
     "CONNECT": "A shared Spark Connect server",
     "PARQUET": "Writing Parquet",
     "ORC": "Writing ORC",
@@ -162,6 +163,21 @@ PROTECTED = {
     "POSTGRESQL": "PostgreSQL",
     "MYSQL": "MySQL",
 }
+
+
+def read_protections(*macros: str) -> list[Row]:
+    return [row for row in read_table(PROTECTIONS) if row.macro in macros]
+
+
+def unclassified(names: Iterable[str]) -> list[str]:
+    """The settings and options among these of which no table says whether they can be ignored."""
+    known = [setting.key for setting in read_settings() if setting.effect != "NOT_IMPLEMENTED"]
+    known += [row.fields[1] for row in read_protections("SC_REFUSED", "SC_REFUSED_IF")]
+    known += [row.fields[2] for row in read_protections("SC_DECIDES", "SC_OPTION_DECIDES")]
+    for row in read_protections("SC_PERMITS", "SC_HARMLESS"):
+        known += [row.fields[0] + name for name in row.fields[1].split()]
+    prefixes = tuple(key.removesuffix("*") for key in known if key.endswith("*"))
+    return [name for name in names if name not in known and not name.startswith(prefixes)]
 
 
 def protection_row(row: Row) -> list[str]:
@@ -182,7 +198,43 @@ def protections_section() -> Iterator[str]:
         "given: as a setting, in Hadoop's XML files, as an option or a table property, in a JDBC URL, or by a\n"
         "catalog's server. To go on without a refused one, remove it or make it empty."
     )
-    yield table(["Governs", "Key", "Asks for", "Effect"], map(protection_row, read_table(PROTECTIONS)))
+    yield table(
+        ["Governs", "Key", "Asks for", "Effect"],
+        map(protection_row, read_protections("SC_REFUSED", "SC_REFUSED_IF", "SC_HONORED")),
+    )
+
+
+USES = {
+    "SAYS": "SQL with",
+    "CALLS": "calls of",
+    "NAMES": "uses of spark_catalog's",
+    "READS": "reads of",
+    "WRITES": "writes of",
+    "STREAMS": "all",
+}
+
+
+def deciding_row(row: Row) -> list[str]:
+    kinds, traits, key, usual = row.fields
+    uses = " and ".join(USES[kind.strip()] for kind in kinds.split("|"))
+    objects = ", ".join(code(trait.replace("+", " ")) for trait in traits.split())
+    return [
+        code(key),
+        ", ".join(map(code, usual.split())),
+        f"{uses} {objects or ('streams' if kinds == 'STREAMS' else 'tables and views')}",
+    ]
+
+
+def deciding_section() -> Iterator[str]:
+    yield "## Settings and options that fail statements"
+    yield (
+        "These are not implemented, and can change a result or a location. With another value than the accepted one, the\n"
+        "statements that they would affect fail with `UNSUPPORTED_FEATURE`, and all others run. To go on without one,\n"
+        "remove it or make it empty. In the last column, words in one box must all apply; `files` is any format without a\n"
+        "log, `inferred` a source without a declared schema, and `tracked` a table whose partitions the catalog lists."
+    )
+    for title, macro in ("Setting", "SC_DECIDES"), ("Option or property", "SC_OPTION_DECIDES"):
+        yield table([title, "Accepted", "Fails"], map(deciding_row, read_protections(macro)))
 
 
 def settings_page() -> Iterator[str]:
@@ -202,8 +254,8 @@ def settings_page() -> Iterator[str]:
             [
                 "not implemented",
                 count["NOT_IMPLEMENTED"],
-                "The setting would matter, or belongs to a feature that sparkc lacks. It is ignored; any value but the "
-                "default gets one warning.",
+                "Any value but the default gets one warning. If the setting can change a result, a location or who has "
+                "access, it [fails the statements](#settings-and-options-that-fail-statements) that it would affect. Otherwise it is ignored.",
             ],
             [
                 "has no meaning here",
@@ -219,6 +271,7 @@ def settings_page() -> Iterator[str]:
     )
     sections = [*sorted(SETTING_SECTIONS), "Not implemented", "Has no meaning here"]
     yield contents(["Settings that protect data", *sections])
+    yield from deciding_section()
     yield from protections_section()
     for section in sections:
         members = [setting for setting in settings if section_of(setting) == section]

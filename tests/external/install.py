@@ -74,6 +74,7 @@ INSTALLERS = {
     ],
     "pyspark35": [check_versions.python_with_spark_3],
     "s3": [servers.minio_program],
+    "settings": [servers.delta_class_path, servers.delta_pyspark],
     "standalone": [released_binary],
     "streaming_examples": [kafka_broker.broker_jars],
     "thriftserver": [spark_thrift_server.install],

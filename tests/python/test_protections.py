@@ -10,12 +10,12 @@ from server import ROOT, SPARKC
 from support.harness import WAIT_S, environment
 
 sys.path += [str(ROOT / "tests/support"), str(ROOT / "docs")]
-from generate import PROTECTIONS, read_table
+from generate import read_protections
 from mock_iceberg_rest import MockIcebergRest
 from mock_s3 import MockS3
 from mock_server import MockServer
 
-ROWS = read_table(PROTECTIONS)
+ROWS = read_protections("SC_REFUSED", "SC_REFUSED_IF", "SC_HONORED")
 REFUSED = [row for row in ROWS if row.macro != "SC_HONORED"]
 ICEBERG = "org.apache.iceberg.spark.SparkCatalog"
 WHERE_THEY_ACT = {
@@ -78,6 +78,26 @@ def test_applications(spark, tmp_path, scope, key, value):
     (tmp_path / "defaults.conf").write_text(f"{key} {value}\n")
     assert key in error_of(tmp_path, "--properties-file", "defaults.conf")
     refuses(key, spark.conf.set, key, value)
+
+
+@settings_of("KUBERNETES")
+def test_submissions(tmp_path, scope, key, value):
+    (tmp_path / "job.sql").write_text("SELECT 1")
+    settings = "--conf", f"{key}={value}", "--conf", "spark.kubernetes.container.image=sparkc"
+    command = [
+        SPARKC,
+        "submit",
+        "--master",
+        "k8s://http://127.0.0.1:1",
+        "--deploy-mode",
+        "cluster",
+        *settings,
+        "job.sql",
+    ]
+    done = subprocess.run(
+        command, cwd=tmp_path, env=environment(tmp_path), capture_output=True, text=True, timeout=WAIT_S
+    )
+    assert done.returncode == 1 and key in done.stderr.partition("[UNSUPPORTED_FEATURE]")[2], done
 
 
 @settings_of("WEB_UI", "SUBMISSION_API", "CONNECT")

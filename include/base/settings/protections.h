@@ -23,6 +23,7 @@ enum sc_protection_scope {
     SC_PROTECTS_WEB_UI, /* the start of that server */
     SC_PROTECTS_SUBMISSION_API,
     SC_PROTECTS_CONNECT,
+    SC_PROTECTS_KUBERNETES, /* submitting a driver */
 };
 
 struct sc_protection {
@@ -35,11 +36,7 @@ static inline const struct sc_protection *sc_protections(void) {
     static const struct sc_protection rows[] = {
 #define SC_REFUSED(scope, key, harmless, what) {SC_PROTECTS_##scope, key, harmless, NULL, what},
 #define SC_REFUSED_IF(scope, key, words, what) {SC_PROTECTS_##scope, key, NULL, words, what},
-#define SC_HONORED(scope, key, what)
 #include "protections.def"
-#undef SC_REFUSED
-#undef SC_REFUSED_IF
-#undef SC_HONORED
         {0}};
     return rows;
 }

@@ -4,6 +4,7 @@
 #include "catalogs.h"
 #include "packages.h"
 #include "security/protections.h"
+#include "security/uses.h"
 #include "storage.h"
 
 #define KEY_BYTES_MAX 128u /* longer keys are not checked for misspellings */
@@ -171,10 +172,16 @@ static bool warn_of_protection(const struct sc_warner *w, struct sc_str key, str
     } places[] = {{SC_PROTECTS_APPLICATION, "", "the application"},
                   {SC_PROTECTS_WEB_UI, "", "the web UI"},
                   {SC_PROTECTS_SUBMISSION_API, "", "a master's submission API"},
+                  {SC_PROTECTS_KUBERNETES, "", "cluster deploy mode on Kubernetes"},
                   {SC_PROTECTS_CONNECT, "", "a shared Spark Connect server"},
                   {SC_PROTECTS_PARQUET, SC_HADOOP_PREFIX, "writing Parquet"},
                   {SC_PROTECTS_ORC, SC_HADOOP_PREFIX, "writing ORC"},
                   {SC_PROTECTS_ICEBERG, SC_CATALOG_PREFIX, "the catalog"}};
+    if (sc_setting_decides(key, value)) {
+        sc_warn(w, "The setting " SC_STR_FMT " is not implemented, so the statements that it would affect are refused.",
+                SC_STR_ARG(key));
+        return true;
+    }
     for (size_t i = 0; i < SC_COUNTOF(places); i++) {
         const struct sc_str prefix = sc_str_c(places[i].prefix);
         struct sc_str name = sc_str_sub(key, sc_str_starts(key, prefix) ? prefix.n : 0, key.n);

@@ -1,6 +1,7 @@
 #include "partition.h"
 
 #include "base/uri.h"
+#include "path.h"
 
 static bool is_special(unsigned char c) { return c < 0x20 || c == 0x7f || strchr("\"#%'*/:=?\\{[]^", c); }
 
@@ -61,4 +62,11 @@ struct sc_str sc_partition_location(struct sc_arena *a, struct sc_str table, str
     struct sc_str location = b.failed ? (struct sc_str){0} : sc_arena_str(a, (struct sc_str){(const char *)b.p, b.n});
     sc_buf_free(&b);
     return location;
+}
+
+struct sc_str sc_partition_file_key(struct sc_str path) {
+    struct sc_str root = sc_path_parent(path);
+    while (root.n > 1 && memchr(sc_path_base(root).p, '=', sc_path_base(root).n))
+        root = sc_path_parent(root);
+    return sc_str_sub(path, root.n, path.n);
 }

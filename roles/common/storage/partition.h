@@ -15,5 +15,7 @@ bool sc_partition_parse(struct sc_arena *a, struct sc_str folder, struct sc_str 
 /* The directory for a new partition "a=1/b=2" of the table at `table`, relative to that. It is the name itself, except
  * that on Azure, which would drop a dot at the end of a value, that dot is %2E. In `a`; .p NULL: out of memory. */
 struct sc_str sc_partition_location(struct sc_arena *a, struct sc_str table, struct sc_str name);
+/* The end of a file's path from its partition directories on, such as /a=1/part-0: what stays when its table moves. */
+struct sc_str sc_partition_file_key(struct sc_str path);
 
 #endif

@@ -136,7 +136,19 @@ static struct sc_error *search_upwards(struct search *x, struct sc_str path, boo
     return NULL;
 }
 
+static struct sc_error *search_remote_root(struct search *x, struct sc_str path) {
+    struct sc_listing log;
+    while (path.n > sc_uri_root(path).n && formats_of_part(path, false) & DELTA)
+        path = sc_path_parent(path);
+    SC_TRY(set_root(x, path));
+    SC_TRY(x->storage->remote->find(x->storage->self, x->a, x->log, &(struct sc_find){.limit = 1}, &log));
+    x->found = log.n ? DELTA : PLAIN;
+    return NULL;
+}
+
 static struct sc_error *search_probe(struct search *x, struct sc_str path, const struct sc_probe *probe) {
+    if (formats_of_part(path, false) & DELTA && !sc_uri_is_http(path))
+        return search_remote_root(x, path);
     if (!probe || probe->found != SC_PROBE_DIRECTORY)
         return NULL;
     SC_TRY(set_root(x, path));
@@ -162,22 +174,20 @@ struct sc_error *sc_table_formats_check_write(struct sc_arena *a, const struct s
 
 struct sc_error *sc_table_formats_warn_of_read(struct sc_arena *a, const struct sc_storage *s,
                                                const struct sc_warner *w, struct sc_str path,
-                                               const struct sc_probe *probe) {
+                                               const struct sc_probe *probe, struct sc_str *ret_delta_root) {
     struct search x = {a, s};
-    if (!w)
-        return NULL;
     struct sc_error *e =
         sc_storage_is_remote(s, path) ? search_probe(&x, path, probe) : search_upwards(&x, path, false);
     if (e && e->cls == SC_E_OUT_OF_MEMORY)
         return e;
     sc_error_free(e);
+    *ret_delta_root = x.found == DELTA ? x.root : SC_STR("");
     if (x.found)
-        sc_warn(w,
-                "Files of the %s table " SC_STR_FMT
-                " are read as plain Parquet, so rows that were removed from the table may appear. %s",
+        sc_warn(w, "Files of the %s table " SC_STR_FMT " are read as plain Parquet, %s",
                 x.found == DELTA ? "Delta" : "Iceberg", SC_STR_ARG(x.root),
-                x.found == DELTA ? "Read that path with format(\"delta\")."
-                                 : "Read that path with format(\"iceberg\").");
+                x.found == DELTA ? "which fails once rows are removed from it. Read that path with format(\"delta\")."
+                                 : "so rows that were removed from the table may appear. Read that path with "
+                                   "format(\"iceberg\").");
     return NULL;
 }
 

@@ -4,9 +4,13 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/driver/cache/file_index.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
+#include "roles/driver/tables/uses.h"
 
-void sc_session_check_options(const struct sc_session *s, struct sc_str format, const struct sc_option *v, uint32_t n) {
-    sc_options_check_names(s->env.warner, format, v, n);
+struct sc_error *sc_session_check_options(const struct sc_session *s, const char *format, bool infers,
+                                          const struct sc_option *v, uint32_t n) {
+    sc_options_check_names(s->env.warner, sc_str_c(format), v, n);
+    return sc_use_check(&(struct sc_use){SC_USE_READS, &s->conf, {{v, n}}},
+                        sc_str_c(SC_F("%s %s", format, infers ? "inferred" : "")));
 }
 
 /* The catalog's relations are shared, and know nothing of what a client attaches to fields. */
@@ -53,11 +57,12 @@ static struct sc_error *load(struct sc_run *x, const struct sc_file_source *from
     const struct sc_provider *provider = sc_provider_of(x->s, from->format, SC_USE_TABLE);
     struct sc_table t = {.format = from->format, .n_options = from->n_options};
     const struct sc_type *schema = from->schema;
+    t.options = (struct sc_option *)(uintptr_t)from->options; /* not written */
+    SC_TRY(sc_read_check_use(x, &t, schema));
     if (provider->load) {
         SC_TRY(provider->load(x, from, ret));
         return schema && schema->n_fields ? add_metadata(x->a, schema, ret) : NULL;
     }
-    t.options = (struct sc_option *)(uintptr_t)from->options; /* not written */
     SC_TRY(add_paths_option(x->a, from, &t));
     if (!schema || !schema->n_fields)
         return provider->open(x, &t, ret);

@@ -1,6 +1,7 @@
 /* The order of the steps of a write. */
 #include "query.h"
 #include "roles/driver/tables/objects.h"
+#include "roles/driver/tables/uses.h"
 
 static int64_t sum(const struct sc_batch *b, uint32_t column) {
     const struct sc_vec *v = &b->cols[column];
@@ -71,6 +72,8 @@ static enum sc_change_operation operation_of(const struct sc_output *o) {
 }
 
 struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
+    SC_TRY(sc_table_check_use(x, SC_USE_WRITES, o->table, (struct sc_option_list){o->options, o->n_options},
+                              sc_change_operation_name(operation_of(o))));
     sc_change_begin_table(x, operation_of(o), o->table);
     struct sc_error *e = write_rows(x, plan, o);
     if (!e)

@@ -5,6 +5,7 @@
 #include "roles/common/conf/catalogs.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
+#include "roles/common/conf/security/uses.h"
 
 static struct sc_name_parts one_part(const struct sc_str *part) {
     return (struct sc_name_parts){part, 1};
@@ -92,6 +93,8 @@ struct sc_error *sc_run_namespace_for(struct sc_run *x, const struct sc_ast_name
     if (sc_run_is_named_table(x, table))
         return open_named(x, x->scope.schema, (struct sc_name_parts){table->parts, table->n - 1}, ret);
     SC_TRY(sc_run_split(x, table, &schema, &name));
+    if (!sc_names_table_path(table->parts, table->n))
+        SC_TRY(sc_use_check(&(struct sc_use){SC_USE_NAMES, &x->s->conf}, SC_STR("table")));
     return open_schema(x, schema, ret);
 }
 
@@ -140,6 +143,8 @@ static struct sc_error *find_in_session_catalog(struct sc_run *x, const struct s
                                                 const struct sc_str *parts, uint32_t n, const struct sc_table **ret) {
     const struct sc_open_catalog *catalog;
     SC_TRY(sc_catalog_find(x->s->env.catalog, scope, &x->r->hold, parts, n, ret));
+    if (*ret && !(*ret)->temporary && !sc_names_table_path(parts, n))
+        SC_TRY(sc_use_check(&(struct sc_use){SC_USE_NAMES, &x->s->conf}, sc_str_c((*ret)->is_view ? "view" : "table")));
     return *ret && (*ret)->temporary ? NULL : sc_run_catalog(x, SC_STR(""), &catalog); /* it may be set to another */
 }
 

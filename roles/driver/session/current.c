@@ -1,8 +1,7 @@
 /* The current catalog and namespace: USE and SET CATALOG. */
+#include "base/names/name.h"
 #include "catalogs.h"
 #include "roles/common/conf/catalogs.h"
-
-#define DEFAULT_SCHEMA "default"
 
 /* The namespace that is current when the catalog becomes so. */
 static struct sc_error *start_of(const struct sc_session *s, struct sc_arena *a, struct sc_str catalog,
@@ -20,7 +19,10 @@ struct sc_error *sc_session_current_schema(const struct sc_session *s, struct sc
     const struct sc_str usual = sc_str_trim(sc_str_c(sc_conf_get(&s->conf, "spark.sql.defaultCatalog")));
     if (!s->has_chosen_catalog && usual.n && !sc_str_ieqc(usual, SC_CATALOG_NAME))
         return start_of(s, a, usual, ret);
-    *ret = sc_arena_str(a, s->schema);
+    const struct sc_str first =
+        sc_str_c(sc_conf_shown(&s->conf, SC_STR("spark.sql.catalog.spark_catalog.defaultDatabase")));
+    *ret = s->schema.n ? sc_arena_str(a, s->schema)
+                       : sc_name_lower(a, first.n ? first : SC_STR("default")); /* empty: no USE yet */
     return ret->p ? NULL : sc_error_no_memory();
 }
 
@@ -47,7 +49,7 @@ static struct sc_error *choose(struct sc_session *s, struct sc_str schema) {
 static struct sc_error *use_catalog(struct sc_run *x, struct sc_str name) {
     const bool is_session = sc_str_ieqc(name, SC_CATALOG_NAME);
     const struct sc_open_catalog *catalog;
-    struct sc_str schema = SC_STR(DEFAULT_SCHEMA);
+    struct sc_str schema = SC_STR("");
     struct sc_str current, namespace;
     SC_TRY(sc_schema_show(x->a, x->scope.schema, &current, &namespace));
     if (is_session ? !sc_is_marked(x->scope.schema) : sc_str_eq(name, current))

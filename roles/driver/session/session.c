@@ -1,10 +1,13 @@
 #include "session.h"
 
+#include "base/buf_arena.h"
 #include "catalogs.h"
 #include "dispatcher.h"
 #include "recording.h"
 #include "roles/driver/compiler/statement_kinds.h"
 #include "roles/driver/catalog/external/external.h"
+#include "roles/driver/compiler/parser/lexer.h"
+#include "roles/common/conf/security/uses.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/conf/time_zone.h"
 
@@ -24,7 +27,7 @@ struct sc_error *sc_session_create(const struct sc_session_env *env, const struc
     s->conf.below = &s->base;
     s->variables.label = SC_STR(SC_SESSION_SCOPE);
     s->scope = &s->variables;
-    s->schema = (struct sc_str){strdup("default"), strlen("default")};
+    s->schema = (struct sc_str){strdup(""), 0};
     struct sc_error *e = s->schema.p ? set_time_zone(s) : sc_error_no_memory();
     if (e) sc_session_free(s);
     else *ret = s;
@@ -159,6 +162,24 @@ struct sc_error *sc_session_run_tree(struct sc_session *s, const struct sc_ast_s
     return finish(r, run(s, tree, r), ret);
 }
 
+/* The words of a dotted name stay together. SET and RESET must remain able to remove a setting. */
+static struct sc_error *check_words(const struct sc_conf *conf, struct sc_arena *a, const struct sc_ast_statement *s) {
+    const struct sc_use use = {SC_USE_SAYS, conf};
+    struct sc_tokens tokens;
+    struct sc_buf words = {0};
+    struct sc_str traits;
+    size_t end;
+    if (s->kind == SC_S_SET || s->kind == SC_S_RESET || !sc_use_is_in_doubt(&use)) return NULL;
+    SC_TRY(sc_lex(a, s->text, 0, &tokens, &end));
+    for (const struct sc_tok *t = tokens.v; t->kind != SC_TK_END; t++) {
+        if (t->kind != SC_TK_STRING && t->kind != SC_TK_DSTRING && t->kind != SC_TK_QUOTED && t->kind != SC_TK_CODE)
+            sc_put_bytes(&words, tokens.text.p + t->start, t->stop - t->start);
+        if (t->kind != SC_TK_DOT && t[1].kind != SC_TK_DOT) sc_put_u8(&words, ' ');
+    }
+    SC_TRY(sc_buf_finish(&words, a, &traits));
+    return sc_use_check(&use, traits);
+}
+
 /* Where the statement ends is decided before its variables have values: a semicolon in one ends nothing. */
 struct sc_error *sc_session_parse(struct sc_session *s, struct sc_arena *a, struct sc_str text, size_t from,
                                   struct sc_ast_statement **ret, size_t *ret_end) {
@@ -166,11 +187,11 @@ struct sc_error *sc_session_parse(struct sc_session *s, struct sc_arena *a, stru
     struct sc_str own = sc_str_sub(text, from, *ret_end), expanded = own;
     size_t end;
     struct sc_error *bad = sc_text_expand(&s->conf, a, &expanded);
-    if (!bad && expanded.p == own.p) return e;
+    if (!bad && expanded.p == own.p) return e ? e : check_words(&s->conf, a, *ret);
     sc_error_free(e);
     SC_TRY(bad);
     SC_TRY(sc_parse(a, &s->conf, expanded, 0, ret, &end));
-    return end == expanded.n ? NULL : SC_ERR(INVALID_ARGUMENT, {"what", "Invalid statement"}, {"reason", "a substituted variable contains a semicolon that ends the statement"});
+    return end == expanded.n ? check_words(&s->conf, a, *ret) : SC_ERR(INVALID_ARGUMENT, {"what", "Invalid statement"}, {"reason", "a substituted variable contains a semicolon that ends the statement"});
 }
 
 struct sc_error *sc_session_run(struct sc_session *s, struct sc_str text, size_t from, const struct sc_cancel *cancel,

@@ -10,6 +10,7 @@
 #include "roles/driver/tables/files/stream/overlap.h"
 #include "roles/driver/tables/log.h"
 #include "roles/driver/tables/options.h"
+#include "roles/driver/tables/uses.h"
 
 #define REPORTS_MAX 100000
 #define WATERMARK_POLICY "spark.sql.streaming.multipleWatermarkPolicy"
@@ -43,9 +44,12 @@ static struct sc_error *read_settings(struct sc_stream_query *q) {
 static struct sc_error *open_sink(struct sc_run *x, void *query) {
     struct sc_stream_query *q = query;
     struct sc_str format = q->spec.format;
+    const struct sc_option_list options = {q->spec.options, q->spec.n_options};
     const struct sc_table *t;
-    if (!q->spec.table.n)
+    if (!q->spec.table.n) {
+        SC_TRY(sc_table_check_use(x, SC_USE_WRITES, &(struct sc_table){.format = format}, options, "append"));
         return sc_provider_of(x->s, format, SC_USE_SINK)->open_sink(x, &q->spec, &q->sink);
+    }
     SC_TRY(sc_run_lookup(x, &x->scope, q->spec.table.parts, q->spec.table.n, &t));
     if (t && (t->is_view || t->temporary))
         return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
@@ -61,6 +65,7 @@ static struct sc_error *open_sink(struct sc_run *x, void *query) {
     if (!takes_files && !sc_table_format_of(x->s, t ? t->format : format))
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", "streaming to a table of this catalog that is not Delta or Iceberg"});
+    SC_TRY(sc_table_check_use(x, SC_USE_WRITES, t ? t : &(struct sc_table){.format = format}, options, "append"));
     sc_sink_open *open = sc_provider_of(x->s, t ? t->format : format, SC_USE_TABLE)->open_table_sink;
     return open ? open(x, &q->spec, &q->sink)
                 : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming to a table that does not consist of files"});
@@ -213,6 +218,7 @@ struct sc_error *sc_stream_prepare(struct sc_stream_query *q, struct sc_session 
     if (q->spec.name.n)
         SC_TRY_ALLOC(q->name = sc_arena_strndup(&q->shared.mem, q->spec.name.p, q->spec.name.n));
     SC_TRY(sc_uuid_new(q->run_id));
+    SC_TRY(sc_use_check(&(struct sc_use){SC_USE_STREAMS, &user->conf}, SC_STR("")));
     SC_TRY(read_settings(q));
     if (!q->sink)
         SC_TRY(sc_session_statement(user, cancel, SC_STR(""), open_sink, q));

@@ -5,6 +5,7 @@
 #include "roles/driver/tables/files/remote.h"
 #include "roles/driver/tables/files/stream/sink_log.h"
 #include "roles/driver/tables/provider.h"
+#include "roles/driver/tables/uses.h"
 
 #define ASSUMED_ROWS 1000u /* only so that no rule takes the leaf for empty */
 
@@ -21,7 +22,12 @@ static struct sc_error *refuse_scan(struct sc_run *x, const struct sc_scan_reque
 static const struct sc_provider unbound = {.scan = refuse_scan};
 
 static struct sc_error *choose_kind(struct sc_run *x, struct sc_stream_input *input) {
+    const struct sc_stream_read *from = &input->read;
     if (!input->read.table.n) {
+        const struct sc_table given = {.format = from->format,
+                                       .options = (struct sc_option *)(uintptr_t)from->options, /* not written */
+                                       .n_options = from->n_options};
+        SC_TRY(sc_read_check_use(x, &given, from->schema));
         input->kind = sc_provider_of(x->s, input->read.format, SC_USE_SOURCE)->source;
         return NULL;
     }
@@ -31,6 +37,8 @@ static struct sc_error *choose_kind(struct sc_run *x, struct sc_stream_input *in
     if (input->table->is_view)
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", "readStream.table on a view that is not a temporary one of a stream"});
+    SC_TRY(
+        sc_table_check_use(x, SC_USE_READS, input->table, (struct sc_option_list){from->options, from->n_options}, ""));
     input->kind = sc_provider_of(x->s, input->table->format, SC_USE_TABLE)->table_source;
     return input->kind
                ? NULL

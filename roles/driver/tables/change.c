@@ -1,6 +1,7 @@
 #include "change.h"
 
 #include "roles/common/conf/security/protections.h"
+#include "roles/common/conf/security/uses.h"
 #include "roles/common/serde/json/tree.h"
 
 struct commit {
@@ -47,7 +48,11 @@ struct sc_error *sc_table_change_check_protections(const struct sc_table_change 
     SC_TRY(sc_protections_check_options(scope, change->table->options, change->table->n_options, "the option"));
     if (change->insert)
         SC_TRY(sc_protections_check_options(scope, change->insert->options, change->insert->n_options, "the option"));
-    for (const struct sc_json_tree *p = properties ? properties->first : NULL; p; p = p->next)
+    for (const struct sc_json_tree *p = properties ? properties->first : NULL; p; p = p->next) {
+        const struct sc_option property = {p->key, p->text};
         SC_TRY(sc_protection_check(scope, p->key, p->text, "the table property"));
+        SC_TRY(sc_use_check(&(struct sc_use){SC_USE_WRITES, NULL, {{&property, 1}}},
+                            sc_str_c(SC_F("append " SC_STR_FMT, SC_STR_ARG(change->table->format)))));
+    }
     return NULL;
 }

@@ -33,7 +33,8 @@ struct sc_table_change {
     bool enters_catalog;        /* `table` is stored with the commit; only CONVERT replaces an entry */
 };
 
-/* Refuses to write data files under an option of the change, or a table property, that asks to protect them. */
+/* Refuses to write data files under an option of the change, or a table property, that asks to protect them or
+ * for something else that is not implemented. */
 struct sc_error *sc_table_change_check_protections(const struct sc_table_change *change, struct sc_str format,
                                                    const struct sc_json_tree *properties);
 

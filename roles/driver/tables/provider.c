@@ -1,7 +1,11 @@
 /* Which provider a format has. */
 #include "provider.h"
 
+#include "roles/common/formats/options/options.h"
+#include "roles/common/plan/table_formats.h"
+#include "roles/common/serde/forms.h"
 #include "roles/driver/session/vended.h"
+#include "uses.h"
 
 static const struct sc_provider *const providers[] = {
 #define SC_PROVIDER(id) &sc_provider_##id,
@@ -83,8 +87,30 @@ bool sc_error_is_no_table(const struct sc_error *e) {
     return false;
 }
 
+/* Gives an option of time travel its usual name, if the setting has chosen another. */
+static struct sc_error *translate_option(struct sc_run *x, const char *setting, const char *usual,
+                                         const struct sc_table **t) {
+    const char *key = sc_conf_explicit(&x->s->conf, setting);
+    const struct sc_option *o = key ? sc_option_find((*t)->options, (*t)->n_options, key) : NULL;
+    if (!o || sc_str_ieqc(o->key, usual))
+        return NULL;
+    struct sc_table *copy = SC_NEW(x->a, struct sc_table);
+    SC_TRY_ALLOC(copy);
+    *copy = sc_table_borrow(*t);
+    copy->options = NULL;
+    copy->n_options = 0;
+    for (const struct sc_option *each = (*t)->options; each < (*t)->options + (*t)->n_options; each++)
+        SC_TRY(sc_options_append(x->a, &copy->options, &copy->n_options, each == o ? sc_str_c(usual) : each->key,
+                                 each->value));
+    *t = copy;
+    return NULL;
+}
+
 struct sc_error *sc_provider_open(void *run, const struct sc_table *t, const struct sc_relation **ret) {
     struct sc_run *x = run;
+    SC_TRY(translate_option(x, "spark.sql.timeTravelVersionKey", SC_VERSION_AS_OF, &t));
+    SC_TRY(translate_option(x, "spark.sql.timeTravelTimestampKey", SC_TIMESTAMP_AS_OF, &t));
+    SC_TRY(sc_table_check_use(x, SC_USE_READS, t, (struct sc_option_list){0}, ""));
     SC_TRY(sc_run_vend(x, SC_ACCESS_READ, &t));
     return sc_provider_of(x->s, t->format, SC_USE_TABLE)->open(x, t, ret);
 }

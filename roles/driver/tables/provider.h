@@ -172,6 +172,9 @@ struct sc_provider {
     /* ---- each of the rest is optional by itself ---- */
     /* May other tables use the files of t, so that DROP must leave them? A table that is damaged shares none. */
     struct sc_error *(*shares_files)(struct sc_run *x, const struct sc_table *t, bool *ret);
+    /* Refuses `files`, which lie in the table at `root`, if they have rows that the table does not. */
+    struct sc_error *(*check_plain_read)(struct sc_run *x, const struct sc_table *root,
+                                         const struct sc_relation *files);
     /* Required with SC_TABLE_POINTER: drops t from its catalog, and removes the files that its metadata names. */
     struct sc_error *(*purge)(struct sc_run *x, const struct sc_table *t);
     /* Before costs are compared: a relation with the same schema and better statistics, which may lack rows that

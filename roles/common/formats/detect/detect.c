@@ -241,8 +241,10 @@ static struct sc_error *decide_encoding(struct sc_detection *d, const struct enc
     else if (invalid.n)
         sc_detect_misread(d, "encoding 'windows-1252' or the file's own encoding",
                           SC_STR_FMT " is not valid UTF-8, so %s", SC_STR_ARG(invalid),
-                          strcmp(d->table->format, "json") ? "characters are replaced by U+FFFD"
-                                                           : "records with other characters than ASCII are malformed");
+                          !strcmp(d->table->format, "xml") ? "it cannot be read"
+                          : strcmp(d->table->format, "json")
+                              ? "characters are replaced by U+FFFD"
+                              : "records with other characters than ASCII are malformed");
     return is_given ? NULL : sc_detect_set(d, "encoding", SC_ENCODING_AUTO);
 }
 

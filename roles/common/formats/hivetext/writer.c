@@ -11,7 +11,9 @@ struct writer {
     struct sc_arena mem;
     struct sc_hivetext_options options;
     const struct sc_zone *zone;
-    bool escaped[UINT8_MAX + 1]; /* bytes of strings that get the escape character before them */
+    bool escaped[UINT8_MAX + 1];    /* bytes of strings that get the escape character before them */
+    bool ends_value[UINT8_MAX + 1]; /* bytes that are not escaped, and would end the field or the row */
+    bool is_broken;
     struct sc_outlet out;
 };
 
@@ -26,6 +28,7 @@ static void put_string(struct writer *w, struct sc_str s) {
     size_t from = 0;
     for (size_t i = 0; i < s.n; i++) {
         uint8_t c = (uint8_t)s.p[i];
+        w->is_broken |= w->ends_value[c];
         if (!w->escaped[c])
             continue;
         sc_put_bytes(out, s.p + from, i - from);
@@ -93,10 +96,30 @@ static void put_value(struct writer *w, const struct sc_vec *v, uint32_t row, ui
     }
 }
 
+static struct sc_error *refuse_value(const struct writer *w, uint32_t column) {
+    return SC_ERR(
+        INVALID_ARGUMENT,
+        {"what",
+         SC_F("Cannot write the column `" SC_STR_FMT "` as Hive's text", SC_STR_ARG(w->schema->fields[column].name))},
+        {"reason",
+         w->options.quoted
+             ? "a value has a line break, which would end its row. Replace it, or use another format"
+             : "a value has the delimiter or a line break, which would end its field or row. Declare ESCAPED BY "
+               "and the property serialization.escape.crlf, replace those characters, or use another format"});
+}
+
 struct sc_error *sc_hivetext_put(struct sc_file_writer *base, const struct sc_batch *b) {
     struct writer *w = writer_of(base);
     for (uint32_t i = 0; i < sc_batch_count(b); i++) {
-        put_fields(w, b->cols, w->schema->n, sc_batch_row(b, i), 0);
+        for (uint32_t k = 0; k < w->schema->n; k++) {
+            if (k)
+                put_delimiter(w, 0);
+            if (w->options.last_takes_rest)
+                w->ends_value[(uint8_t)w->options.delimiters[0]] = k + 1 < w->schema->n && !w->options.has_escape;
+            put_value(w, &b->cols[k], sc_batch_row(b, i), 1);
+            if (w->is_broken)
+                return refuse_value(w, k);
+        }
         sc_put_u8(&w->out.text, '\n');
         SC_TRY(sc_outlet_flush(&w->out, false));
     }
@@ -140,6 +163,10 @@ static void mark_escaped(struct writer *w) {
         w->escaped[(uint8_t)o->delimiters[i]] = true;
     w->escaped['\n'] = o->escape_line_ends;
     w->escaped['\r'] = o->escape_line_ends;
+    if (w->schema->n < 2) /* programs write lines that they have put together themselves that way */
+        return;
+    w->ends_value[(uint8_t)o->delimiters[0]] = !o->quoted && !o->has_escape;
+    w->ends_value['\n'] = w->ends_value['\r'] = !o->escape_line_ends;
 }
 
 static void put_empty_lines(struct writer *w, uint32_t n) {
@@ -167,6 +194,7 @@ static struct sc_error *prepare(struct writer *w, const struct sc_writer_env *en
     SC_TRY(sc_outlet_open(&w->out, env, sink, how, w->options.encoding));
     mark_escaped(w);
     put_header(w);
+    w->is_broken = false; /* the header is never read */
     return NULL;
 }
 

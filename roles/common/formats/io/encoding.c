@@ -139,6 +139,14 @@ struct sc_error *sc_window_validate(struct sc_window *w, size_t from) {
         w->has_invalid = true;
         return NULL;
     }
+    if (w->sniffing == SC_SNIFF_XML) {
+        for (int i = 0; i < 3 && !from && w->base && text.n && (text.p[0] & 0xc0) == 0x80;
+             i++) /* a split begins at any byte */
+            text = sc_str_sub(text, 1, text.n);
+        if (!sc_utf8_is_valid(text))
+            return sc_window_refuse(w, "it is not valid UTF-8 from here on; name its encoding in the option encoding");
+        return NULL;
+    }
     struct sc_buf out = {0};
     size_t growth = repair(&out, text, w->sniffing == SC_SNIFF_AUTO, w->end - SC_MIN(w->end, w->base + from));
     char *buf = out.failed ? NULL : realloc(w->buf, SC_MAX(w->cap, from + out.n) + SC_WINDOW_SLACK);

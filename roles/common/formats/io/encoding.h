@@ -7,8 +7,8 @@
 /* Names that sc_window_open takes in place of an encoding. Each means UTF-8 unless the file reveals another one.
  *
  *     JSON  UTF-16 and UTF-32. Invalid UTF-8 stays, since it makes a record malformed: see sc_window.has_invalid.
- *     XML   UTF-16, UTF-32 and the encoding in the XML declaration.
- *     AUTO  As XML, and Windows-1252 for text that is not UTF-8.
+ *     XML   UTF-16, UTF-32 and the encoding in the XML declaration. Invalid UTF-8 is an error.
+ *     AUTO  As XML, but Windows-1252 for text that is not UTF-8.
  *     RAW   No other encoding, and invalid UTF-8 stays: the reader repairs its own values. */
 #define SC_ENCODING_JSON "sparkc.json"
 #define SC_ENCODING_XML "sparkc.xml"

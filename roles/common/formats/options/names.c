@@ -1,4 +1,5 @@
 #include "options.h"
+#include "roles/common/conf/security/uses.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/format.h"
 
@@ -108,6 +109,13 @@ static void check_name(const struct sc_warner *warner, const char *format, struc
     const struct known_option *option = find(name, bit);
     if (option && option->effect != NOT_IMPLEMENTED)
         return;
+    if (option && sc_option_decides(name)) {
+        sc_warn(warner,
+                "The option '%s' is not implemented for the %s data source, so the statements that it would "
+                "affect are refused.",
+                option->name, format);
+        return;
+    }
     const char *similar = option || find(name, ALL) ? NULL : suggest(name, bit);
     const char *problem = option ? "is not implemented for" : find(name, ALL) ? "does not apply to" : "is unknown to";
     sc_warn(warner, "The option '" SC_STR_FMT "' %s the %s data source and is ignored. %s",

@@ -4,6 +4,7 @@
 #include "base/remote.h"
 #include "api/client.h"
 #include "pod.h"
+#include "roles/common/conf/security/protections.h"
 #include "roles/common/bundle/bundle.h"
 #include "secrets.h"
 #include "upload.h"
@@ -225,6 +226,7 @@ static void create_objects(struct submission *s) {
 
 struct sc_error *sc_k8s_submit(const struct sc_manager_context *c, char *const *argv, struct sc_arena *a,
                                const char **ret_id) {
+    SC_TRY(sc_protections_check_conf(SC_PROTECTS_KUBERNETES, c->conf));
     struct submission s = {c, .b.conf = c->conf, .layer.below = c->conf};
     sc_k8s_client_init(&s.client, sc_k8s_access(&s.b, c->master, SC_K8S_SUBMITTER));
     s.names = sc_k8s_make_names(&s.b, c->app_name);

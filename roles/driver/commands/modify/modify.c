@@ -3,6 +3,7 @@
 #include "roles/driver/query/query.h"
 #include "roles/driver/session/vended.h"
 #include "roles/driver/tables/objects.h"
+#include "roles/driver/tables/uses.h"
 
 /* Attempts whose rows executors hold. Each starts from nothing, so none of them is progress. */
 #define ATTEMPTS_MAX 4u
@@ -45,6 +46,10 @@ static struct sc_error *begin(struct sc_modify *m, enum sc_access access, const 
     const struct sc_provider *format = table->is_view ? NULL : sc_table_format_of(m->x->s, table->format);
     if (!format || !(m->operations = format->row_operations))
         return refuse(m);
+    SC_TRY(sc_table_check_use(m->x, SC_USE_WRITES, table, (struct sc_option_list){0},
+                              m->s->source             ? "merge"
+                              : m->s->clauses->deletes ? "delete"
+                                                       : "update"));
     sc_txn_unlock(&m->x->txn);
     SC_TRY(sc_run_vend(m->x, access, &table));
     sc_change_describe_table(m->x, table);

@@ -46,6 +46,7 @@ static struct sc_error *survey(struct sc_opt *o, const struct sc_logical *n, uin
         o->next_id = SC_MAX(o->next_id, n->out[i].id + 1);
     }
     o->has_references |= sc_subplan_of(n) != NULL;
+    o->has_watermark |= n->op == SC_L_WATERMARK;
     SC_TRY(sc_opt_map_exprs(o, n, survey_expr, &depth, &same));
     for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(survey(o, n->children[i], depth + 1));
     return NULL;

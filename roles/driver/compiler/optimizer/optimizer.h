@@ -18,6 +18,7 @@ struct sc_opt {
     uint32_t next_id;        /* the next free attribute id */
     struct sc_stats *stats;  /* stats.h; made on first use */
     bool has_references;     /* to shared subplans, when sc_opt_init saw the plan */
+    bool has_watermark;      /* likewise */
     uint64_t pattern_nodes;  /* that NotInByNulls has added to the statement */
 };
 

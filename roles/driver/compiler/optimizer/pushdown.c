@@ -3,7 +3,9 @@
  * push() carries the conjuncts that hold above a node downwards; what a node does not let through becomes a filter on top of
  * it. A condition that could fail, or that has a cost by row such as a subquery, only passes where it sees the same rows,
  * so it never passes an earlier one. Safe ones may run early. A non-deterministic condition stays where it is, and nothing
- * passes a non-deterministic node. */
+ * passes a non-deterministic node.
+ *
+ * On the way to a watermark every deterministic condition moves, as in Spark: a row that it rejects must not advance that. */
 #include "optimizer.h"
 
 static struct sc_error *push(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds, const struct sc_logical **ret);
@@ -22,6 +24,18 @@ static struct sc_error *add(struct sc_opt *o, struct sc_exprs *to, const struct 
 /* `above`: the earlier conditions that stay. */
 static bool may_overtake(const struct sc_exprs *above, const struct sc_expr *e) {
     return above->n ? sc_opt_is_movable(e) : sc_expr_is_deterministic(e);
+}
+
+static bool leads_to_watermark(const struct sc_logical *n) {
+    const bool is_passable = n->op == SC_L_FILTER || n->op == SC_L_PROJECT || n->op == SC_L_UNION || n->op == SC_L_JOIN || sc_logical_is(n, SC_L_ROW_BY_ROW);
+    for (uint32_t i = 0; is_passable && n->op != SC_L_WATERMARK && i < n->n_children; i++)
+        if (leads_to_watermark(n->children[i])) return true;
+    return n->op == SC_L_WATERMARK;
+}
+
+/* Must e enter n, whatever it overtakes or costs? */
+static bool must_enter(const struct sc_opt *o, const struct sc_logical *n, const struct sc_expr *e) {
+    return o->has_watermark && sc_expr_is_deterministic(e) && !sc_opt_has_subquery(e) && leads_to_watermark(n);
 }
 
 static struct sc_error *with_child(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *below, const struct sc_exprs *above,
@@ -43,7 +57,7 @@ static struct sc_error *passes(struct sc_opt *o, const struct sc_logical *n, uin
         if (!sc_ids_has(&refs, n->out[i].id)) continue;
         any = true;
         *ret = i < n_exprs && !sc_opt_has_subquery(n->exprs.exprs[i]) &&
-               !sc_opt_calls_python(n->exprs.exprs[i]); /* it would be called twice */
+               (!sc_opt_calls_python(n->exprs.exprs[i]) || must_enter(o, n, pred)); /* it would be called twice */
     }
     *ret = *ret && (any || n->op == SC_L_PROJECT);
     return NULL;
@@ -55,7 +69,7 @@ static struct sc_error *push_exprs(struct sc_opt *o, const struct sc_logical *n,
     struct sc_exprs below = {0}, above = {0};
     for (size_t i = 0; i < preds->n; i++) {
         const struct sc_expr *e = preds->v[i];
-        bool ok = may_overtake(&above, e);
+        bool ok = may_overtake(&above, e) || must_enter(o, n, e);
         if (ok) SC_TRY(passes(o, n, usable, e, &ok));
         if (ok) SC_TRY(sc_opt_subst(o, e, &subst, &e));
         SC_TRY(ok && !sc_opt_outgrows(preds->v[i], e) ? add(o, &below, e) : add(o, &above, preds->v[i]));
@@ -66,7 +80,7 @@ static struct sc_error *push_exprs(struct sc_opt *o, const struct sc_logical *n,
 static struct sc_error *push_union(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *preds, const struct sc_logical **ret) {
     struct sc_exprs shared = {0}, above = {0};
     for (size_t i = 0; i < preds->n; i++) {
-        bool ok = may_overtake(&above, preds->v[i]) && !sc_opt_has_subquery(preds->v[i]);
+        bool ok = (may_overtake(&above, preds->v[i]) && !sc_opt_has_subquery(preds->v[i])) || must_enter(o, n, preds->v[i]);
         SC_TRY(add(o, ok ? &shared : &above, preds->v[i]));
     }
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
@@ -139,7 +153,7 @@ static struct sc_error *place(struct sc_opt *o, const struct sc_logical *n, cons
     SC_TRY(sc_opt_refs(o, e, &refs, NULL));
     bool left = sc_ids_meet(&refs, &p->ids[0]), right = sc_ids_meet(&refs, &p->ids[1]);
     if (n->join.type == SC_JOIN_MARK && sc_ids_has(&refs, n->out[n->n_out - 1].id)) return add(o, stay, e);
-    if (sc_opt_is_movable(e)) {
+    if (sc_opt_is_movable(e) || must_enter(o, n->children[right], e)) {
         if (left && !right && (may & L)) return add(o, &p->left, e);
         if (right && !left && (may & R)) return add(o, &p->right, e);
     }
@@ -235,6 +249,7 @@ static struct sc_error *push_through(struct sc_opt *o, const struct sc_logical *
         SC_TRY(sc_opt_refs(o, preds->v[i], &refs, &outer));
         /* A watermark removes no rows, and must not see those that the filter does. */
         bool may_move = n->op == SC_L_WATERMARK || n->op == SC_L_POSITION ? may_overtake(&above, preds->v[i]) : sc_opt_is_movable(preds->v[i]);
+        may_move |= must_enter(o, n, preds->v[i]);
         if (n->op == SC_L_POSITION) /* these become joins, which lose the order */
             may_move &= !sc_opt_has_subquery(preds->v[i]) && sc_ids_empty(&outer);
         SC_TRY(add(o, may_move && sc_ids_within(&refs, &child) ? &below : &above, preds->v[i]));

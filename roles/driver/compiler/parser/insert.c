@@ -2,6 +2,19 @@
 #include "parser.h"
 #include "roles/common/conf/flag.h"
 
+/* With the legacy settings, 01 and NULL are the strings '01' and 'null'. */
+static struct sc_error *partition_value(struct sc_parser *p, struct sc_ast_expr **ret) {
+    const uint32_t from = p->at;
+    SC_TRY(sc_p_value(p, ret));
+    if ((*ret)->kind != SC_A_LITERAL || (*ret)->type->id == SC_T_STRING)
+        return NULL;
+    if ((*ret)->value.null)
+        return sc_conf_flag(p->conf, "spark.sql.legacy.parseNullPartitionSpecAsStringLiteral", false)
+                   ? sc_p_str_literal(p, from, SC_STR("null"), ret) : NULL;
+    return sc_conf_flag(p->conf, "spark.sql.legacy.keepPartitionSpecAsStringLiteral", false)
+               ? sc_p_str_literal(p, from, sc_p_source(p, from), ret) : NULL;
+}
+
 /* PARTITION (a = 1, b), or nothing. */
 struct sc_error *sc_p_partition(struct sc_parser *p, const struct sc_ast_partition **ret, uint32_t *ret_n) {
     SC_VEC(struct sc_ast_partition) v = {0};
@@ -14,7 +27,7 @@ struct sc_error *sc_p_partition(struct sc_parser *p, const struct sc_ast_partiti
         uint32_t from = p->at;
         SC_TRY(sc_p_ident(p, &part.name));
         if (sc_p_is(p, SC_TK_EQ) && sc_p_ahead_kw(p, 1, SC_KW_DEFAULT)) return sc_error_at(SC_ERR(PARTITION_DEFAULT), sc_p_place(p, from));
-        if (sc_p_take(p, SC_TK_EQ)) SC_TRY(sc_p_value(p, &e));
+        if (sc_p_take(p, SC_TK_EQ)) SC_TRY(partition_value(p, &e));
         part.value = e;
         part.at = sc_p_place(p, from);
         for (size_t i = 0; i < v.n; i++)

@@ -8,6 +8,7 @@
 #include "roles/common/storage/path.h"
 #include "define.h"
 #include "roles/driver/tables/objects.h"
+#include "roles/driver/tables/uses.h"
 
 static struct sc_error *change_table(struct sc_run *x, struct sc_table_change change) {
     change.is_of_dataframe = change.insert && change.insert->query->body->kind == SC_R_RESOLVED;
@@ -52,6 +53,15 @@ static enum sc_change_operation operation_of(const struct sc_table_change *c) {
 }
 
 struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) {
+    const char *action = change.kind == SC_CHANGE_CLONE ? "clone" : sc_change_operation_name(operation_of(&change));
+    const struct sc_ast_insert *insert = change.insert;
+    const struct sc_ast_create *create = change.create;
+    SC_TRY(sc_table_check_use(x, SC_USE_WRITES, change.table,
+                              (struct sc_option_list){insert ? insert->options : NULL, insert ? insert->n_options : 0},
+                              action));
+    if (create)
+        SC_TRY(sc_table_check_use(x, SC_USE_WRITES, change.table,
+                                  (struct sc_option_list){create->properties, create->n_properties}, action));
     if (change.source && (change.kind == SC_CHANGE_CLONE || change.kind == SC_CHANGE_CONVERT)) {
         const struct sc_data_object source = sc_object_of_table(x, change.source);
         sc_run_note_read(x, &source);

@@ -3,6 +3,7 @@
 #include "relation.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
+#include "roles/common/storage/partition.h"
 #include "stream/stream.h"
 
 static struct sc_error *check_columns(const struct sc_delta_table *d, const struct sc_table *t,
@@ -80,6 +81,32 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     return !r->schema.n ? SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p}) : check_columns(&d, t, &r->schema);
 }
 
+static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table *root,
+                                         const struct sc_relation *files) {
+    const struct sc_delta_snapshot *snapshot;
+    struct sc_delta_table d;
+    struct sc_map whole = {0};
+    SC_TRY(sc_delta_table_locate(x, root, &d));
+    struct sc_error *e = sc_delta_table_snapshot(&d, SC_DELTA_LATEST, &snapshot);
+    if (e && e->cls != SC_E_DELTA_TABLE_NOT_FOUND)
+        return e;
+    if (e) { /* the log is empty */
+        sc_error_free(e);
+        return NULL;
+    }
+    for (uint32_t i = 0; i < snapshot->n_files; i++)
+        if (!snapshot->files[i]->deleted &&
+            !sc_map_put(x->a, &whole, sc_partition_file_key(snapshot->files[i]->path), &d))
+            return sc_error_no_memory();
+    for (const struct sc_file_facts *f = files->files; f < files->files + files->n_files; f++)
+        if (f->n_splits && !sc_map_get(&whole, sc_partition_file_key(f->splits->path)))
+            return SC_ERR(INVALID_ARGUMENT,
+                          {"what", SC_F("Cannot read the Delta table %s as plain files", d.log.root.p)},
+                          {"reason", SC_F("use format(\"delta\"), since rows of " SC_STR_FMT " are not in the table",
+                                          SC_STR_ARG(f->splits->path))});
+    return NULL;
+}
+
 static struct sc_error *refuse(enum sc_table_fault fault, const char *table, const char *detail) {
     switch (fault) {
     case SC_FAULT_OTHER_LOCATION:
@@ -111,6 +138,7 @@ const struct sc_provider sc_provider_delta = {
     .refuse = refuse,
     .not_found = SC_E_DELTA_TABLE_NOT_FOUND,
     .not_empty = SC_E_DELTA_NON_EMPTY_LOCATION,
+    .check_plain_read = check_plain_read,
     .row_operations = &sc_delta_row_operations,
     .estimate = sc_file_set_estimate,
     .list_deferred = sc_file_set_list,

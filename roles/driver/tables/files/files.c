@@ -15,11 +15,6 @@ static bool has_format(const struct sc_session *s, struct sc_str format) {
     return sc_str_ieqc(format, "hive") || (sc_format_find(format) && !sc_format_has(format, SC_FORMAT_GENERATED));
 }
 
-static struct sc_error *list(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
-                             const struct sc_relation **ret) {
-    return sc_catalog_relation(x->s->env.catalog, &x->scope, hold, t, ret);
-}
-
 static struct sc_error *list_deferred(struct sc_run *x, struct sc_hold *hold, const struct sc_relation *r,
                                       const struct sc_relation **ret) {
     return sc_deferred_list(r->deferred, &x->scope, hold, NULL, ret);
@@ -29,10 +24,10 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     if (sc_table_is_provided(t)) /* by a provider that this session lacks */
         return SC_ERR(DATA_SOURCE_NOT_FOUND, {"provider", SC_F(SC_STR_FMT, SC_STR_ARG(t->format))});
     if (!sc_table_is_vended(t) || !t->n_columns || t->n_partition)
-        return list(x, &x->r->hold, t, ret);
+        return sc_files_list(x, &x->r->hold, t, ret);
     struct sc_table found = sc_table_borrow(t); /* its catalog may not say which columns the files lack */
     SC_TRY(sc_run_discover_partitioning(x, &found));
-    return list(x, &x->r->hold, &found, ret);
+    return sc_files_list(x, &x->r->hold, &found, ret);
 }
 
 /* Empty unless the file has column i of the scan in the same type. */
@@ -176,7 +171,7 @@ static struct sc_error *estimate(struct sc_run *x, const struct sc_scan_request 
 }
 
 const struct sc_provider sc_provider_pending_files = {
-    .scan = scan, .estimate = estimate, .list = list, .list_deferred = list_deferred};
+    .scan = scan, .estimate = estimate, .list = sc_files_list, .list_deferred = list_deferred};
 
 static struct sc_error *estimate_sampled(struct sc_run *x, const struct sc_scan_request *request,
                                          const struct sc_relation **ret) {
@@ -184,7 +179,8 @@ static struct sc_error *estimate_sampled(struct sc_run *x, const struct sc_scan_
     return sc_files_estimate_sampled(x, request, ret);
 }
 
-const struct sc_provider sc_provider_sampled_files = {.scan = scan, .estimate = estimate_sampled, .list = list};
+const struct sc_provider sc_provider_sampled_files = {
+    .scan = scan, .estimate = estimate_sampled, .list = sc_files_list};
 
 const struct sc_provider sc_provider_files = {
     .has_format = has_format,
@@ -196,7 +192,7 @@ const struct sc_provider sc_provider_files = {
     .commit = sc_files_commit,
     .abort = sc_files_abort,
     .load = sc_files_load,
-    .list = list,
+    .list = sc_files_list,
     .list_deferred = list_deferred,
     .source = &sc_source_files,
     .table_source = &sc_source_table,

@@ -49,6 +49,8 @@ bool sc_partition_may_pass(struct sc_arena *scratch, const struct sc_scan_reques
                            struct sc_col_stats *values);
 
 /* ---- load.c ---- */
+struct sc_error *sc_files_list(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
+                               const struct sc_relation **ret);
 struct sc_error *sc_files_load(struct sc_run *x, const struct sc_file_source *from, const struct sc_relation **ret);
 /* The table that those files are, in the statement's arena. It has columns only if `from` has a schema. */
 struct sc_error *sc_run_table_of_files(struct sc_run *x, const struct sc_file_source *from, struct sc_table *ret);

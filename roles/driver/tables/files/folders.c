@@ -15,7 +15,6 @@
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
-#include "roles/common/storage/table_formats.h"
 #include "serde.h"
 #include "stream/sink_log.h"
 
@@ -164,11 +163,14 @@ static void choose_files(const struct sc_table *t, uint32_t root_depth, struct s
     *n = k;
 }
 
-/* Spark fails then. */
-static void warn_of_subdirectories(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t) {
-    const char *name = t->name.n && sc_table_uses_input_format(s->conf, t) ? sc_table_name(a, t) : NULL;
-    if (name)
-        sc_warn(s->env->warner, "The files in the subdirectories of %s are not read. To read them, set " SC_RECURSIVE_KEY " to true.", name);
+/* Spark fails too, except for formats that it reads by itself. */
+static struct sc_error *refuse_subdirectories(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t) {
+    if (!t->name.n || !sc_table_uses_input_format(s->conf, t))
+        return NULL;
+    const char *name = sc_table_name(a, t);
+    SC_TRY_ALLOC(name);
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot read %s", name)},
+                  {"reason", "it has files in subdirectories. To read those too, set " SC_RECURSIVE_KEY " to true; otherwise move them away"});
 }
 
 struct partition_listing {
@@ -183,9 +185,7 @@ static struct sc_error *list_partitions(void *arg, uint64_t stamp) {
     bool has_skipped = false;
     (void)stamp;
     SC_TRY(sc_partitions_list_files(l->a, l->scope->env, l->table, l->scope->reads_few_partitions, l->each, &has_skipped));
-    if (has_skipped)
-        warn_of_subdirectories(l->a, l->scope, l->table);
-    return NULL;
+    return has_skipped ? refuse_subdirectories(l->a, l->scope, l->table) : NULL;
 }
 
 /* The files of the partitions that the table has registered, wherever they are. `locker`: for a remote table. */
@@ -252,15 +252,19 @@ static struct sc_error *list_path(struct sc_arena *a, const struct sc_scope *s, 
                                                                      : sc_storage_expand(a, s->env->storage, path, &files, &listed);
     if (e) /* a table's directory is missing until something is written to it */
         return t->n_columns && !t->temporary ? sc_ignore_not_found(e) : e;
-    if (to->has_log)
-        sc_sink_log_filter(s, t, &log, files, &listed);
+    if (to->has_log) {
+        struct sc_listing logged = {files, listed};
+        SC_TRY(sc_sink_log_filter(a, s, t, &log, &logged));
+        files = logged.v;
+        listed = logged.n;
+    }
     if (to->files.n + listed > UINT32_MAX)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables with more than 4 billion files"});
     SC_TRY(sc_table_refuse_acid(t, files, listed));
     uint32_t n = (uint32_t)listed;
     choose_files(t, root_depth, files, &n);
     if (n < listed && !option(t, "pathGlobFilter").n)
-        warn_of_subdirectories(a, s, t);
+        SC_TRY(refuse_subdirectories(a, s, t));
     SC_TRY(choose_times(a, s, t, files, &n));
     for (uint32_t i = 0; i < n; i++) {
         SC_TRY_ALLOC(sc_vec_push(a, &to->files, files[i]));
@@ -402,15 +406,5 @@ struct sc_error *sc_folders_add(struct sc_arena *a, const struct sc_table *t, co
     }
     r->schema = s;
     r->in_folders = in;
-    return NULL;
-}
-
-struct sc_error *sc_folders_warn_of_table_format(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t) {
-    if (!sc_format_has(t->format, SC_FORMAT_COLUMNAR)) /* such tables keep their rows in columnar files */
-        return NULL;
-    for (size_t i = 0; i <= t->n_more_paths; i++) {
-        struct sc_str path = i ? t->more_paths[i - 1] : t->path;
-        SC_TRY(sc_table_formats_warn_of_read(a, s->env->storage, s->env->warner, path, sc_scope_probe(s, path)));
-    }
     return NULL;
 }

@@ -23,8 +23,6 @@ struct sc_error *sc_folders_of_files(struct sc_arena *a, const struct sc_scope *
 /* The same for some of the files that sc_folders_list has given, in any order. */
 struct sc_error *sc_folders_of_chosen(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
                                       const struct sc_listing *files, struct sc_folders *ret);
-/* Warns if t reads the files of a Delta or Iceberg table as Parquet. `s` is from sc_scope_for_table. */
-struct sc_error *sc_folders_warn_of_table_format(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t);
 /* Sets the types of x's columns, from the table's declaration or else from the values of n_files files. */
 struct sc_error *sc_folders_choose_types(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t, uint32_t n_files, struct sc_folders *x);
 /* Adds the columns in folders to what is known of file `number`. */

@@ -9,6 +9,10 @@
 #include "roles/driver/cache/file_index.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/tables/columns.h"
+#include "roles/common/conf/storage.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/common/storage/table_formats.h"
+#include "remote.h"
 
 /* What the files tell when the table is created stays; columns in the names of folders make it partitioned, if they are
  * the last. */
@@ -126,6 +130,35 @@ struct sc_error *sc_run_table_of_files(struct sc_run *x, const struct sc_file_so
     return from->schema && from->schema->n_fields ? set_columns(x, from->schema, ret) : NULL;
 }
 
+static struct sc_error *check_delta_files(struct sc_run *x, const struct sc_table *t, struct sc_str root,
+                                          const struct sc_relation *files) {
+    struct sc_table delta = {.format = SC_STR("delta"), .path = root, .external = true};
+    for (const struct sc_option *o = t->options; o && o < t->options + t->n_options; o++)
+        if (sc_is_file_system_key(o->key))
+            SC_TRY(sc_options_append(x->a, &delta.options, &delta.n_options, o->key, o->value));
+    if (files->deferred)
+        SC_TRY(files->provider->list_deferred(x, &x->r->hold, files, &files));
+    return files ? sc_table_format_of(x->s, delta.format)->check_plain_read(x, &delta, files) : NULL;
+}
+
+struct sc_error *sc_files_list(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
+                               const struct sc_relation **ret) {
+    const struct sc_scope *s;
+    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, hold, t, ret));
+    if (!sc_format_has(t->format, SC_FORMAT_COLUMNAR)) /* tables with a log keep their rows in columnar files */
+        return NULL;
+    SC_TRY(sc_scope_for_table(x->a, &x->scope, t, &s));
+    for (size_t i = 0; i <= t->n_more_paths; i++) {
+        const struct sc_str path = i ? t->more_paths[i - 1] : t->path;
+        struct sc_str root;
+        SC_TRY(
+            sc_table_formats_warn_of_read(x->a, s->env->storage, s->env->warner, path, sc_scope_probe(s, path), &root));
+        if (root.n)
+            SC_TRY(check_delta_files(x, t, root, *ret));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_files_load(struct sc_run *x, const struct sc_file_source *from, const struct sc_relation **ret) {
     struct sc_table t;
     SC_TRY(sc_run_table_of_files(x, from, &t));
@@ -133,6 +166,6 @@ struct sc_error *sc_files_load(struct sc_run *x, const struct sc_file_source *fr
         return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(sc_format_title(t.format)))},
                       {"path", "(no path specified)"});
     const uint32_t n_held = x->r->hold.n;
-    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, &x->r->hold, &t, ret));
+    SC_TRY(sc_files_list(x, &x->r->hold, &t, ret));
     return sc_file_index_attach(x, n_held, ret);
 }

@@ -9,6 +9,7 @@
 #include "folders.h"
 #include "remote.h"
 #include "roles/common/serde/forms.h"
+#include "roles/common/storage/losses.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
@@ -159,10 +160,11 @@ struct sc_error *sc_partitions_warn_unregistered(struct sc_arena *a, const struc
         return NULL;
     const char *name = sc_table_name(a, t);
     SC_TRY_ALLOC(name);
-    sc_warn(env->warner,
-            "The table %s has partition directories, but none is registered, so it reads as empty. Run MSCK REPAIR "
-            "TABLE %s.",
-            name, name);
+    sc_warn_of_loss(
+        env->warner,
+        "The table %s has partition directories, but none is registered, so it reads as empty. Run MSCK REPAIR "
+        "TABLE %s.",
+        name, name);
     return NULL;
 }
 

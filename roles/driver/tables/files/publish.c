@@ -181,16 +181,13 @@ static struct sc_error *check_not_partitioned(struct sc_run *x, const struct sc_
     return NULL;
 }
 
-/* Only locally, where looking costs no request. */
-static struct sc_error *warn_if_streamed(struct sc_run *x, const struct sc_table *t) {
-    bool has_log = false;
-    if (!sc_storage_is_remote(x->reader.storage, t->path))
-        SC_TRY(sc_sink_log_exists(x->a, &x->scope, t, &has_log));
-    if (has_log)
-        sc_warn(x->s->env.warner,
-                SC_STR_FMT " is the output of a streaming query, so readers will not see the rows of this write.",
-                SC_STR_ARG(t->path));
-    return NULL;
+static struct sc_error *check_not_streamed(struct sc_run *x, const struct sc_table *t) {
+    bool has_log;
+    SC_TRY(sc_sink_log_exists(x->a, &x->scope, t, &has_log));
+    return !has_log ? NULL
+                    : SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot add files to " SC_STR_FMT, SC_STR_ARG(t->path))},
+                             {"reason", "it is the output of a streaming query, whose readers see only the files in "
+                                        "_spark_metadata. Write to another directory, or use a Delta table"});
 }
 
 struct sc_error *sc_run_write_failure(struct sc_run *x, const struct sc_output *o, struct sc_error *e) {
@@ -563,7 +560,7 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
     if (!o->n_partition && o->replace == SC_REPLACE_NOTHING)
         SC_TRY(check_not_partitioned(x, now, c));
     if (o->replace != SC_REPLACE_ALL || o->under.n)
-        SC_TRY(warn_if_streamed(x, now));
+        SC_TRY(check_not_streamed(x, now));
     struct plan p = {.x = x, .o = o, .c = c, .table = *now};
     p.change = (struct sc_change){.decide = decide,
                                   .decide_arg = &p,

@@ -588,7 +588,6 @@ static struct sc_error *get(struct sc_relation_cache *c, struct sc_arena *scratc
     struct sc_folders folders;
     uint32_t n = 0;
     SC_TRY(sc_scope_for_table(scratch, s, t, &s));
-    SC_TRY(sc_folders_warn_of_table_format(scratch, s, t));
     SC_TRY(sc_deferred_open(c, s, hold, t, ret));
     if (*ret)
         return NULL;
@@ -618,7 +617,7 @@ struct sc_error *sc_catalog_relation(struct sc_catalog *catalog, const struct sc
         SC_TRY(sc_catalog_check_format(s->conf, t->format));
     struct sc_table files = sc_table_borrow(t);
     files.format = sc_format_short_name(t->format);
-    struct sc_error *e = sc_table_file_options(&scratch, s->conf, s->env->warner, t, &files.options, &files.n_options);
+    struct sc_error *e = sc_table_file_options(&scratch, s->conf, t, &files.options, &files.n_options);
     if (!e)
         e = get(c, &scratch, s, hold, &files, ret);
     sc_arena_free(&scratch);

@@ -147,24 +147,8 @@ static void add_text_compression(struct merge *m, const struct sc_conf *conf) {
     add(m, SC_STR("compression"), codec.n ? codec : SC_STR("deflate"));
 }
 
-static void warn_of_properties(const struct merge *m, const struct sc_warner *warner) {
-    static const struct {
-        const char *key, *instead;
-    } ignored[] = {
-        {"timestamp.formats", "declare the column as STRING and use to_timestamp"},
-        {"hive.lazysimple.extended_boolean_literal", "declare the column as STRING and cast it"},
-        {"textinputformat.record.delimiter", "use the csv format with the option lineSep"},
-        {"avro.schema.url", "declare the columns, or put the schema into avro.schema.literal"},
-        {"parquet.column.index.access", "name the columns as the files do"},
-    };
-    const char *name = m->table->name.n ? sc_table_name(m->a, m->table) : NULL;
-    for (size_t i = 0; name && i < SC_COUNTOF(ignored); i++)
-        if (property(m->table, ignored[i].key))
-            sc_warn(warner, "The property %s of %s has no effect: %s.", ignored[i].key, name, ignored[i].instead);
-}
-
-struct sc_error *sc_table_file_options(struct sc_arena *a, const struct sc_conf *conf, const struct sc_warner *warner,
-                                       const struct sc_table *t, struct sc_option **ret, uint32_t *ret_n) {
+struct sc_error *sc_table_file_options(struct sc_arena *a, const struct sc_conf *conf, const struct sc_table *t,
+                                       struct sc_option **ret, uint32_t *ret_n) {
     const struct sc_serde *serde = sc_table_serde(t);
     struct merge m = {.a = a, .table = t};
     *ret = t->options;
@@ -194,7 +178,6 @@ struct sc_error *sc_table_file_options(struct sc_arena *a, const struct sc_conf 
         pass_on(&m, "avro.schema.literal", "avroSchema");
     else if (!is_avro && !is_json)
         add_text_properties(&m);
-    warn_of_properties(&m, warner);
     *ret = m.options.v;
     *ret_n = (uint32_t)m.options.n;
     return m.failed ? sc_error_no_memory() : NULL;

@@ -14,9 +14,8 @@ bool sc_table_uses_input_format(const struct sc_conf *conf, const struct sc_tabl
 const struct sc_serde *sc_table_serde(const struct sc_table *t);
 
 /* The options that t's files are read and written with, in `a`: its own, and for a Hive table then those that its
- * SerDe, its properties and Hive's settings imply. Warns of properties that would matter and have no effect. `conf` and
- * `warner` may be NULL. */
-struct sc_error *sc_table_file_options(struct sc_arena *a, const struct sc_conf *conf, const struct sc_warner *warner,
-                                       const struct sc_table *t, struct sc_option **ret, uint32_t *ret_n);
+ * SerDe, its properties and Hive's settings imply. `conf` may be NULL. */
+struct sc_error *sc_table_file_options(struct sc_arena *a, const struct sc_conf *conf, const struct sc_table *t,
+                                       struct sc_option **ret, uint32_t *ret_n);
 
 #endif

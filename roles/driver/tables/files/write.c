@@ -28,7 +28,7 @@ static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v,
                                        "spark.sql.avro.datetimeRebaseModeInWrite", "spark.sql.avro.deflate.level",
                                        "spark.sql.avro.xz.level", "spark.sql.avro.zstandard.level",
                                        "spark.sql.parquet.int96RebaseModeInWrite", "spark.sql.avro.compression.codec",
-                                       "spark.sql.orc.compression.codec"};
+                                       "spark.sql.orc.compression.codec", "spark.sql.parquet.fieldId.write.enabled"};
     SC_TRY_ALLOC(ret->options = SC_NEW_N(x->a, struct sc_option, n + SC_COUNTOF(keys)));
     if (n) memcpy(ret->options, v, n * sizeof *v);
     ret->n_options = n;
@@ -43,7 +43,7 @@ static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v,
 struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struct sc_output *ret) {
     *ret = (struct sc_output){.path = t->path, .format = t->format, .n_partition = t->n_partition, .durable = sc_run_durable(x, t), .table = t};
     ret->spread = t->n_buckets ? t : NULL;
-    SC_TRY(sc_table_file_options(x->a, &x->s->conf, x->s->env.warner, t, &ret->options, &ret->n_options));
+    SC_TRY(sc_table_file_options(x->a, &x->s->conf, t, &ret->options, &ret->n_options));
     SC_TRY(sc_storage_with_options(x->a, x->reader.storage, t->options, t->n_options, x->r->cancel, &x->reader.storage));
     x->txn.locker.storage = x->reader.storage;
     return all_options(x, ret->options, ret->n_options, ret);

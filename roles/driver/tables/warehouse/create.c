@@ -1,5 +1,6 @@
 /* CREATE TABLE. */
 #include "private.h"
+#include "roles/common/conf/flag.h"
 #include "roles/common/formats/names.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
@@ -189,7 +190,8 @@ static struct sc_error *create_empty(struct sc_run *x, const struct sc_ast_creat
         SC_TRY(sc_run_discover_partitioning(x, t)); /* fails now, not at the first query */
     else if (!t->n_columns)
         SC_TRY(sc_files_take_columns(x, t));
-    t->tracks_partitions = t->n_partition && !follows_directories && can_track_partitions(t);
+    t->tracks_partitions = t->n_partition && !follows_directories && can_track_partitions(t) &&
+                           (t->hive || sc_conf_flag(&x->s->conf, "spark.sql.hive.manageFilesourcePartitions", true));
     return register_table(x, c, t);
 }
 

@@ -14,6 +14,7 @@ struct sc_pq_calendar { /* of one reader or writer */
     uint8_t mode[2];    /* enum sc_rebase_mode, by whether values are INT96 */
     bool writing;
     bool refused[2];    /* a value was, by EXCEPTION */
+    bool has_nanos;     /* a timestamp was refused, since microseconds cannot hold it */
     const struct sc_zone *zone;
     const struct sc_zone *int96_zone; /* INT96 values are local times of this zone, as Impala writes them; NULL: UTC */
 };

@@ -57,6 +57,7 @@ bool sc_pq_conv_choose(const struct sc_pq_node *n, const struct sc_type *has, co
     }
     if (!scale_numbers(n, has, want, ret)) return false;
     ret->calendar = sc_pq_calendar_for(calendar, n, want);
+    ret->has_remainder = calendar ? &calendar->has_nanos : NULL;
     ret->same = same[n->type] == phys && !ret->calendar && ret->mul == 1 && ret->div == 1;
     return true;
 }
@@ -75,7 +76,11 @@ static bool big_endian(const unsigned char *p, size_t n, sc_i128 *ret) {
 
 static bool store(const struct sc_pq_conv *c, sc_i128 v, void *to) {
     if (c->mul != 1 && __builtin_mul_overflow(v, c->mul, &v)) return false;
-    if (c->div != 1) v = v / c->div - (v % c->div < 0);
+    if (c->div != 1 && v % c->div) {
+        if (c->has_remainder) *c->has_remainder = true;
+        return false;
+    }
+    if (c->div != 1) v /= c->div;
     switch (c->phys) {
     case SC_P_I8: return !__builtin_add_overflow(v, 0, (int8_t *)to);
     case SC_P_I16: return !__builtin_add_overflow(v, 0, (int16_t *)to);

@@ -381,7 +381,12 @@ static const struct sc_window_ops window_ops = {next_group, read_column, read_ne
 
 static struct sc_error *reader_next(struct sc_scan_reader *base, struct sc_batch **ret) {
     struct reader *r = reader_of(base);
-    return sc_pq_calendar_error(&r->calendar, sc_windows_next(&r->w, ret));
+    struct sc_error *e = sc_windows_next(&r->w, ret);
+    if (!e || !r->calendar.has_nanos) return sc_pq_calendar_error(&r->calendar, e);
+    sc_error_free(e);
+    return SC_ERR(FORMAT_UNSUPPORTED, {"path", SC_F(SC_STR_FMT, SC_STR_ARG(r->file->path))},
+                  {"feature", "timestamps that are finer than microseconds. To read them as numbers of nanoseconds, declare the column as "
+                              "BIGINT or set spark.sql.legacy.parquet.nanosAsLong"});
 }
 
 /* Over the row groups that the split has rows of. */

@@ -21,7 +21,9 @@ bool sc_pq_bound(const struct sc_pq_conv *conv, struct sc_str s, struct sc_value
     struct sc_pq_calendar modern = {.mode = {SC_REBASE_EXCEPTION, SC_REBASE_EXCEPTION}};
     struct sc_pq_conv strict = *conv;
     strict.calendar = &modern;
-    if (conv->calendar) conv = &strict; /* rebasing does not keep the order: an ancient bound is none */
+    strict.has_remainder = NULL;
+    if (!conv->calendar) strict.calendar = NULL;
+    conv = &strict; /* rebasing does not keep the order: an ancient bound is none */
     if (conv->type == SC_PQ_BYTE_ARRAY ? !sc_pq_conv_bytes(conv, p, s.n, v) : s.n != conv->width || !sc_pq_conv_fixed(conv, p, 1, v)) return false;
     switch (conv->phys) {
     case SC_P_I8: ret->i = *(int8_t *)v; break;

@@ -1,6 +1,7 @@
 /* Writing files: batches are taken apart into column chunks, which wait in memory until a row group is large enough. */
 #include <math.h>
 
+#include "roles/common/serde/forms.h"
 #include "roles/common/column/json.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "footer.h"
@@ -84,13 +85,50 @@ static struct sc_error *set_up_chunk(struct writer *w, uint32_t leaf) {
     return sc_pq_chunk_init(c);
 }
 
+/* The schema for the footer: with the metadata and user-defined types of SC_SCHEMA_OPTION. */
+static struct sc_error *declared_schema(struct writer *w, struct sc_schema *ret) {
+    struct sc_str json = {0};
+    for (uint32_t i = 0; i < w->o.n; i++)
+        if (sc_str_eqc(w->o.all[i].key, SC_SCHEMA_OPTION))
+            json = w->o.all[i].value;
+    *ret = *w->schema;
+    if (!json.n || w->totals)
+        return NULL;
+    if (!sc_schema_from_json(&w->mem, json, ret) || ret->n != w->schema->n)
+        return SC_ERR(INVALID_ARGUMENT, {"what", SC_SCHEMA_OPTION}, {"reason", "it is not the schema of the rows"});
+    for (uint32_t i = 0; i < ret->n; i++) {
+        const struct sc_field *actual = &w->schema->fields[i];
+        ret->fields[i].name = actual->name;
+        ret->fields[i].nullable = actual->nullable;
+        if (!sc_type_eq(ret->fields[i].type, actual->type))
+            ret->fields[i].type = actual->type;
+    }
+    return NULL;
+}
+
+/* The executors' types have no metadata, so the IDs are those of the declared schema. */
+static struct sc_error *add_field_ids(struct writer *w, const struct sc_option *options, uint32_t n_options) {
+    const struct sc_option *enabled = sc_option_find(options, n_options, "spark.sql.parquet.fieldId.write.enabled");
+    struct sc_schema schema;
+    struct sc_pq_tree declared;
+    SC_TRY(declared_schema(w, &schema));
+    if (schema.fields == w->schema->fields || (enabled && sc_str_ieqc(enabled->value, "false")))
+        return NULL;
+    SC_TRY(sc_pq_tree_make(&w->mem, &schema, &w->o, &declared));
+    for (uint32_t i = 0; declared.n_nodes == w->tree.n_nodes && i < declared.n_nodes; i++) {
+        w->tree.nodes[i].has_id = declared.nodes[i].has_id;
+        w->tree.nodes[i].id = declared.nodes[i].id;
+    }
+    return NULL;
+}
+
 static struct sc_error *lay_out(struct writer *w, const struct sc_option *options, uint32_t n_options) {
     SC_TRY(sc_pq_calendar_of(&w->mem, NULL, options, n_options, w->env->time_zone, &w->calendar));
     const struct sc_schema *physical;
     SC_TRY(sc_data_file_schema(&w->mem, w->schema, options, n_options, &physical));
     if (physical) w->schema = physical;
     SC_TRY(sc_pq_tree_make(&w->mem, w->schema, &w->o, &w->tree));
-    return physical ? sc_pq_totals_new(&w->mem, &w->tree, &w->totals) : NULL;
+    return physical ? sc_pq_totals_new(&w->mem, &w->tree, &w->totals) : add_field_ids(w, options, n_options);
 }
 
 static struct sc_error *lay_out_mapped(struct writer *w) {
@@ -191,27 +229,6 @@ static struct sc_error *put_indexes(struct writer *w) {
                 SC_TRY(put_bytes(w, s.p, s.n));
             }
         }
-    }
-    return NULL;
-}
-
-/* The schema for the footer: with the metadata and user-defined types of SC_SCHEMA_OPTION. */
-static struct sc_error *declared_schema(struct writer *w, struct sc_schema *ret) {
-    struct sc_str json = {0};
-    for (uint32_t i = 0; i < w->o.n; i++)
-        if (sc_str_eqc(w->o.all[i].key, SC_SCHEMA_OPTION))
-            json = w->o.all[i].value;
-    *ret = *w->schema;
-    if (!json.n || w->totals)
-        return NULL;
-    if (!sc_schema_from_json(&w->mem, json, ret) || ret->n != w->schema->n)
-        return SC_ERR(INVALID_ARGUMENT, {"what", SC_SCHEMA_OPTION}, {"reason", "it is not the schema of the rows"});
-    for (uint32_t i = 0; i < ret->n; i++) {
-        const struct sc_field *actual = &w->schema->fields[i];
-        ret->fields[i].name = actual->name;
-        ret->fields[i].nullable = actual->nullable;
-        if (!sc_type_eq(ret->fields[i].type, actual->type))
-            ret->fields[i].type = actual->type;
     }
     return NULL;
 }

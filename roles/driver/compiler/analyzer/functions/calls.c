@@ -5,6 +5,7 @@
 #include "roles/driver/compiler/analyzer/relation/relation.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "native.h"
+#include "roles/common/conf/security/uses.h"
 
 struct sc_error *sc_an_niladic(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
     static const struct {
@@ -341,7 +342,7 @@ static struct sc_error *unwrap_udt(struct sc_frame *f, const struct sc_ast_expr 
     return NULL;
 }
 
-struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
+static struct sc_error *resolve_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
     if (!x->name.n) return sc_an_unsupported("IDENTIFIER() for functions", x->at);
     if (sc_an_is_update_fields(x)) return sc_an_update_fields(f, x, ret);
     if (sc_an_is_iceberg_function(f->an, &x->name)) return sc_an_iceberg_call(f, x, ret);
@@ -385,4 +386,15 @@ struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, str
     ret->e = c.e;
     ret->label = c.label;
     return NULL;
+}
+
+struct sc_error *sc_an_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret) {
+    const struct sc_use use = {SC_USE_CALLS, f->an->env->conf};
+    SC_TRY(resolve_call(f, x, ret));
+    if (!sc_use_is_in_doubt(&use))
+        return NULL;
+    const bool is_python = ret->e->kind == SC_X_CALL && ret->e->fn == SC_F_PYTHON;
+    const struct sc_str name = is_python ? SC_STR("python") : x->name.parts[x->name.n - 1];
+    const char *result = sc_type_has(ret->e->type, SC_T_VARIANT) ? "variant" : "";
+    return sc_error_at(sc_use_check(&use, sc_str_c(SC_F("%s " SC_STR_FMT, result, SC_STR_ARG(name)))), x->at);
 }

@@ -2,6 +2,7 @@
 #include "relation.h"
 
 #include "origin.h"
+#include "roles/common/conf/flag.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
@@ -196,7 +197,7 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
         return sc_an_unsupported("a subquery in TIMESTAMP AS OF; set a variable to it", r->table.timestamp->at);
     if ((!f || f->kind == SC_FACT_ABSENT) && name->n > 2 && !want.is_of_named_catalog && !sc_names_session(name->parts, name->n) && (name->n > 3 || !sc_str_ieqc(name->parts[0], "spark_catalog")))
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), r->at);
-    if (!f || f->kind == SC_FACT_ABSENT)
+    if (!f || f->kind == SC_FACT_ABSENT || (want.is_path && name->at.set && !sc_conf_flag(an->env->conf, "spark.sql.runSQLOnFiles", true)))
         return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", sc_an_quote(an, r->table.name.parts, r->table.name.n)}), r->at);
     const struct sc_fact_request *stored = want.is_path || f->of_session ? NULL : &want;
     SC_TRY(f->is_metric              ? sc_an_metric_view(an, around, f, ret)

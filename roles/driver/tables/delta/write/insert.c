@@ -199,6 +199,22 @@ static struct sc_error *plan_removal(struct insert *in) {
     return sc_delta_check_removable(t);
 }
 
+static struct sc_error *spare_null_partitions(struct sc_delta_transaction *t) {
+    struct sc_value *values = SC_NEW_N(t->a, struct sc_value, t->partition.n);
+    size_t n = 0;
+    SC_TRY_ALLOC(values);
+    for (size_t i = 0; i < t->removed.n; i++) {
+        bool has_null = false;
+        SC_TRY(sc_delta_partition_values(t, t->removed.v[i], values));
+        for (size_t k = 0; k < t->partition.n; k++)
+            has_null |= values[k].null;
+        if (!has_null)
+            t->removed.v[n++] = t->removed.v[i];
+    }
+    t->removed.n = n;
+    return NULL;
+}
+
 static struct sc_error *remove_old_rows(const struct insert *in) {
     struct sc_delta_transaction *t = in->t;
     if (in->o.replace)
@@ -206,8 +222,10 @@ static struct sc_error *remove_old_rows(const struct insert *in) {
     if (in->o.predicate.tree)
         return sc_delta_remove_where(t, in->o.predicate.tree, in->o.output);
     t->reads_added_partitions = in->o.is_dynamic;
-    return in->o.is_dynamic ? sc_delta_in_added_partitions(t, sc_delta_live_files(t), &t->removed)
-                            : sc_delta_remove_all(t);
+    if (!in->o.is_dynamic)
+        return sc_delta_remove_all(t);
+    SC_TRY(sc_delta_in_added_partitions(t, sc_delta_live_files(t), &t->removed));
+    return in->o.keeps_null_partitions ? spare_null_partitions(t) : NULL;
 }
 
 /* A write that changes nothing gets no operation. */

@@ -36,9 +36,19 @@ static bool is_one_of(struct sc_str key, const char *const *keys) {
 
 static struct sc_error *sort_option(const struct sc_delta_transaction *t, struct sc_option o,
                                     struct sc_delta_output *to) {
-    static const char *const own[] = {"mergeSchema", "overwriteSchema", "replaceWhere", "partitionOverwriteMode",
-                                      "dataChange",  "txnAppId",        "txnVersion",   "userMetadata",
-                                      "replaceOn",   "replaceUsing",    "targetAlias",  "path",
+    static const char *const own[] = {"mergeSchema",
+                                      "overwriteSchema",
+                                      "replaceWhere",
+                                      "partitionOverwriteMode",
+                                      "dataChange",
+                                      "txnAppId",
+                                      "txnVersion",
+                                      "userMetadata",
+                                      "replaceOn",
+                                      "replaceUsing",
+                                      "targetAlias",
+                                      "path",
+                                      "useNullIntolerantEqualityWithDPO",
                                       NULL};
     static const char *const hints[] = {"optimizeWrite", "autoCompact", NULL};
     if (is_one_of(o.key, hints)) {
@@ -111,6 +121,12 @@ static struct sc_error *read_replacement(const struct sc_delta_transaction *t, s
         warn_ignored(t, "partitionOverwriteMode", "the setting " OVERWRITE_MODE " is dynamic");
         o->is_dynamic = true;
     }
+    if (o->is_dynamic &&
+        !sc_conf_flag(&t->x->s->conf, "spark.databricks.delta.dynamicPartitionOverwrite.enabled", true))
+        return SC_DELTA_ERR(
+            t, NOT_ALLOWED,
+            "a dynamic partition overwrite while spark.databricks.delta.dynamicPartitionOverwrite.enabled is false");
+    SC_TRY(read_flag(t, "useNullIntolerantEqualityWithDPO", NULL, &o->keeps_null_partitions));
     o->predicate = (struct sc_delta_expression){SC_STR("WHERE"),
                                                 given && !t->change->is_of_dataframe
                                                     ? sc_str_sub(t->x->text, given->at.start, given->at.stop)

@@ -33,6 +33,22 @@ struct sc_error *sc_inspect_file(struct sc_arena *a, const struct sc_reader_env 
     return NULL;
 }
 
+/* The reader finds the row groups of each range (sc_file_entry.span). */
+static struct sc_error *split_by_size(struct sc_arena *a, const struct sc_file_info *file, struct sc_file_facts *ret) {
+    const uint64_t n = file->size ? SC_MIN((file->size - 1) / SPLIT_BYTES + 1, FILE_SPLITS_MAX) : 0;
+    struct sc_split split = {.path = file->path, .file_size = file->size, .mtime_us = file->mtime_us};
+    struct sc_buf entry = {0};
+    *ret = (struct sc_file_facts){.rows_known = !n, .splits = SC_NEW_N(a, struct sc_split, n)};
+    SC_TRY_ALLOC(ret->splits);
+    sc_file_entry_encode(&entry, &(struct sc_file_entry){.span = file->size});
+    SC_TRY(sc_buf_finish(&entry, a, &split.payload));
+    for (; ret->n_splits < n; split.off += split.len) {
+        split.len = (file->size - split.off) / (n - ret->n_splits);
+        ret->splits[ret->n_splits++] = split;
+    }
+    return NULL;
+}
+
 /* ---- all files ---- */
 
 struct work {
@@ -54,7 +70,12 @@ static struct sc_error *read_file(struct sc_arena *a, const struct work *w, size
     env.schema_known = knows_schema;
     env.footer_only = item && sc_storage_is_remote(env.storage, file_of(w, item)->path);
     SC_TRY(sc_cancel_check(env.cancel));
-    return sc_inspect_file(a, &env, w->relation, file_of(w, item), ret);
+    struct sc_error *e = sc_inspect_file(a, &env, w->relation, file_of(w, item), ret);
+    if (!e || e->cls != SC_E_PATH_NOT_FOUND || file_of(w, item)->version != SC_VERSION_IMMUTABLE ||
+        (!item && !knows_schema))
+        return e;
+    sc_error_free(e); /* only a stream's log names it: a query fails if it does not prune the file */
+    return split_by_size(a, file_of(w, item), ret);
 }
 
 static struct sc_error *locate(struct sc_arena *a, const struct work *w, size_t item) {
@@ -117,22 +138,6 @@ static struct sc_error *for_each(struct sc_arena *a, struct work *w, uint32_t n,
 }
 
 /* ---- a sample ---- */
-
-/* The reader finds the row groups of each range (sc_file_entry.span). */
-static struct sc_error *split_by_size(struct sc_arena *a, const struct sc_file_info *file, struct sc_file_facts *ret) {
-    const uint64_t n = file->size ? SC_MIN((file->size - 1) / SPLIT_BYTES + 1, FILE_SPLITS_MAX) : 0;
-    struct sc_split split = {.path = file->path, .file_size = file->size, .mtime_us = file->mtime_us};
-    struct sc_buf entry = {0};
-    *ret = (struct sc_file_facts){.rows_known = !n, .splits = SC_NEW_N(a, struct sc_split, n)};
-    SC_TRY_ALLOC(ret->splits);
-    sc_file_entry_encode(&entry, &(struct sc_file_entry){.span = file->size});
-    SC_TRY(sc_buf_finish(&entry, a, &split.payload));
-    for (; ret->n_splits < n; split.off += split.len) {
-        split.len = (file->size - split.off) / (n - ret->n_splits);
-        ret->splits[ret->n_splits++] = split;
-    }
-    return NULL;
-}
 
 static struct sc_error *sample_one(struct sc_arena *a, void *arg, size_t item) {
     const struct work *w = arg;

@@ -258,7 +258,7 @@ static struct sc_error *describe_table(struct sc_run *x, struct sc_stream_input 
     SC_TRY(sc_path_normalize(x->a, &t->path));
     SC_TRY(sc_run_table_columns(x, found, &columns, &t->n_columns));
     t->columns = (struct sc_table_column *)(uintptr_t)columns; /* not written */
-    SC_TRY(sc_table_file_options(x->a, &x->s->conf, x->s->env.warner, found, &t->options, &t->n_options));
+    SC_TRY(sc_table_file_options(x->a, &x->s->conf, found, &t->options, &t->n_options));
     SC_TRY(add_format_options(x->a, &input->read, &t->options, &t->n_options));
     return set_relation(x, input, in);
 }

@@ -6,6 +6,7 @@
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/tables/files/remote.h"
+#include "roles/common/storage/partition.h"
 
 /* False if the probe ended too early to tell. An object store lists in the order of names. */
 static bool probe_tells(const struct sc_probe *probe, struct sc_str log, bool is_ordered, bool *ret) {
@@ -52,14 +53,7 @@ struct sc_error *sc_sink_log_exists(struct sc_arena *a, const struct sc_scope *s
     return NULL;
 }
 
-/* A file's name with its partition directories, so that the log stays right when the table is moved or copied. */
-static struct sc_str key_of(struct sc_str path) {
-    struct sc_str root = sc_path_parent(path);
-    while (root.n > 1 && memchr(sc_path_base(root).p, '=', sc_path_base(root).n))
-        root = sc_path_parent(root);
-    return sc_str_sub(path, root.n, path.n);
-}
-
+/* By sc_partition_file_key, the log stays right when the table is moved or copied. */
 struct sc_error *sc_sink_log_read(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
                                   struct sc_map *ret) {
     struct sc_file_log log = {{s->env->storage, sc_path_join(a, t->path, SC_STR(SC_SINK_LOG_NAME))}, SC_FILE_LOG_SINK};
@@ -69,22 +63,51 @@ struct sc_error *sc_sink_log_read(struct sc_arena *a, const struct sc_scope *s, 
     SC_TRY(sc_file_log_read(&log, a, s->env->cancel, &files));
     *ret = (struct sc_map){0};
     for (size_t i = 0; i < files.n; i++)
-        if (!sc_map_put(a, ret, key_of(files.v[i].path), &files.v[i]))
+        if (!sc_map_put(a, ret, sc_partition_file_key(files.v[i].path), &files.v[i]))
             return sc_error_no_memory();
     return NULL;
 }
 
-void sc_sink_log_filter(const struct sc_scope *s, const struct sc_table *t, const struct sc_map *log,
-                        struct sc_file_info *files, size_t *n) {
+static int by_path(const void *a, const void *b) {
+    return sc_str_cmp(((const struct sc_file_info *)a)->path, ((const struct sc_file_info *)b)->path);
+}
+
+/* `root` is the table's path as the listing spells it. */
+static struct sc_error *add_missing(struct sc_arena *a, struct sc_str root, const struct sc_map *log,
+                                    struct sc_listing *files) {
+    struct sc_file_info *all = SC_NEW_N(a, struct sc_file_info, files->n + log->n);
+    struct sc_map found = {0};
+    size_t n = 0;
+    SC_TRY_ALLOC(all);
+    for (; n < files->n; n++) {
+        all[n] = files->v[n];
+        if (!sc_map_put(a, &found, sc_partition_file_key(all[n].path), all))
+            return sc_error_no_memory();
+    }
+    for (const struct sc_map_entry *e = log->entries; e < log->entries + log->n; e++) {
+        const struct sc_logged_file *file = e->value;
+        if (sc_map_get(&found, e->key))
+            continue;
+        const struct sc_str path = sc_path_join(a, root, sc_str_sub(e->key, e->key.p[0] == '/', e->key.n));
+        SC_TRY_ALLOC(path.p);
+        all[n++] = (struct sc_file_info){path, SC_MAX(file->size, (uint64_t)1), file->mtime_ms * 1000,
+                                         .version = SC_VERSION_IMMUTABLE};
+    }
+    qsort(all, n, sizeof *all, by_path);
+    *files = (struct sc_listing){all, n};
+    return NULL;
+}
+
+struct sc_error *sc_sink_log_filter(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
+                                    const struct sc_map *log, struct sc_listing *files) {
     size_t kept = 0;
-    for (size_t i = 0; i < *n; i++)
-        if (sc_map_get(log, key_of(files[i].path)))
-            files[kept++] = files[i];
-    *n = kept;
-    if (kept < log->n && !sc_option_is_on(t->options, t->n_options, "ignoreMissingFiles") &&
-        !sc_conf_flag(s->conf, "spark.sql.files.ignoreMissingFiles", false))
-        sc_warn(s->env->warner,
-                "%zu of the files that a streaming query wrote to " SC_STR_FMT
-                " no longer exist, so their rows are missing. If that is intended, set ignoreMissingFiles.",
-                (size_t)log->n - kept, SC_STR_ARG(t->path));
+    for (size_t i = 0; i < files->n; i++)
+        if (sc_map_get(log, sc_partition_file_key(files->v[i].path)))
+            files->v[kept++] = files->v[i];
+    files->n = kept;
+    if (kept >= log->n || sc_option_is_on(t->options, t->n_options, "ignoreMissingFiles") ||
+        sc_conf_flag(s->conf, "spark.sql.files.ignoreMissingFiles", false))
+        return NULL;
+    const struct sc_str first = kept ? files->v->path : (struct sc_str){0};
+    return add_missing(a, kept ? sc_str_sub(first, 0, first.n - sc_partition_file_key(first).n) : t->path, log, files);
 }
