@@ -110,6 +110,48 @@ def test_a_table_that_accepts_any_schema_goes_by_name(sql):
     assert sql("TABLE ice.db.t") == [(1, "Oslo", None), (2, None, "gold")]
 
 
+def test_a_table_that_accepts_any_schema_only_widens(spark, sql):
+    sql("""CREATE TABLE ice.db.t (n INT, big BIGINT, f FLOAT, d DOUBLE, m DECIMAL(5, 1), s STRING, day DATE,
+        l ARRAY<STRUCT<a: INT, b: BIGINT>>) TBLPROPERTIES ('write.spark.accept-any-schema' = 'true')""")
+    nested = "array(named_struct('b', 1, 'a', 1.9)) l"
+    for item in "1.9 n", "1L n", "1D f", "16777217 f", "1L d", "1.25 m", "1 s", "now() day", nested:
+        with pytest.raises(PySparkException, match="CANNOT_SAFELY_CAST"):
+            spark.sql(f"SELECT {item}").writeTo("ice.db.t").append()
+    for rest in "(n) VALUES (1.9)", "SELECT 1.9 n":
+        with pytest.raises(PySparkException, match="CANNOT_SAFELY_CAST"):
+            sql(f"INSERT INTO ice.db.t {rest}")
+    sql("INSERT INTO ice.db.t SELECT int(1.9) n, 2 big, 1.5 d, 1.5 m, NULL s, array(named_struct('b', 4L, 'a', 3Y)) l")
+    assert sql("SELECT n, big, d, m, l FROM ice.db.t") == [(1, 2, 1.5, 1.5, [(3, 4)])]
+
+
+def test_assignments_in_iceberg_take_the_casts_of_insert(sql):
+    sql("CREATE TABLE ice.db.t AS SELECT 1 k, timestamp(NULL) seen, named_struct('n', 1) s, 'a' text")
+    merge = "MERGE INTO ice.db.t t USING (SELECT 1706659200000 ms) ON k = 1 WHEN"
+    for statement in [
+        f"{merge} MATCHED THEN UPDATE SET seen = ms",
+        f"{merge} NOT MATCHED THEN INSERT (seen) VALUES (ms)",
+        *(f"UPDATE ice.db.t SET {one}" for one in ("k = '2'", "s.n = true", "s = named_struct('n', '2')", "text = s")),
+    ]:
+        with pytest.raises(PySparkException, match="CANNOT_SAFELY_CAST"):
+            sql(statement)
+    sql("UPDATE ice.db.t SET k = 2L, seen = DATE '2024-01-31', s.n = NULL, text = 3")
+    assert sql("SELECT k, day(seen), s.n, text FROM ice.db.t") == [(2, 31, None, "3")]
+
+
+def test_a_table_may_forbid_schema_evolution(sql):
+    sql("CREATE TABLE ice.db.t (id INT) TBLPROPERTIES ('write.spark.auto-schema-evolution.enabled' = 'false')")
+    rows = "SELECT 1 id, 9 salary"
+    sql(f"MERGE WITH SCHEMA EVOLUTION INTO ice.db.t t USING ({rows}) s ON t.id = s.id WHEN NOT MATCHED THEN INSERT *")
+    with pytest.raises(PySparkException, match="salary"):
+        sql(f"INSERT WITH SCHEMA EVOLUTION INTO ice.db.t BY NAME {rows}")
+    assert sql("TABLE ice.db.t") == [(1,)]
+
+
+def test_a_struct_of_void_fields_is_refused_as_such(sql):
+    with pytest.raises(PySparkException, match="DELTA_CANNOT_WRITE_EMPTY_SCHEMA"):
+        sql("CREATE TABLE t USING delta AS SELECT 1 id, named_struct('a', NULL) s")
+
+
 def test_snapshots_have_the_properties_of_the_session_and_of_the_statement(spark, sql):
     sql("CREATE TABLE ice.db.t (n INT)")
     sql("SET `spark.sql.iceberg.snapshot-property.job` = load")

@@ -5,8 +5,8 @@ struct builder {
     struct sc_modify *m;
     struct sc_arena *a;
     enum sc_ast_match match;
-    bool is_strict;       /* spark.sql.storeAssignmentPolicy */
-    struct sc_str column; /* at hand */
+    bool is_strict, is_checked; /* by spark.sql.storeAssignmentPolicy: only up-casts; only the casts of an INSERT */
+    struct sc_str column;       /* at hand */
     struct sc_error *error;
 };
 
@@ -96,7 +96,8 @@ static sc_sql convert(struct builder *b, struct typed from, struct typed kept, c
         return sc_sql_null(b->a, to);
     if (sc_type_eq(from.type, to) || from.type->id != to->id || !sc_type_has(to, SC_T_STRUCT) || to->udt.n ||
         from.type->udt.n) {
-        if (b->is_strict && !sc_type_is_string(to) && !sc_up_casts(from.type, to))
+        if (b->is_strict ? !sc_type_is_string(to) && !sc_up_casts(from.type, to)
+                         : b->is_checked && !sc_can_store(from.type, to))
             return fail(b, SC_ERR(INSERT_CANNOT_CAST, {"tableName", b->m->name},
                                   {"colName", sc_arena_str(b->a, b->column).p},
                                   {"srcType", sc_type_sql(b->a, from.type)}, {"targetType", sc_type_sql(b->a, to)}));
@@ -238,6 +239,8 @@ static struct sc_error *generate_columns(struct builder *b, const struct sc_type
 struct sc_error *sc_modify_compute_rows(struct sc_modify *m, enum sc_ast_match match, const struct sc_logical **plan) {
     struct builder b = {m, m->a, match, sc_store_policy_is(m->x, "strict")};
     struct sc_type written = {SC_T_STRUCT};
+    /* Those that report no counts are planned by Spark itself, which checks their casts. Delta takes any. */
+    b.is_checked = m->operations->reports_no_counts && !sc_store_policy_is(m->x, "legacy");
     for (uint32_t i = 0; i < m->s->n_clauses; i++)
         if (!m->s->clauses[i].deletes)
             written = m->change->row;

@@ -1,4 +1,6 @@
 #include "definition.h"
+#include "roles/common/conf/spark3.h"
+#include "roles/driver/tables/snapshot/widening.h"
 #include "rows.h"
 
 /* ---- nested values ---- */
@@ -38,6 +40,8 @@ static sc_sql arrange_fields(struct sc_arena *a, const struct sc_delta_column *c
         args[n++] = sc_sql_string(a, field->name);
         args[n++] = field->source ? arrange(a, field, SC_SQL(a, FIELD, field->source->name, value)) : null_of(a, field);
     }
+    if (!n) /* sc_delta_write_files refuses it */
+        return null_of(a, c);
     const sc_sql exists = SC_SQL_CALL(a, "isnotnull", value);
     return SC_SQL(a, CASE, SC_STR(""), exists, sc_sql_node(a, SC_A_CALL, SC_STR("named_struct"), args, n));
 }
@@ -152,6 +156,13 @@ static struct sc_error *list_items(const struct sc_delta_transaction *t, struct 
     return ret->n ? NULL : SC_DELTA_ERR(t, EMPTY_SCHEMA, NULL);
 }
 
+/* Delta 3 adds no casts to a DataFrame whose columns go by name, unless it is a stream's. */
+static bool only_widens(const struct sc_delta_transaction *t) {
+    const struct sc_table_change *c = t->change;
+    return c->kind == SC_CHANGE_INSERT && c->is_of_dataframe && c->insert->by_name &&
+           c->insert->query->body->kind != SC_R_PLAN && sc_conf_is_spark3(&t->x->s->conf);
+}
+
 static struct sc_error *check_assignment(const struct sc_delta_transaction *t, const struct sc_delta_column *c,
                                          bool is_strict) {
     if (!c->source)
@@ -161,6 +172,13 @@ static struct sc_error *check_assignment(const struct sc_delta_transaction *t, c
     if (is_strict && !c->children.n && !sc_type_is_string(c->type) && !sc_up_casts(c->source->type, c->type))
         return SC_ERR(INSERT_CANNOT_CAST, {"tableName", t->table.path.p}, {"colName", sc_delta_column_path(t->a, c)},
                       {"srcType", sc_type_sql(t->a, c->source->type)}, {"targetType", sc_type_sql(t->a, c->type)});
+    if ((!c->children.n || c->source->type->id != c->type->id) && only_widens(t) &&
+        !sc_type_widens(c->source->type, c->type)) {
+        const char *own = sc_type_sql(t->a, c->type), *given = sc_type_sql(t->a, c->source->type);
+        return own && given ? SC_DELTA_ERR(t, MERGE_FIELDS, sc_delta_column_path(t->a, c),
+                                           SC_F("%s, but the rows have %s", own, given))
+                            : sc_error_no_memory();
+    }
     SC_DELTA_EACH(child, c->children)
         SC_TRY(check_assignment(t, child, is_strict));
     return NULL;

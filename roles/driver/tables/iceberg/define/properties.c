@@ -48,6 +48,7 @@ static const struct {
     {"write.parquet.page-size-bytes", NULL, 1},
     {"write.parquet.row-group-size-bytes", NULL, 1},
     {"write.spark.accept-any-schema", BOOLEAN},
+    {"write.spark.auto-schema-evolution.enabled", BOOLEAN},
     {"write.spark.fanout.enabled", BOOLEAN},
     {"write.target-file-size-bytes", NULL, 1},
     {"write.update.distribution-mode", DISTRIBUTIONS},

@@ -5,6 +5,7 @@
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/tables/iceberg/define/define.h"
 #include "roles/driver/tables/snapshot/constants.h"
+#include "roles/driver/tables/snapshot/widening.h"
 
 #define PROPERTY_PREFIX "snapshot-property."
 
@@ -184,7 +185,7 @@ static bool shares_a_name(const struct sc_iceberg_transaction *t, const struct s
  * has none of the table's names, such as VALUES, is refused there unless schemas merge, and goes by position here. */
 static struct sc_error *match_columns(struct sc_iceberg_transaction *t, struct sc_ast_insert *s) {
     const bool is_open = accepts_any_schema(t) && !s->n_columns;
-    const bool merges = (s->by_name && s->evolves_schema) || (is_open && asks_to_merge(t));
+    const bool merges = (s->by_name && s->evolves_schema && sc_iceberg_may_evolve(t)) || (is_open && asks_to_merge(t));
     struct sc_type query;
     if (!merges && (!is_open || s->by_name))
         return NULL;
@@ -246,6 +247,29 @@ static struct sc_error *make_target(struct sc_iceberg_transaction *t, struct sc_
     return NULL;
 }
 
+/* Else it is a column's default, which has a cast of its own. */
+static bool reads_column(const struct sc_expr *e) {
+    bool reads = e->kind == SC_X_COLUMN;
+    for (uint32_t i = 0; !reads && i < e->n_args; i++)
+        reads = reads_column(e->args[i]);
+    return reads;
+}
+
+/* Spark adds no casts for a table that accepts any schema, and Iceberg takes only what it can promote. `plan` is the
+ * analyzer's projection to the target's columns. */
+static struct sc_error *check_widening(struct sc_iceberg_transaction *t, const struct sc_target *to,
+                                       const struct sc_logical *plan) {
+    for (uint32_t i = 0; i < to->n - to->n_partition; i++) {
+        const struct sc_expr *e = plan->exprs.exprs[i];
+        if (e->kind != SC_X_CAST || sc_type_widens(e->args[0]->type, e->type) || !reads_column(e))
+            continue;
+        return SC_ERR(INSERT_CANNOT_CAST, {"tableName", to->name},
+                      {"colName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(to->columns[i].name))},
+                      {"srcType", sc_type_sql(t->a, e->args[0]->type)}, {"targetType", sc_type_sql(t->a, e->type)});
+    }
+    return NULL;
+}
+
 static struct sc_error *plan_rows(struct sc_iceberg_transaction *t, struct sc_ast_insert s,
                                   const struct sc_logical **ret, sc_sql *ret_condition) {
     const struct sc_schema columns = t->table.metadata.schema->columns;
@@ -254,6 +278,8 @@ static struct sc_error *plan_rows(struct sc_iceberg_transaction *t, struct sc_as
     s.replace_where = NULL;
     SC_TRY(make_target(t, &s, &target, ret_condition));
     SC_TRY(analyze(t, s, &target, ret));
+    if (accepts_any_schema(t))
+        SC_TRY(check_widening(t, &target, *ret));
     for (uint32_t i = 0; i < columns.n && target.n_partition; i++)
         SC_TRY(sc_sql_add(t->a, &items, sc_sql_column(t->a, columns.fields[i].name)));
     return items.n ? sc_select(t->table.x, items, ret) : NULL;

@@ -94,7 +94,7 @@ static struct sc_error *begin(struct sc_run *x, const struct sc_table *table, co
     SC_TRY(sc_iceberg_place(&m->t, "data", SC_STR(""), &data));
     m->change = (struct sc_row_change){m->t.table.name,
                                        .n_columns = metadata->schema->columns.n,
-                                       .evolves_schema = s->source && s->evolves_schema,
+                                       .evolves_schema = s->source && s->evolves_schema && sc_iceberg_may_evolve(&m->t),
                                        .data_directory = data.resolved,
                                        .options = m->t.table.version.options,
                                        .n_options = m->t.table.version.n_options};

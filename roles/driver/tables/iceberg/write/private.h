@@ -6,6 +6,11 @@
 
 #define SC_ICEBERG_CONFLICT(t, reason) SC_ERR(WRITE_CONFLICT, {"table", (t)->table.name}, {"reason", (reason)})
 
+/* Does WITH SCHEMA EVOLUTION apply to the table? */
+static inline bool sc_iceberg_may_evolve(const struct sc_iceberg_transaction *t) {
+    return sc_iceberg_is_on(&t->table.metadata, "write.spark.auto-schema-evolution.enabled", true);
+}
+
 /* conflicts.c: WRITE_CONFLICT unless `touched` and `reads` are the same at the branch's head as at the base. */
 struct sc_error *sc_iceberg_check_conflicts(struct sc_iceberg_transaction *t);
 
