@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from test_catalog_scenarios import Catalog, db, start  # noqa: F401
+from test_iceberg_procedures import age
 from test_metastore import hms  # noqa: F401
 
 
@@ -37,6 +38,43 @@ def test_register_table(catalog):
     assert catalog.sql(f"CALL c.system.register_table('@.u', '{file}')") == [(snapshot, 3, 1)]
     catalog.sql("INSERT INTO @.u VALUES (9)")
     assert (catalog.rows("u"), len(catalog.rows())) == ([(0,), (1,), (2,), (9,)], 3)
+
+
+def archive_and_create_anew(catalog, directory):
+    catalog.sql("CREATE TABLE @.t AS SELECT 1 AS n")
+    catalog.sql("ALTER TABLE @.t RENAME TO @.archive")
+    catalog.sql("CREATE TABLE @.t AS SELECT 2 AS n")
+    age(directory)
+
+
+@kinds("hive", "glue", "jdbc")
+def test_unique_table_locations(catalog, tmp_path):
+    catalog.spark.conf.set("spark.sql.catalog.c.unique-table-location", "true")
+    archive_and_create_anew(catalog, tmp_path)
+    assert len(list(tmp_path.rglob("t-" + "[0-9a-f]" * 32))) == 2
+    assert catalog.sql("CALL c.system.remove_orphan_files('@.t')") == []
+    assert (catalog.rows("archive"), catalog.rows()) == ([(1,)], [(2,)])
+
+
+@kinds("hive", "jdbc")
+def test_a_shared_directory_loses_no_file_of_the_other_table(catalog, tmp_path):
+    archive_and_create_anew(catalog, tmp_path)
+    for name in "t", "archive":
+        catalog.fails(f"CALL c.system.remove_orphan_files('@.{name}')", "also has the table of")
+    catalog.sql("DROP TABLE @.t PURGE")
+    assert catalog.sql("CALL c.system.remove_orphan_files('@.archive')") == []
+    assert catalog.rows("archive") == [(1,)]
+
+
+@kinds("hive")
+def test_a_hadoop_catalog_spares_another_table_in_its_directory(catalog, request, tmp_path):
+    for key, value in start("hadoop", None, request, tmp_path / "files").items():
+        catalog.spark.conf.set(key.replace("catalog.c", "catalog.files"), value)
+    catalog.sql("CREATE TABLE files.db.t AS SELECT 1 AS n")
+    catalog.sql(f"CREATE TABLE @.t LOCATION '{tmp_path}/files/db/t' AS SELECT 2 AS n")
+    catalog.fails("DROP TABLE files.db.t PURGE", "also has the table of")
+    catalog.sql("DROP TABLE files.db.t")
+    assert (catalog.sql("SHOW TABLES IN files.db"), catalog.rows()) == ([], [(2,)])
 
 
 @kinds("rest")
@@ -106,3 +144,10 @@ def test_migrate_in_a_metastore(hms):  # noqa: F811
     hms.fails("CALL system.migrate('words')", "Parquet", settings=settings)
     script = "CALL system.migrate('t', drop_backup => true); UPDATE t SET n = 5; TABLE t; SHOW TABLES"
     assert hms.sql(script, settings) == ["1", "5", "managed", "t", "words"]
+
+
+def test_unique_table_locations_in_the_sessions_metastore(hms):  # noqa: F811
+    settings = {"spark.sql.catalog.spark_catalog": "org.apache.iceberg.spark.SparkSessionCatalog"}
+    settings["spark.sql.catalog.spark_catalog.unique-table-location"] = "true"
+    script = "CREATE TABLE t USING iceberg AS SELECT 1 AS n; SELECT _file RLIKE '/t-[0-9a-f]{32}/' FROM t"
+    assert hms.sql(script, settings) == ["true"]

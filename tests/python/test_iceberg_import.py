@@ -3,6 +3,7 @@
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
+import stores
 from pyspark.errors import PySparkException
 from test_iceberg import ice  # noqa: F401
 from test_iceberg_procedures import IDS, T
@@ -98,6 +99,53 @@ def test_files_that_would_be_misread_are_refused(call, tmp_path):
     with pytest.raises(PySparkException, match="not a table of Parquet"):
         call("add_files", f"'{T}'")
     assert len(call.sql(f"TABLE {T}.metadata_log_entries")) == 1
+
+
+def test_stored_types_that_other_engines_misread_are_refused(call, tmp_path):
+    call.sql(f"CREATE TABLE {T} (t TIMESTAMP_NTZ, n BIGINT, d DECIMAL(20), f FLOAT, l ARRAY<BIGINT>)")
+    for n, (column, values, message) in enumerate(
+        [
+            ("t", pa.array([1], pa.timestamp("ms")), "milliseconds"),
+            ("t", pa.array([1000], pa.timestamp("ns")), "nanoseconds"),
+            ("n", pa.array([1], pa.uint32()), "unsigned"),
+            ("d", pa.array([1], pa.uint64()), "unsigned"),
+            ("f", pa.array([1], pa.float32()).cast(pa.float16()), "FLOAT16"),
+            ("l", pa.array([[1]], pa.list_(pa.uint32())), "unsigned"),
+        ]
+    ):
+        write(tmp_path / f"{n}/a.parquet", **{column: values})
+        with pytest.raises(PySparkException, match=f"column {column} of .* {message}"):
+            call("add_files", f"'parquet.`{tmp_path}/{n}`'")
+    small, large = pa.array([65535], pa.uint16()), pa.array([1], pa.uint32())
+    write(tmp_path / "good/a.parquet", t=pa.array([1], pa.timestamp("us")), n=small, unread=large)
+    call("add_files", f"'parquet.`{tmp_path}/good`'")
+    assert call.sql(f"SELECT n FROM {T}") == [65535]
+
+
+def test_files_of_one_name_expire_separately(call, tmp_path):
+    call.sql(f"CREATE TABLE {T} (id BIGINT)")
+    for n in range(3):
+        write(tmp_path / f"plain/{n}/data_0.parquet", id=[n])
+        call("add_files", f"'parquet.`{tmp_path}/plain/{n}`'")
+    call.sql(f"DELETE FROM {T} WHERE id < 2")
+    assert call("expire_snapshots", "TIMESTAMP '2200-01-01'")[0][0] == 2
+    assert list(tmp_path.rglob("data_0.parquet")) == [tmp_path / "plain/2/data_0.parquet"]
+    assert call.sql(IDS) == [2]
+
+
+@pytest.mark.parametrize(
+    "make_store, alias", [(stores.s3, "s3://bucket"), (stores.azure, "wasbs://data@test.blob.invalid")]
+)
+def test_a_remote_file_does_not_expire_while_it_lives_in_another_spelling(tmp_path, make_store, alias):
+    store, catalog = make_store(tmp_path), "spark.sql.catalog.ice"
+    conf = {catalog: "org.apache.iceberg.spark.SparkCatalog", f"{catalog}.type": "hadoop"}
+    add = "CALL ice.system.add_files('db.t', 'parquet.`{}`')".format
+    script = f"""INSERT OVERWRITE DIRECTORY '@/a' USING parquet SELECT 1 AS id;
+        INSERT OVERWRITE DIRECTORY '@/b' USING parquet SELECT 2 AS id;
+        CREATE TABLE {T} (id INT); {add("@/a")}; {add("@/b")}; TRUNCATE TABLE {T}; {add(f"{alias}/a")};
+        CALL ice.system.expire_snapshots('db.t', TIMESTAMP '2200-01-01'); {IDS}"""
+    *_, counts, ids = store.sql(script, conf | {f"{catalog}.warehouse": f"{store.url}/w"})
+    assert (counts.split()[0], ids) == ("1", "1")
 
 
 def test_a_snapshot_leaves_its_source_alone(call, spark, tmp_path):

@@ -192,6 +192,13 @@ def test_a_retention_that_is_no_number_is_not_replaced_by_the_default(call, tmp_
     assert call.sql(f"SELECT count(*) FROM {T}.snapshots") == [2]
 
 
+def test_old_and_corrupt_metadata_files_are_of_no_other_table(call, tmp_path):
+    append_each(call.sql, *range(5), clauses="TBLPROPERTIES ('write.metadata.previous-versions-max' = '1')")
+    for name, text in ("empty", ""), ("cut", '{"table-uuid": "a'), ("view", '{"view-uuid": "a"}'):
+        (tmp_path / f"db/t/metadata/{name}.metadata.json").write_text(text)
+    assert call("remove_orphan_files") == []
+
+
 def test_upkeep_of_a_copy_is_refused(call, tmp_path):
     append_each(call.sql, 1)
     shutil.copytree(tmp_path / "db/t", tmp_path / "db/copy")

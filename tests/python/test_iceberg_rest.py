@@ -133,9 +133,18 @@ def test_rename_and_drop(spark, rest, table):
     assert ids(spark, "ice.other.u") == [1]
     failure(spark, f"SELECT * FROM {T}", "TABLE_OR_VIEW_NOT_FOUND")
     failure(spark, "DROP TABLE ice.db.kept PURGE", "gc.enabled")
+    configure(spark, {"rest-catalog-purge": "true"})
+    failure(spark, "DROP TABLE ice.db.kept PURGE", "gc.enabled")
     spark.sql("DROP TABLE ice.db.kept")
     spark.sql("DROP TABLE ice.other.u PURGE")
     assert (rest.tables, rest.purged) == ({}, [(("other",), "u")])
+
+
+def test_the_client_purges_by_default(spark, rest, table, tmp_path):
+    assert list(tmp_path.rglob("*.parquet"))
+    spark.sql(f"DROP TABLE {T} PURGE")
+    assert (rest.tables, rest.purged) == ({}, [])
+    assert [file for file in tmp_path.rglob("*") if file.is_file()] == []
 
 
 @pytest.mark.parametrize("name", ["a b+c", "a/b?c#d&e=f", "100%2F", "a.b", "Größe☃", 'q"\\'])
@@ -652,3 +661,17 @@ def test_a_vended_signature_for_azure(spark, rest):
     rest.warehouse, rest.with_table = f"abfs://box@{host}/w", {"config": {f"adls.sas-token.{host}": "sig=hunter2"}}
     write_and_read(spark)
     assert {("sig=hunter2" in r.path, r.headers["Authorization"]) for r in azure.server.requests} == {(True, None)}
+
+
+def test_a_vended_token_or_key_for_azure(spark, rest):
+    azure = MockAzure()
+    configure(spark, {"hadoop.fs.azure.abfs.endpoint": azure.url, "hadoop.fs.azure.sas.fixed.token": "sig=own"})
+    configure(spark, {"hadoop.fs.azure.account.auth.type": "SAS"})
+    rest.warehouse, rest.with_table = "abfs://box@account.dfs.invalid/w", {"config": {"adls.token": "hunter2"}}
+    write_and_read(spark)
+    assert {r.headers["Authorization"] for r in azure.server.requests} == {"Bearer hunter2"}
+    azure.server.requests.clear()
+    key = "adls.auth.shared-key.account"
+    rest.with_table = {"config": {f"{key}.name": "account", f"{key}.key": "a2V5"}}
+    spark.sql(f"INSERT INTO {T} VALUES (9)")
+    assert {r.headers["Authorization"].split(":")[0] for r in azure.server.requests} == {"SharedKey account"}

@@ -73,6 +73,8 @@ static struct sc_error *from_managed_identity(struct sc_remote_call *c, struct s
 static struct sc_error *from_oauth(struct sc_remote_call *c, struct sc_credential *ret) {
     const char *provider = sc_azure_setting(c->client, "fs.azure.account.oauth.provider.type");
     const char *name = provider ? sc_class_name(provider) : "";
+    if ((ret->token = sc_azure_setting(c->client, OAUTH "sparkc.access.token"))) /* vended by a catalog */
+        return NULL;
     if (!strcmp(name, "ClientCredsTokenProvider"))
         return from_client_secret(c, ret);
     if (!strcmp(name, "WorkloadIdentityTokenProvider"))

@@ -87,6 +87,7 @@ static bool is_rest_option(struct sc_str option) {
                                         "oauth2-server-uri",
                                         "prefix",
                                         "resource",
+                                        "rest-catalog-purge",
                                         "rest-page-size",
                                         "rest.access-key-id",
                                         "rest.auth.basic.password",
@@ -174,7 +175,8 @@ static bool is_implemented_kind(struct sc_str value, bool is_session) {
 bool sc_is_known_catalog_setting(struct sc_str key, struct sc_str value) {
     /* Each statement asks the catalog, so there is no cache of tables to tune. */
     static const char *const known[] = {
-        "cache-enabled", "cache.expiration-interval-ms", "default-namespace", "uri", "warehouse", "s3.delete-enabled"};
+        "cache-enabled",     "cache.expiration-interval-ms", "default-namespace", "uri", "warehouse",
+        "s3.delete-enabled", "unique-table-location"};
     const struct sc_str rest = sc_str_sub(key, strlen(SC_CATALOG_PREFIX), key.n);
     if (!sc_str_starts(key, SC_STR(SC_CATALOG_PREFIX)) || !rest.n)
         return false;

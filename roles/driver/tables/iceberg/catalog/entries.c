@@ -12,6 +12,18 @@ static const struct sc_iceberg_pointers *pointers_of(const struct sc_namespace *
     return sc_iceberg_kind_of(ns)->pointers;
 }
 
+struct sc_error *sc_iceberg_default_location(struct sc_run *x, const struct sc_namespace *ns, struct sc_str directory,
+                                             struct sc_str name, struct sc_str *ret) {
+    char id[SC_UUID_CHARS];
+    SC_TRY_ALLOC(name.p);
+    if (sc_str_ieqc(sc_iceberg_catalog_option(ns->catalog, "unique-table-location"), "true")) {
+        SC_TRY(sc_uuid_new(id));
+        name = sc_str_c(sc_arena_printf(x->a, SC_STR_FMT "-%.8s%.4s%.4s%.4s%s", SC_STR_ARG(name), id, id + 9, id + 14,
+                                        id + 19, id + 24));
+    }
+    return name.p && (*ret = sc_path_join(x->a, directory, name)).p ? NULL : sc_error_no_memory();
+}
+
 /* ---- loading ---- */
 
 /* A file's name begins with its number: 00012-UUID.metadata.json. */

@@ -32,6 +32,10 @@ struct sc_iceberg_pointers {
 /* For sc_commit_doubt, with the move: whether the pointer names its file or a successor. */
 struct sc_error *sc_iceberg_inspect_move(void *move, enum sc_commit_outcome *ret);
 struct sc_str sc_iceberg_uuid_of(const struct sc_json_tree *document); /* of a table or view */
+/* The location of a new table or view that was given none: `name` in `directory`, with a suffix if the catalog has
+ * unique-table-location. */
+struct sc_error *sc_iceberg_default_location(struct sc_run *x, const struct sc_namespace *ns, struct sc_str directory,
+                                             struct sc_str name, struct sc_str *ret);
 
 /* Those of sc_iceberg_catalog_kind. */
 struct sc_error *sc_iceberg_entry_load(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,

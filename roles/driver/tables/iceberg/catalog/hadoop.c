@@ -229,17 +229,22 @@ static struct sc_error *check_purge(struct sc_run *x, const struct sc_namespace 
     return NULL;
 }
 
-/* A table whose metadata is damaged can still be dropped. */
-static struct sc_error *shares_files(struct sc_run *x, struct sc_iceberg_version v, bool *ret) {
-    struct sc_str value = {0};
+/* Why the directory must stay; NULL if it need not. A table whose metadata is damaged can still be dropped. */
+static struct sc_error *find_sharing(struct sc_run *x, struct sc_iceberg_version v, const char **ret) {
+    struct sc_str value = {0}, other = {0};
     v.a = x->a;
     struct sc_error *e = sc_iceberg_directory_load(x, &v);
     if (!e)
         e = sc_iceberg_version_property(x->a, &v, "gc.enabled", &value);
+    if (!e)
+        e = sc_iceberg_find_other_table(x, &v, sc_path_parent(v.path), &other);
     if (e && e->cls != SC_E_ICEBERG_METADATA)
         return e;
     sc_error_free(e);
-    *ret = value.n && !sc_str_ieqc(value, "true");
+    *ret = value.n && !sc_str_ieqc(value, "true") ? "the table has gc.enabled=false" : NULL;
+    if (other.p)
+        SC_TRY_ALLOC(*ret =
+                         sc_arena_printf(x->a, "the directory also has the table of " SC_STR_FMT, SC_STR_ARG(other)));
     return NULL;
 }
 
@@ -247,20 +252,24 @@ static struct sc_error *shares_files(struct sc_run *x, struct sc_iceberg_version
 static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                    bool purge) {
     struct sc_iceberg_version v = {0};
-    bool is_shared;
+    const char *sharing;
     SC_TRY(locate_table(x, ns, t->name, &v));
     if (purge)
         SC_TRY(check_purge(x, ns, v));
-    SC_TRY(shares_files(x, v, &is_shared));
-    if (!is_shared)
+    SC_TRY(find_sharing(x, v, &sharing));
+    if (purge && sharing) {
+        SC_TRY_ALLOC(sharing = sc_arena_printf(x->a, "%s; drop it without PURGE", sharing));
+        return SC_ERR(ICEBERG_OPERATION, {"operation", "purge"}, {"tableName", sc_table_name(x->a, t)},
+                      {"reason", sharing});
+    }
+    if (!sharing)
         SC_TRY(sc_table_formats_check_removal(x->a, v.storage, &(struct sc_doomed){&v.path, 1, &v.path, 1}));
     SC_TRY(sc_iceberg_directory_forget(x->a, v.storage, v.path));
     x->txn.outcome = SC_COMMITTED;
     sc_run_forget_table(x, v.path);
-    if (!is_shared)
+    if (!sharing)
         return sc_commit_report(SC_COMMITTED, x->reader.warner, v.storage->remove(v.storage->self, v.path));
-    sc_warn(x->reader.warner, "The files in " SC_STR_FMT " stay, since the table has gc.enabled=false.",
-            SC_STR_ARG(v.path));
+    sc_warn(x->reader.warner, "The files in " SC_STR_FMT " stay, since %s.", SC_STR_ARG(v.path), sharing);
     return NULL;
 }
 

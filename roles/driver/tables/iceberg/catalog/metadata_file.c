@@ -71,10 +71,11 @@ struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_ve
     return !e && sc_str_starts(v->json, SC_STR("\x1f\x8b")) ? decompress(v->a, v) : e;
 }
 
-/* Only the members that a file's place among its versions depends on. */
+/* Only the members that a file's table and its place among the versions depend on. */
 static struct sc_error *parse_head(struct sc_arena *a, const struct sc_iceberg_version *v,
                                    const struct sc_json_tree **ret) {
-    const struct sc_str keys[] = {SC_STR("metadata-log"), SC_STR("last-updated-ms"), SC_STR("properties")};
+    const struct sc_str keys[] = {SC_STR("metadata-log"), SC_STR("last-updated-ms"), SC_STR("properties"),
+                                  SC_STR("table-uuid")};
     SC_TRY(sc_json_tree_project(a, v->json, &(struct sc_json_projection){1, keys, SC_COUNTOF(keys)}, ret));
     return *ret && (*ret)->kind == JK_OBJECT ? NULL : invalid(v->path, "it is not a JSON object");
 }
@@ -85,6 +86,78 @@ bool sc_iceberg_descends_from(const struct sc_json_tree *document, struct sc_str
             (updated_ms < 0 || sc_json_get_integer(entry, "timestamp-ms", 0) == updated_ms))
             return true;
     return false;
+}
+
+struct census {
+    struct sc_run *x;
+    struct sc_str uuid; /* of the table in hand; .p NULL until its own file is read */
+    struct sc_map own;  /* the names of its files */
+};
+
+/* A file vouches for those in its log, so that of a long history only one in a hundred is read. */
+static struct sc_error *claim(struct census *c, struct sc_arena *scratch, const struct sc_iceberg_version *v,
+                              bool *ret_is_other) {
+    const struct sc_json_tree *head;
+    SC_TRY(parse_head(scratch, v, &head));
+    const struct sc_str uuid = sc_json_get_text(head, "table-uuid");
+    if (!c->uuid.p)
+        SC_TRY_ALLOC((c->uuid = sc_arena_str(c->x->a, uuid.n ? uuid : SC_STR(""))).p);
+    *ret_is_other = uuid.n && !sc_str_ieq(uuid, c->uuid); /* views and old tables of version 1 have none */
+    SC_JSON_EACH(entry, head, "metadata-log") {
+        const struct sc_str name = sc_arena_str(c->x->a, sc_path_base(sc_json_get_text(entry, "metadata-file")));
+        if (!name.p || !sc_map_put(c->x->a, &c->own, name, c))
+            return sc_error_no_memory();
+    }
+    return NULL;
+}
+
+/* `file` NULL: v itself. */
+static struct sc_error *examine(struct census *c, struct sc_iceberg_version v, const struct sc_file_info *file,
+                                bool *ret_is_other) {
+    struct sc_arena scratch = {.bank = c->x->a->bank};
+    struct sc_error *e = NULL;
+    if (file) {
+        v.a = &scratch;
+        v.path = sc_arena_str(&scratch, file->path);
+        e = v.path.p ? sc_iceberg_read_metadata(c->x, &v, file) : sc_error_no_memory();
+    }
+    if (!e)
+        e = claim(c, &scratch, &v, ret_is_other);
+    sc_arena_free(&scratch);
+    if (!e || !file || (e->cls != SC_E_PATH_NOT_FOUND && e->cls != SC_E_ICEBERG_METADATA))
+        return e;
+    sc_error_free(e);
+    return NULL;
+}
+
+/* Numbers in names need not be padded. */
+static int newest_first(const void *a, const void *b) {
+    const struct sc_str x = ((const struct sc_file_info *)a)->path, y = ((const struct sc_file_info *)b)->path;
+    return x.n == y.n ? sc_str_cmp(y, x) : x.n < y.n ? 1 : -1;
+}
+
+struct sc_error *sc_iceberg_find_other_table(struct sc_run *x, const struct sc_iceberg_version *v,
+                                             struct sc_str directory, struct sc_str *ret) {
+    struct census c = {x};
+    struct sc_listing files;
+    bool is_other = false;
+    *ret = (struct sc_str){0};
+    SC_TRY(examine(&c, *v, NULL, &is_other));
+    SC_TRY(sc_list_if_exists(x->a, v->storage, directory, &files.v, &files.n));
+    if (files.n)
+        qsort(files.v, files.n, sizeof *files.v, newest_first);
+    for (size_t i = 0; i < files.n && !is_other; i++) {
+        const struct sc_str name = sc_path_base(files.v[i].path);
+        const bool is_metadata = sc_str_ends(name, SC_STR(SC_ICEBERG_METADATA_SUFFIX)) ||
+                                 sc_str_ends(name, SC_STR(SC_ICEBERG_METADATA_SUFFIX ".gz"));
+        if (!is_metadata || files.v[i].is_dir || sc_str_eq(name, sc_path_base(v->path)) || sc_map_get(&c.own, name))
+            continue;
+        SC_TRY(sc_cancel_check(x->r->cancel));
+        SC_TRY(examine(&c, *v, &files.v[i], &is_other));
+        if (is_other)
+            *ret = files.v[i].path;
+    }
+    return NULL;
 }
 
 static struct sc_str property(const struct sc_json_tree *document, const char *key) {

@@ -14,6 +14,10 @@ struct sc_error *sc_iceberg_read_metadata(struct sc_run *x, struct sc_iceberg_ve
 /* A property of the table, in `a`; empty if it has none. */
 struct sc_error *sc_iceberg_version_property(struct sc_arena *a, const struct sc_iceberg_version *v, const char *key,
                                              struct sc_str *ret);
+/* A metadata file in `directory` whose table-uuid is not that of v, in x->a; .p NULL if there is none. Files that are
+ * corrupt belong to no table. */
+struct sc_error *sc_iceberg_find_other_table(struct sc_run *x, const struct sc_iceberg_version *v,
+                                             struct sc_str directory, struct sc_str *ret);
 
 struct sc_iceberg_next_file {
     struct sc_str bytes;

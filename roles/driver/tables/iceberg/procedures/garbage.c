@@ -20,10 +20,13 @@ bool sc_iceberg_is_reached(const struct sc_iceberg_reached *reached, struct sc_s
 static struct sc_error *add(const struct sc_iceberg_table *t, struct sc_str written, int64_t kind,
                             struct sc_iceberg_reached *to) {
     struct sc_str path;
-    if (!written.n || sc_iceberg_is_reached(to, written))
+    if (!written.n || sc_map_get(&to->seen, written))
         return NULL;
     SC_TRY(sc_iceberg_resolve(t, t->a, written, &path));
-    return sc_map_put(t->a, &to->names, key_of(written), to) && sc_vec_push(t->a, &to->paths[kind], path)
+    if (!sc_map_get(&to->seen, path))
+        SC_TRY_ALLOC(sc_vec_push(t->a, &to->paths[kind], path));
+    return sc_map_put(t->a, &to->names, key_of(written), to) && sc_map_put(t->a, &to->seen, written, to) &&
+                   sc_map_put(t->a, &to->seen, path, to)
                ? NULL
                : sc_error_no_memory();
 }
@@ -91,13 +94,27 @@ struct sc_error *sc_iceberg_delete_files(const struct sc_iceberg_table *t, struc
     return sc_table_delete_entries(t->a, s, &files);
 }
 
+/* Equal for all spellings of a file. A bucket or container has one name under every scheme and endpoint, but a file
+ * system has many authorities, which therefore do not count. */
+static struct sc_error *identify(const struct sc_iceberg_table *t, struct sc_str path, struct sc_str *ret) {
+    if (!sc_storage_is_remote(t->version.storage, path))
+        return sc_place_of(t->a, t->version.storage, path, ret);
+    const struct sc_str root = sc_uri_root(path), rest = sc_str_sub(path, root.n, path.n);
+    const struct sc_uri uri = sc_uri_split(SC_F(SC_STR_FMT "/", SC_STR_ARG(root)));
+    struct sc_str bucket = SC_STR("");
+    if (sc_str_starts(uri.scheme, SC_STR("s3")) || sc_str_eqc(uri.scheme, "gs"))
+        bucket = uri.host;
+    if (sc_str_starts(uri.scheme, SC_STR("abfs")) || sc_str_starts(uri.scheme, SC_STR("wasb")))
+        bucket = sc_str_sub(uri.authority, 0, uri.authority.n ? strcspn(uri.authority.p, "./") : 0);
+    *ret = sc_str_c(sc_arena_printf(t->a, SC_STR_FMT ":" SC_STR_FMT, SC_STR_ARG(bucket), SC_STR_ARG(rest)));
+    return ret->p ? NULL : sc_error_no_memory();
+}
+
 static struct sc_error *find_places(const struct sc_iceberg_table *t, struct sc_iceberg_live *live) {
     for (size_t kind = 0; kind < SC_REACHED_KINDS; kind++)
         for (size_t i = 0; i < live->reached.paths[kind].n; i++) {
-            struct sc_str place = live->reached.paths[kind].v[i];
-            if (sc_storage_is_remote(t->version.storage, place))
-                continue;
-            SC_TRY(sc_place_of(t->a, t->version.storage, place, &place));
+            struct sc_str place;
+            SC_TRY(identify(t, live->reached.paths[kind].v[i], &place));
             if (!sc_map_put(t->a, &live->places, place, live))
                 return sc_error_no_memory();
         }
@@ -112,9 +129,9 @@ struct sc_error *sc_iceberg_spare(const struct sc_iceberg_table *t, struct sc_ic
     if (!paths->n)
         return NULL;
     SC_TRY(find_places(t, live));
-    SC_TRY(sc_place_of(t->a, t->version.storage, t->root, &root));
+    SC_TRY(identify(t, t->root, &root));
     for (size_t i = 0; i < paths->n; i++) {
-        SC_TRY(sc_place_of(t->a, t->version.storage, paths->v[i], &place));
+        SC_TRY(identify(t, paths->v[i], &place));
         if (!sc_map_get(&live->places, place) && (!t->former_root.n || sc_path_is_within(place, root, NULL)))
             paths->v[n++] = paths->v[i];
     }

@@ -3,12 +3,16 @@
 #include <math.h>
 
 #include "roles/common/formats/options/options.h"
+#include "roles/common/formats/parquet/meta/meta.h"
+#include "roles/common/formats/parquet/read/reader.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/formats/scan/prune.h"
+#include "roles/common/storage/parallel.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "roles/common/value/datetime/zone.h"
 #include "roles/driver/tables/files/files.h"
+#include "roles/driver/tables/files/remote.h"
 #include "roles/driver/tables/files/takeover.h"
 
 /* Spark may have rebased what is older than 1900, and Iceberg reads the values as they are stored. */
@@ -27,6 +31,7 @@ struct importer {
     struct sc_map counted;          /* for files that do not state their rows: from paths to numbers */
     struct sc_map partitions;
     struct sc_col_stats *statistics; /* of the current file, by column of the table */
+    struct sc_reader_env footers;    /* for reading them */
 };
 
 #define REFUSE(im, ...) refuse((im), sc_arena_printf((im)->t->a, __VA_ARGS__))
@@ -307,6 +312,69 @@ static struct sc_error *take_column(struct importer *im, const struct sc_file_fa
     return NULL;
 }
 
+/* ---- Parquet's own types ---- */
+
+/* sparkc converts these, but Iceberg's library takes their values or bounds as they are stored. NULL for others. */
+static const char *misread_type(const struct sc_pq_node *n) {
+    if ((n->logical == SC_PQ_TIMESTAMP || n->logical == SC_PQ_TIME) && n->unit != SC_PQ_MICROS)
+        return n->unit == SC_PQ_MILLIS ? "times in milliseconds" : "times in nanoseconds";
+    if (n->logical == SC_PQ_INTEGER && !n->is_signed && n->bits >= 32)
+        return "unsigned integers";
+    return n->logical == SC_PQ_FLOAT16 ? "FLOAT16 values" : NULL;
+}
+
+static struct sc_error *check_stored_column(struct sc_arena *a, const struct importer *im,
+                                            const struct sc_table_file *f, struct sc_str name) {
+    const struct sc_pq_meta *m = f->meta;
+    const char *type = NULL;
+    uint32_t column = 0;
+    while (column < m->schema.n && !sc_str_eq(m->schema.fields[column].name, name))
+        column++;
+    if (column == m->schema.n)
+        return NULL;
+    for (uint32_t i = m->columns[column]; !type && i < m->nodes[m->columns[column]].next; i++)
+        type = misread_type(&m->nodes[i]);
+    return type ? refuse(im, sc_arena_printf(a,
+                                             "the column " SC_STR_FMT " of " SC_STR_FMT
+                                             " has %s, which other engines would misread. Copy the rows with INSERT",
+                                             SC_STR_ARG(name), SC_STR_ARG(f->path), type))
+                : NULL;
+}
+
+static struct sc_error *check_stored_types(struct sc_arena *a, void *arg, size_t number) {
+    const struct importer *im = arg;
+    const struct sc_file_facts *file = &im->files->files[number];
+    struct sc_table_file *f;
+    struct sc_error *e = NULL;
+    if (!file->n_splits || !file->rows)
+        return NULL;
+    SC_TRY(sc_table_file_get(&im->footers, sc_split_file(file->splits), sc_pq_load_file, &f));
+    for (uint32_t i = 0; !e && i < im->mapping.n_children; i++) {
+        const uint32_t at = find_column(&im->mapping.children[i], file, i);
+        if (at < file->schema.n)
+            e = check_stored_column(a, im, f, file->schema.fields[at].name);
+    }
+    sc_table_file_put(f);
+    return e;
+}
+
+static struct sc_error *check_footers(struct importer *im) {
+    const struct sc_relation *r = im->files;
+    struct sc_run *x = im->t->table.x;
+    struct sc_scope unprobed = x->scope;
+    const struct sc_scope *scope;
+    uint32_t first = 0;
+    while (first < r->n_files && !r->files[first].n_splits)
+        first++;
+    if (first == r->n_files || !sc_format_has(r->format, SC_FORMAT_TABLE_DATA))
+        return NULL;
+    unprobed.skips_probes = true;
+    SC_TRY(sc_scope_for_table(x->a, &unprobed, r->table, &scope));
+    im->footers = *scope->env;
+    return sc_storage_for_each(x->a, im->footers.storage, r->files[first].splits->path, r->n_files, check_stored_types,
+                               im);
+}
+
 /* ---- entries ---- */
 
 static struct sc_error *note_partition(struct importer *im, const struct sc_value *partition) {
@@ -370,5 +438,5 @@ struct sc_error *sc_iceberg_import(struct sc_iceberg_transaction *t, struct sc_i
             SC_TRY(add_file(&im, &im.files->files[i]));
     }
     import->n_partitions = im.partitions.n;
-    return NULL;
+    return check_footers(&im);
 }

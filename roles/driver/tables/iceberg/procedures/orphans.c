@@ -4,6 +4,7 @@
 #include "garbage.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/catalog/places.h"
+#include "roles/driver/tables/iceberg/catalog/metadata_file.h"
 #include "roles/driver/tables/snapshot/walk.h"
 
 #define ORPHAN_AGE_MS (3 * SC_DAY_US / 1000)
@@ -46,6 +47,27 @@ static struct sc_error *choose_directories(const struct sc_iceberg_invocation *c
             SC_TRY_ALLOC(sc_vec_push(t->a, ret, is_inside ? wanted : own.resolved));
     }
     return ret->n ? NULL : SC_ICEBERG_REFUSE(c, "the location is not in its directory for data or for metadata");
+}
+
+/* A renamed table keeps its directory, which the next table of its old name gets too. A directory for metadata that a
+ * property names matters only if it is searched. */
+static struct sc_error *check_sole_table(const struct search *s) {
+    const struct sc_iceberg_table *t = s->t;
+    const struct sc_str usual = sc_path_join(t->a, t->root, SC_STR("metadata"));
+    struct sc_iceberg_path own;
+    struct sc_str other;
+    SC_TRY_ALLOC(usual.p);
+    SC_TRY(sc_iceberg_place(&s->c->t, "metadata", SC_STR(""), &own));
+    SC_TRY(sc_iceberg_find_other_table(t->x, &t->version, usual, &other));
+    for (size_t i = 0; i < s->directories.n && !other.p && !sc_str_eq(own.resolved, usual); i++)
+        if (sc_path_is_within(own.resolved, s->directories.v[i], NULL))
+            SC_TRY(sc_iceberg_find_other_table(t->x, &t->version, own.resolved, &other));
+    return other.p ? SC_ICEBERG_REFUSEF(s->c,
+                                        "its directory also has the table of " SC_STR_FMT
+                                        ", whose files would be taken for orphans. If that table was dropped, delete "
+                                        "its metadata files. Otherwise copy one of the two to a LOCATION of its own",
+                                        SC_STR_ARG(other))
+                   : NULL;
 }
 
 static struct sc_error *read_mode(struct search *s) {
@@ -227,6 +249,7 @@ struct sc_error *sc_iceberg_remove_orphan_files(struct sc_iceberg_invocation *c)
                                  "older_than must be at least 24 hours ago, since writers may yet commit newer files");
     SC_TRY(read_mode(&s));
     SC_TRY(choose_directories(c, &s.directories));
+    SC_TRY(check_sole_table(&s));
     SC_TRY(sc_iceberg_reach(t, &s.live.reached));
     SC_TRY(index_prefixes(&s));
     SC_TRY(view->null ? search_storage(&s) : search_view(&s, view->s));

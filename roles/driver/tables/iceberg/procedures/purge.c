@@ -4,15 +4,17 @@
 #include "roles/common/storage/path.h"
 
 static struct sc_error *list_metadata_files(const struct sc_iceberg_table *t, struct sc_texts *ret) {
+    struct sc_str current;
+    SC_TRY(sc_iceberg_resolve(t, t->a, t->version.path, &current)); /* a server's is as it has sent it */
     SC_JSON_EACH(entry, t->metadata.document, "metadata-log") {
         struct sc_str path = sc_json_get_text(entry, "metadata-file");
         if (!path.n)
             continue;
         SC_TRY(sc_iceberg_resolve(t, t->a, path, &path));
-        if (sc_str_eq(sc_path_parent(path), sc_path_parent(t->version.path))) /* not one that it was copied from */
+        if (sc_str_eq(sc_path_parent(path), sc_path_parent(current))) /* not one that it was copied from */
             SC_TRY_ALLOC(sc_vec_push(t->a, ret, path));
     }
-    return sc_vec_push(t->a, ret, t->version.path) ? NULL : sc_error_no_memory();
+    return sc_vec_push(t->a, ret, current) ? NULL : sc_error_no_memory();
 }
 
 struct sc_error *sc_iceberg_purge(struct sc_run *x, const struct sc_table *table) {

@@ -114,7 +114,7 @@ static struct sc_error *stage(struct sc_run *x, const struct sc_namespace *ns, c
         return SC_ERR(ICEBERG_OPERATION, {"operation", "create"}, {"tableName", sc_table_name(x->a, t)},
                       {"reason", "its name cannot be that of a directory; give it a LOCATION"});
     SC_TRY(sc_iceberg_jdbc_directory(x, ns, &wanted));
-    SC_TRY_ALLOC((wanted = sc_path_join(x->a, wanted, t->name)).p);
+    SC_TRY(sc_iceberg_default_location(x, ns, wanted, t->name, &wanted));
     return sc_metastore_path(x->a, wanted, &v->path);
 }
 

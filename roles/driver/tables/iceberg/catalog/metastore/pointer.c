@@ -43,7 +43,7 @@ struct sc_error *sc_iceberg_metastore_stage(struct sc_run *x, const struct sc_na
     if (wanted.n)
         SC_TRY(sc_run_locate(x, &wanted));
     else
-        SC_TRY_ALLOC((wanted = sc_path_join(x->a, directory, sc_arena_lower(x->a, t->name))).p);
+        SC_TRY(sc_iceberg_default_location(x, ns, directory, sc_arena_lower(x->a, t->name), &wanted));
     return sc_metastore_path(x->a, wanted, &v->path);
 }
 

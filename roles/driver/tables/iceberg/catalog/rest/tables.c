@@ -119,6 +119,9 @@ static struct sc_error *drop_table(struct sc_run *x, const struct sc_namespace *
     struct sc_iceberg_rest_reply reply;
     struct sc_iceberg_rest r;
     SC_TRY(sc_iceberg_rest_open(x, ns->catalog, &r));
+    /* As in Iceberg, since servers such as Polaris refuse to purge by default. */
+    if (purge && !sc_str_ieqc(sc_iceberg_catalog_option(&r.catalog, "rest-catalog-purge"), "true"))
+        return sc_provider_iceberg.purge(x, t);
     if (purge)
         SC_TRY(sc_iceberg_rest_fetch_table(&r, ns, t->name, false, &found));
     if (sc_str_ieqc(sc_json_get_text(sc_json_get(sc_json_get(found, "metadata"), "properties"), "gc.enabled"), "false"))

@@ -114,6 +114,20 @@ static struct sc_error *vend_s3(const struct vending *d, const char *bucket) {
     return add_renewal(d, keys[0][0], (struct sc_iceberg_rest_credential){access_key, "client.", properties});
 }
 
+/* These are not renewed, as in Iceberg. */
+static struct sc_error *vend_azure_identity(const struct vending *d, const char *host) {
+    static const char *const kinds[][3] = {{"adls.auth.shared-key.account.key", "fs.azure.account.key", "SharedKey"},
+                                           {"adls.token", "fs.azure.account.oauth2.sparkc.access.token", "OAuth"}};
+    for (size_t i = 0; i < SC_COUNTOF(kinds); i++) {
+        const struct sc_json_tree *from = source_of(d, kinds[i][0]);
+        if (!from)
+            continue;
+        SC_TRY(put(d, SC_F("%s.%s", kinds[i][1], host), sc_json_get_text(from, kinds[i][0])));
+        return put(d, SC_F("fs.azure.account.auth.type.%s", host), sc_str_c(kinds[i][2]));
+    }
+    return NULL;
+}
+
 /* Servers name an account by its host, or by the first part of that. */
 static struct sc_error *vend_azure(const struct vending *d, const char *container, const char *host) {
     const char *account = SC_F("%.*s", (int)strcspn(host, "."), host);
@@ -132,7 +146,7 @@ static struct sc_error *vend_azure(const struct vending *d, const char *containe
         SC_TRY(add_renewal(d, keys[i], (struct sc_iceberg_rest_credential){signature, "adls.", properties}));
         return put(d, SC_F("fs.azure.account.auth.type.%s", host), SC_STR("SAS"));
     }
-    return NULL;
+    return vend_azure_identity(d, host);
 }
 
 static struct sc_error *vend_gcs(const struct vending *d) {
