@@ -123,3 +123,10 @@ def test_a_rejected_row_does_not_move_the_watermark(spark, tmp_path, name):
     valid = FILTERS[name](events.withWatermark("ts", "1 hour"), spark.range(3))
     run(valid.dropDuplicates(["ts"]).writeStream, tmp_path, format="memory", queryName="kept")
     assert spark.table("kept").count() == 3
+
+
+def test_the_strict_policy_does_not_round_decimals(spark):
+    spark.conf.set("spark.sql.storeAssignmentPolicy", "STRICT")
+    spark.sql("CREATE TABLE amounts (a DECIMAL(5, 1)) USING parquet")
+    fails("CANNOT_SAFELY_CAST", spark.sql, "INSERT INTO amounts SELECT CAST(id + 1.25 AS DECIMAL(3, 2)) FROM range(1)")
+    spark.sql("INSERT INTO amounts SELECT CAST(id + 1.5 AS DECIMAL(3, 1)) FROM range(1)")

@@ -239,8 +239,7 @@ static struct sc_error *generate_columns(struct builder *b, const struct sc_type
 struct sc_error *sc_modify_compute_rows(struct sc_modify *m, enum sc_ast_match match, const struct sc_logical **plan) {
     struct builder b = {m, m->a, match, sc_store_policy_is(m->x, "strict")};
     struct sc_type written = {SC_T_STRUCT};
-    /* Those that report no counts are planned by Spark itself, which checks their casts. Delta takes any. */
-    b.is_checked = m->operations->reports_no_counts && !sc_store_policy_is(m->x, "legacy");
+    b.is_checked = m->operations->checks_casts && !sc_store_policy_is(m->x, "legacy");
     for (uint32_t i = 0; i < m->s->n_clauses; i++)
         if (!m->s->clauses[i].deletes)
             written = m->change->row;

@@ -84,6 +84,7 @@ struct sc_row_operations {
     /* Commits if `failure` is NULL. Else it cleans up, takes that, and returns the error to report. */
     struct sc_error *(*end)(struct sc_row_change *c, struct sc_error *failure);
     bool reports_no_counts; /* its statements have no result */
+    bool checks_casts;      /* an assignment takes only the casts of an INSERT */
 };
 
 #endif

@@ -8,7 +8,7 @@ bool sc_up_casts(const struct sc_type *from, const struct sc_type *to) {
     if (sc_type_eq(from, to) || from->id == SC_T_VOID) return true;
     if (to->id == SC_T_STRING) return sc_co_is_atomic(from);
     if (sc_type_is_integral(from) && to->id == SC_T_DECIMAL) return sc_cast_is_total(from, to);
-    if (from->id == SC_T_DECIMAL) return to->id == SC_T_DECIMAL && sc_cast_is_total(from, to);
+    if (from->id == SC_T_DECIMAL) return to->id == SC_T_DECIMAL && to->scale >= from->scale && sc_cast_is_total(from, to);
     if (sc_type_is_numeric(from) && sc_type_is_numeric(to)) return from->id < to->id && to->id != SC_T_DECIMAL;
     if (from->id == SC_T_DATE || from->id == SC_T_TIMESTAMP || from->id == SC_T_TIMESTAMP_NTZ) return time;
     if (from->id != to->id || from->id < SC_T_ARRAY || from->n_fields != to->n_fields) return false;

@@ -249,5 +249,5 @@ static struct sc_error *end(struct sc_row_change *c, struct sc_error *failure) {
     return sc_iceberg_end(&m->t, sc_iceberg_modify_error(c->name, failure));
 }
 
-const struct sc_row_operations sc_iceberg_row_operations = {begin,        evolve, remove_rows,
-                                                            write_change, end,    .reports_no_counts = true};
+const struct sc_row_operations sc_iceberg_row_operations = {
+    begin, evolve, remove_rows, write_change, end, .reports_no_counts = true, .checks_casts = true};
