@@ -228,10 +228,11 @@ def deciding_row(row: Row) -> list[str]:
 def deciding_section() -> Iterator[str]:
     yield "## Settings and options that fail statements"
     yield (
-        "These are not implemented, and can change a result or a location. With another value than the accepted one, the\n"
-        "statements that they would affect fail with `UNSUPPORTED_FEATURE`, and all others run. To go on without one,\n"
-        "remove it or make it empty. In the last column, words in one box must all apply; `files` is any format without a\n"
-        "log, `inferred` a source without a declared schema, and `tracked` a table whose partitions the catalog lists."
+        "These are not implemented, and can change a result or a location. With another value than the accepted one,\n"
+        "the statements that they would affect fail with `UNSUPPORTED_FEATURE`, and all others run. To go on without\n"
+        "one, remove it or make it empty. In the last column, words in one box must all apply; `files` is any format\n"
+        "without a log, `inferred` a source without a declared schema, and `tracked` a table whose partitions the\n"
+        "catalog lists."
     )
     for title, macro in ("Setting", "SC_DECIDES"), ("Option or property", "SC_OPTION_DECIDES"):
         yield table([title, "Accepted", "Fails"], map(deciding_row, read_protections(macro)))
@@ -255,7 +256,8 @@ def settings_page() -> Iterator[str]:
                 "not implemented",
                 count["NOT_IMPLEMENTED"],
                 "Any value but the default gets one warning. If the setting can change a result, a location or who has "
-                "access, it [fails the statements](#settings-and-options-that-fail-statements) that it would affect. Otherwise it is ignored.",
+                "access, it [fails the statements](#settings-and-options-that-fail-statements) "
+                "that it would affect. Otherwise it is ignored.",
             ],
             [
                 "has no meaning here",

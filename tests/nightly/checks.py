@@ -9,6 +9,7 @@ RANDOM_SECONDS = 120
 SLOW_SIMULATION_SEEDS = {"gossip": 200, "streaming": 10}
 PARTS = {
     "jvm": ["datasets", "rdds", "ml", "releases", "applications"],
+    "delta_beside": ["local", "local-delayed", "s3", "s3-delayed"],
     "connectors": ["interfaces", "faults", "mongodb", "cassandra", "postgresql"],
     "thriftserver": ["scenarios", "beeline", "jdbc", "tokens_and_tls", "kerberos"],
     "projects": sorted(path.stem for path in ROOT.glob("tests/external/projects/not_passed_by_spark/*.txt")),

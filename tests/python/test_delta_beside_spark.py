@@ -79,13 +79,14 @@ def test_a_stream_waits_for_a_commit_that_may_be_replaced(tmp_path):
     local(tmp_path).program(f"""
     import os, threading
     spark.sql("{CREATE}")
+    open("{commit(1)}", "w").write({SPARK!r})
     spark.sql("{append(1)}")
     seen = []
     sink = lambda rows, _: seen.extend(row.id for row in rows.collect())
     query = spark.readStream.load("@/t", "delta").writeStream.foreachBatch(sink).start()
     query.processAllAvailable()
-    open("{temporary(2)}", "w").write({SPARK!r})
-    threading.Timer(0.5, os.rename, ("{temporary(2)}", "{commit(2)}")).start()
+    open("{temporary(3)}", "w").write({SPARK!r})
+    threading.Timer(0.5, os.rename, ("{temporary(3)}", "{commit(3)}")).start()
     spark.sql("{append(2)}")
     query.processAllAvailable()
     query.stop()
@@ -113,9 +114,9 @@ def test_a_commit_that_spark_renames_over_on_azure_is_made_again(tmp_path):
     listings = threading.Semaphore(2)
 
     def rename(request):
-        if f".{2:020}.json." in request.path and "list" in request.path and not listings.acquire(blocking=False):
-            if store.mock.objects.pop(temporary(2), None):
-                put(store, commit(2), SPARK)
+        is_late = f".{2:020}.json." in request.path and not listings.acquire(blocking=False)
+        if is_late and store.mock.objects.pop(temporary(2), None):
+            put(store, commit(2), SPARK)
 
     store.mock.server.interfere = rename
     assert store.sql(f"{append(2)}; {IDS}") == ["2"]

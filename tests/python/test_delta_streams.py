@@ -278,6 +278,8 @@ def test_remote_triggers_leave_old_commits_alone(spark, t, tmp_path):
     append(t, 0, 1, 2)
     writer = load(spark, t.path, **ONE_FILE).writeStream.trigger(availableNow=True)
     finish(writer.start(url, "delta", checkpointLocation=str(tmp_path / "checkpoint"), **store.conf))
+    for version in range(3, 35):  # a writer lists the last 32
+        store.mock.objects[f"remote/_delta_log/{version:020}.json"] = b'{"txn":{"appId":"other","version":1}}'
     query = load(spark, url, **store.conf).writeStream.start(format="memory", queryName="remote")
     query.processAllAvailable()
     requests.clear()
@@ -286,7 +288,7 @@ def test_remote_triggers_leave_old_commits_alone(spark, t, tmp_path):
     query.stop()
     assert rows(spark.table("remote")) == [(0,), (1,), (2,), (3,)]
     paths = {r.path for r in requests if "_delta_log" in r.path and "start-after" not in r.path}
-    assert paths == {f"/bucket/remote/_delta_log/{3:020}.json"}
+    assert paths == {f"/bucket/remote/_delta_log/{35:020}.json"}
 
 
 # ---- the sink ----

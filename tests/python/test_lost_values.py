@@ -83,6 +83,16 @@ def test_a_delta_table_is_read_as_parquet_only_until_rows_are_removed(tmp_path, 
         store.refuses(count(part), "as plain files", "p=1")
 
 
+def test_a_delta_table_is_checked_under_any_spelling_and_beside_other_paths(spark, tmp_path):
+    table, other = str(tmp_path / "t"), str(tmp_path / "other")
+    spark.range(2).write.save(table, "delta")
+    spark.range(3).write.parquet(other)
+    assert spark.read.parquet(table, other).count() == 5
+    spark.range(1).write.save(table, "delta", "overwrite")
+    for path in table, f"{table}/", f"file:{table}", f"file://{table}", f"{other}/../t", f"{table}/*.parquet":
+        fails("as plain files", lambda path=path: spark.read.parquet(other, path).count())
+
+
 @pytest.mark.parametrize(
     ("columns", "clause", "value", "is_kept"),
     [

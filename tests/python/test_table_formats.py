@@ -38,7 +38,7 @@ def table(store, marker):
 
 def read_warnings(store, path, source="parquet"):
     lines = store.attempt(f"SELECT count(*) FROM {source}.`@/{path}`").stderr.splitlines()
-    return [line for line in lines if "removed from the table may appear" in line]
+    return [line for line in lines if "are read as plain Parquet" in line]
 
 
 @every_store
@@ -46,7 +46,7 @@ def read_warnings(store, path, source="parquet"):
 def test_reading_warns(tmp_path, make, marker, remedy):
     store = table(make(tmp_path), marker)
     below = ["t/k=1", "t/k=*", "t/*/*.parquet"] if marker == LOG else ["t/data", "t/data/k=1/*"]
-    for path in ["t", "t/", *([] if store.mock else below)]:
+    for path in ["t", "t/", *([] if store.mock and marker != LOG else below)]:
         [line] = read_warnings(store, path)
         assert f"{store.url}/t" in line and remedy in line
     assert not read_warnings(store, "t", "binaryFile")

@@ -65,7 +65,8 @@ SAMPLES = {
     "READS iceberg": "SELECT * FROM ice.db.t {}",
     "WRITES files+table": "INSERT INTO parts VALUES (1, 1)",
     "WRITES hive+create": "CREATE TABLE n STORED AS PARQUET AS SELECT 1 a",
-    "WRITES json+defaults": "CREATE TABLE {name} (a INT DEFAULT 1) USING json {options}; INSERT INTO {name} VALUES (NULL)",
+    "WRITES json+defaults": "CREATE TABLE {name} (a INT DEFAULT 1) USING json {options};"
+    "INSERT INTO {name} VALUES (NULL)",
     "WRITES create+external+table": "CREATE TABLE n USING csv LOCATION '@/n' AS SELECT 1 a",
     "WRITES delta+append": "INSERT INTO d VALUES (1)",
     "WRITES delta+clone": "CREATE TABLE n SHALLOW CLONE d",
@@ -78,7 +79,8 @@ SAMPLES = {
     "WRITES delta+restore": "RESTORE d TO VERSION AS OF 0",
     "WRITES delta+vacuum": "VACUUM d",
     "WRITES iceberg": "INSERT INTO ice.db.t {} VALUES (1)",
-    "WRITES iceberg+append": "CREATE TABLE ice.db.p (a INT); ALTER TABLE ice.db.p SET {properties}; INSERT INTO ice.db.p VALUES (1)",
+    "WRITES iceberg+append": "CREATE TABLE ice.db.p (a INT); ALTER TABLE ice.db.p SET {properties};"
+    "INSERT INTO ice.db.p VALUES (1)",
     "WRITES iceberg+create": "CREATE TABLE ice.db.n (a INT) {properties}",
     "STREAMS ": lambda s, *_: s.readStream.format("rate").load().writeStream.format("noop").start(),
 }
@@ -181,6 +183,19 @@ def test_a_catalogs_option_and_a_streams_option_count(shared):
             spark.sql("INSERT INTO ice.db.t VALUES (1)")
     with pytest.raises(PySparkException, match="ignoredPathSegmentRegex"):
         assert spark.readStream.schema("a INT").option("ignoredPathSegmentRegex", "x").csv(f"{directory}/csv").schema
+
+
+@pytest.mark.parametrize(
+    ("call", "option"),
+    [
+        ("from_xml('<r><a>1</a></r>', 'a INT', {})", "rowValidationXSDPath"),
+        ("schema_of_xml('<r><a>1.5</a></r>', {})", "prefersDecimal"),
+        ("from_csv('1', 'a STRING', {})", "singleVariantColumn"),
+    ],
+)
+def test_the_options_of_functions_count(shared, call, option):
+    with pytest.raises(PySparkException, match=f"UNSUPPORTED_FEATURE.* {option}"):
+        shared[0].sql("SELECT " + call.format(f"map('{option}', 'true')")).collect()
 
 
 def test_every_unimplemented_name_is_classified():

@@ -252,6 +252,17 @@ static struct sc_error *commit(void *self, struct sc_sink *s, enum sc_durable ho
     return e;
 }
 
+static struct sc_error *put_if_absent(void *self, struct sc_str path, struct sc_str content, bool *ret_created) {
+    struct sim_disk *d = self;
+    const struct node file = {.is_synced = true, .bytes = content};
+    *ret_created = false;
+    SC_TRY(enter(d, true, "write", path));
+    const bool is_taken = find(&d->now, path);
+    *ret_created = !is_taken && set_name(&d->now, path, add_node(&d->now, file));
+    SC_TRY(leave(d, is_taken || *ret_created, path));
+    return is_taken ? NULL : sync_directory(d, sc_path_parent(path));
+}
+
 static struct sc_error *make_dir(void *self, struct sc_str path) {
     struct sim_disk *d = self;
     SC_TRY(enter(d, true, "create", path));
@@ -329,6 +340,7 @@ struct sim_disk *sim_disk_new(void) {
         .try_lock = try_lock,
         .unlock = unlock,
         .list_dirs = list_dirs,
+        .put_if_absent = put_if_absent,
         .self = d,
     };
     pthread_mutex_init(&d->lock, NULL);

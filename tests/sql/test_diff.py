@@ -207,7 +207,7 @@ FILES = {
     "a quoted line break": ({"f.csv": b'a,b\n"x\ny",3\n'}, (b"3", b"4"), [], 1, "changed=1 b.changed=1"),
     "Latin-1": ({"f.csv": LATER + b"1,M\xfcller\n"}, (b"\xfc", b"\xf6"), [], 2, "--option encoding"),
     "Latin-1 in a header": ({"f.csv": b"\xfc\n1\n"}, (b"\xfc", b"\xf6"), [], 2, "--option encoding"),
-    "Latin-1 in XML": ({"f.xml": b"<r><a>\xfc</a></r>"}, (b"\xfc", b"\xf6"), ["--option=rowTag=r"], 2, LOST),
+    "Latin-1 in XML": ({"f.xml": b"<r><a>\xfc</a></r>"}, (b"\xfc", b"\xf6"), ["--option=rowTag=r"], 2, "UTF-8"),
     "Latin-1 in JSON": ({"f.json": b'{"a":"\xfc"}'}, (b"\xfc", b"\xf6"), [], 2, "MALFORMED"),
     "a named encoding": (
         {"f.csv": b"k,a\n1,M\xfcller\n"},

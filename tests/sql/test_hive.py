@@ -177,7 +177,7 @@ def subdirectories_are_read_on_request():
         "MSCK REPAIR TABLE parts"
     )
     done = run("SELECT n FROM parts")
-    assert done.stdout == "1\n" and "input.dir.recursive" in done.stderr, done
+    assert done.returncode == 1 and "input.dir.recursive" in done.stderr, done
     rows("CREATE EXTERNAL TABLE flat (n INT) STORED AS TEXTFILE LOCATION 'flat'")
     queries = "SELECT sum(n) FROM flat; SELECT sum(n) FROM parts"
     for key in ("mapred.input.dir.recursive", "spark.hadoop.mapreduce.input.fileinputformat.input.dir.recursive"):

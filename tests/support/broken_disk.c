@@ -41,6 +41,16 @@ static struct sc_error *d_sync(void *self, struct sc_str path) { /* the test's p
     return step(self);
 }
 
+static struct sc_error *d_put_if_absent(void *self, struct sc_str path, struct sc_str content, bool *ret_created) {
+    SC_TRY(step(self));
+    return REAL->put_if_absent(NULL, path, content, ret_created);
+}
+
+static struct sc_error *d_try_lock(void *self, struct sc_str path, unsigned flags, struct sc_lock **ret) {
+    (void)self; /* the real one would take it for its file modes */
+    return REAL->try_lock(NULL, path, flags, ret);
+}
+
 void sc_broken_disk_init(struct sc_broken_disk *d) {
     *d = (struct sc_broken_disk){.fs = *REAL, .fail_at = UINT32_MAX};
     d->fs.create = d_create;
@@ -49,5 +59,7 @@ void sc_broken_disk_init(struct sc_broken_disk *d) {
     d->fs.move = d_move;
     d->fs.remove = d_remove;
     d->fs.sync = d_sync;
+    d->fs.put_if_absent = d_put_if_absent;
+    d->fs.try_lock = d_try_lock;
     d->fs.self = d;
 }

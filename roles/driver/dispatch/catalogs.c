@@ -13,7 +13,8 @@
 #include "roles/driver/tables/unity/unity.h"
 #include "roles/driver/tables/warehouse/warehouse.h"
 
-/* The connector's manual sets its class for spark_catalog too, without options. That one stays the warehouse. */
+/* The connector's manual sets its class for spark_catalog too, without options. Only the use of its tables then fails
+ * (protections.def). */
 static struct sc_error *open_unity(struct sc_open_catalog *catalog) {
     if (catalog->name.n)
         sc_unity_catalog_open(catalog);
@@ -36,7 +37,7 @@ static struct sc_error *open_jdbc(struct sc_run *x, struct sc_open_catalog *cata
     return NULL;
 }
 
-/* Other classes than Iceberg's for spark_catalog only extend it, and get a warning when they are set. */
+/* Other classes than Iceberg's for spark_catalog only extend it, or else protections.def refuses its tables. */
 struct sc_error *sc_run_open_catalog(struct sc_run *x, struct sc_str class_name, struct sc_open_catalog *catalog) {
     const bool is_iceberg = sc_str_eqc(class_name, SC_ICEBERG_CATALOG_CLASS);
     const struct sc_str name = catalog->name.n ? catalog->name : SC_STR(SC_CATALOG_NAME);

@@ -93,9 +93,10 @@ struct sc_error *sc_run_namespace_for(struct sc_run *x, const struct sc_ast_name
     if (sc_run_is_named_table(x, table))
         return open_named(x, x->scope.schema, (struct sc_name_parts){table->parts, table->n - 1}, ret);
     SC_TRY(sc_run_split(x, table, &schema, &name));
-    if (!sc_names_table_path(table->parts, table->n))
-        SC_TRY(sc_use_check(&(struct sc_use){SC_USE_NAMES, &x->s->conf}, SC_STR("table")));
-    return open_schema(x, schema, ret);
+    SC_TRY(open_schema(x, schema, ret));
+    return sc_names_table_path(table->parts, table->n)
+               ? NULL
+               : sc_use_check(&(struct sc_use){SC_USE_NAMES, &x->s->conf}, SC_STR("table"));
 }
 
 struct sc_error *sc_run_catalog_has(struct sc_run *x, const struct sc_ast_name *table,
@@ -143,9 +144,12 @@ static struct sc_error *find_in_session_catalog(struct sc_run *x, const struct s
                                                 const struct sc_str *parts, uint32_t n, const struct sc_table **ret) {
     const struct sc_open_catalog *catalog;
     SC_TRY(sc_catalog_find(x->s->env.catalog, scope, &x->r->hold, parts, n, ret));
-    if (*ret && !(*ret)->temporary && !sc_names_table_path(parts, n))
-        SC_TRY(sc_use_check(&(struct sc_use){SC_USE_NAMES, &x->s->conf}, sc_str_c((*ret)->is_view ? "view" : "table")));
-    return *ret && (*ret)->temporary ? NULL : sc_run_catalog(x, SC_STR(""), &catalog); /* it may be set to another */
+    if (*ret && (*ret)->temporary)
+        return NULL;
+    SC_TRY(sc_run_catalog(x, SC_STR(""), &catalog)); /* it may be set to another */
+    if (!*ret || sc_names_table_path(parts, n))
+        return NULL;
+    return sc_use_check(&(struct sc_use){SC_USE_NAMES, &x->s->conf}, sc_str_c((*ret)->is_view ? "view" : "table"));
 }
 
 static struct sc_error *find_named(struct sc_run *x, struct sc_str current, struct sc_name_parts name,

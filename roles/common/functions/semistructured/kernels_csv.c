@@ -1,4 +1,5 @@
 /* CSV in strings: a record to a struct and back, and its type. */
+#include "roles/common/conf/security/uses.h"
 #include "roles/common/serde/csv/values.h"
 #include "roles/common/serde/csv/write.h"
 #include "roles/common/value/string/utf8.h"
@@ -10,6 +11,7 @@ static struct sc_error *read_options(struct sc_arena *a, const struct sc_expr *e
     uint32_t n;
     SC_TRY_ALLOC(o);
     SC_TRY(sc_texts_options(a, e, &options, &n));
+    if (!writing) SC_TRY(sc_use_check(&(struct sc_use){SC_USE_READS, NULL, {{options, n}}}, SC_STR("csv")));
     const struct sc_forms_env forms = sc_texts_env(a, e, env, writing);
     SC_TRY(sc_csv_options_read(&forms, options, n, o));
     o->one_record = !writing; /* the whole text, line ends and all */

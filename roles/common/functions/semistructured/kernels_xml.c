@@ -1,6 +1,7 @@
 /* XML in strings: to values and back, its type, and XPath. */
 #include <math.h>
 
+#include "roles/common/conf/security/uses.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/string/utf8.h"
 #include "texts.h"
@@ -14,6 +15,8 @@ static struct sc_error *read_options(struct sc_arena *a, const struct sc_expr *e
     uint32_t n;
     SC_TRY_ALLOC(o);
     SC_TRY(sc_texts_options(a, e, &options, &n));
+    SC_TRY(sc_use_check(&(struct sc_use){writing ? SC_USE_WRITES : SC_USE_READS, NULL, {{options, n}}},
+                        sc_str_c(e->fn == SC_F_SCHEMA_OF_XML ? "xml inferred" : "xml")));
     const struct sc_forms_env forms = sc_texts_env(a, e, env, writing);
     *ret = o;
     SC_TRY(sc_xml_options_read(&forms, options, n, o));

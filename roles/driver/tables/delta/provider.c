@@ -4,6 +4,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/partition.h"
+#include "roles/common/storage/path.h"
 #include "stream/stream.h"
 
 static struct sc_error *check_columns(const struct sc_delta_table *d, const struct sc_table *t,
@@ -88,9 +89,9 @@ static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table
     struct sc_map whole = {0};
     SC_TRY(sc_delta_table_locate(x, root, &d));
     struct sc_error *e = sc_delta_table_snapshot(&d, SC_DELTA_LATEST, &snapshot);
-    if (e && e->cls != SC_E_DELTA_TABLE_NOT_FOUND)
+    if (e && !sc_delta_is_damage(e) && e->cls != SC_E_DELTA_TABLE_NOT_FOUND && e->cls != SC_E_DELTA_READER_FEATURE)
         return e;
-    if (e) { /* the log is empty */
+    if (e) { /* the files are then the only way to the rows */
         sc_error_free(e);
         return NULL;
     }
@@ -99,7 +100,8 @@ static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table
             !sc_map_put(x->a, &whole, sc_partition_file_key(snapshot->files[i]->path), &d))
             return sc_error_no_memory();
     for (const struct sc_file_facts *f = files->files; f < files->files + files->n_files; f++)
-        if (f->n_splits && !sc_map_get(&whole, sc_partition_file_key(f->splits->path)))
+        if (f->n_splits && sc_path_is_within(f->splits->path, root->path, NULL) &&
+            !sc_map_get(&whole, sc_partition_file_key(f->splits->path)))
             return SC_ERR(INVALID_ARGUMENT,
                           {"what", SC_F("Cannot read the Delta table %s as plain files", d.log.root.p)},
                           {"reason", SC_F("use format(\"delta\"), since rows of " SC_STR_FMT " are not in the table",

@@ -8,7 +8,6 @@
 #include "roles/driver/catalog/caches.h"
 
 #define RIVAL_MEMORY_MS (INT64_C(35) * 24 * 3600 * 1000) /* a monthly job still counts */
-#define SHORT_LOG_VERSIONS 1000 /* whose names are read in a fraction of the time that a commit takes */
 #define RENAME_WAIT_MS 10000
 #define RENAME_POLL_MS 5
 #define NOTE_POLL_MS 100
@@ -38,13 +37,14 @@ static bool is_exclusive(const struct sc_delta_log *log) {
     return log->committer || sc_trial_directory(log->env.storage);
 }
 
-/* A local log is probed only if nobody has touched its directory since this process's last commit. */
+/* A writer probes a local log only if nobody has touched it since this process's last commit. Reading its names
+ * then would make every commit cost more the longer the log is. */
 static enum threat threat_to(const struct sc_run *x, const struct sc_delta_log *log,
                              const struct sc_delta_trail *trail) {
     if (is_exclusive(log))
         return NO_THREAT;
     if (!sc_storage_is_remote(log->env.storage, log->root))
-        return has_rival(x, trail) || !log->is_probed || log->latest < SHORT_LOG_VERSIONS ? BY_RENAME : NO_THREAT;
+        return has_rival(x, trail) || !log->is_probed ? BY_RENAME : NO_THREAT;
     if (!has_rival(x, trail))
         return NO_THREAT;
     if (is_on_s3(log))

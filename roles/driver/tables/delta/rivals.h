@@ -7,8 +7,8 @@
  *   S3                    Spark leaves no sign. A commit is settled if it is still there after a pause. It is then
  *                         noted in _last_sparkc_commit, which shows a later replacement even of the newest commit.
  *
- * Remote tables pay for this only if their trail has a recent commit of a rival. Threading and memory are those of
- * table.h. */
+ * A table pays for this only if its trail has a recent commit of a rival, or if its local log was disturbed. Threading
+ * and memory are those of table.h. */
 #ifndef SC_DELTA_RIVALS_H
 #define SC_DELTA_RIVALS_H
 

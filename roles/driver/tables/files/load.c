@@ -143,19 +143,23 @@ static struct sc_error *check_delta_files(struct sc_run *x, const struct sc_tabl
 
 struct sc_error *sc_files_list(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
                                const struct sc_relation **ret) {
-    const struct sc_scope *s;
-    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, hold, t, ret));
-    if (!sc_format_has(t->format, SC_FORMAT_COLUMNAR)) /* tables with a log keep their rows in columnar files */
-        return NULL;
-    SC_TRY(sc_scope_for_table(x->a, &x->scope, t, &s));
-    for (size_t i = 0; i <= t->n_more_paths; i++) {
+    const size_t n =
+        sc_format_has(t->format, SC_FORMAT_COLUMNAR) ? t->n_more_paths + 1 : 0; /* as a table's files are */
+    const struct sc_scope *s = NULL;
+    struct sc_map roots = {0};
+    if (n)
+        SC_TRY(sc_scope_for_table(x->a, &x->scope, t, &s));
+    for (size_t i = 0; i < n; i++) {
         const struct sc_str path = i ? t->more_paths[i - 1] : t->path;
         struct sc_str root;
         SC_TRY(
             sc_table_formats_warn_of_read(x->a, s->env->storage, s->env->warner, path, sc_scope_probe(s, path), &root));
-        if (root.n)
-            SC_TRY(check_delta_files(x, t, root, *ret));
+        if (root.n && !sc_map_put(x->a, &roots, root, x))
+            return sc_error_no_memory();
     }
+    SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, hold, t, ret));
+    for (uint32_t i = 0; i < roots.n; i++)
+        SC_TRY(check_delta_files(x, t, roots.entries[i].key, *ret));
     return NULL;
 }
 

@@ -10,6 +10,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/table_formats.h"
 #include "roles/driver/cache/cache.h"
+#include "stream/file_log.h"
 #include "stream/sink_log.h"
 #include "write.h"
 #include "roles/driver/session/recording.h"
@@ -162,15 +163,18 @@ static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_output
 }
 
 /* Files beside partition directories would make the whole directory unreadable. */
-static struct sc_error *check_not_partitioned(struct sc_run *x, const struct sc_table *t, const struct sc_commit *c) {
+static struct sc_error *check_not_partitioned(struct sc_run *x, const struct sc_table *t, const struct sc_commit *c,
+                                              bool *may_be_streamed) {
     struct sc_file_info *v;
     size_t n;
     for (uint32_t i = 0; i < t->n_options; i++)
         if (sc_str_ieqc(t->options[i].key, "recursiveFileLookup") && sc_str_ieqc(t->options[i].value, "true"))
             return NULL;
     SC_TRY(sc_list_dirs_if_exists(x->a, x->reader.storage, t->path, sc_path_base(c->folder), &v, &n));
+    *may_be_streamed = false; /* the listing tells that too, which saves a request */
     for (size_t i = 0; i < n; i++) {
         struct sc_str name = sc_path_base(v[i].path);
+        *may_be_streamed |= sc_str_eqc(name, SC_SINK_LOG_NAME);
         if (!v[i].is_dir || name.p[0] == '.' || !memchr(name.p, '=', name.n))
             continue;
         return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot insert into " SC_STR_FMT, SC_STR_ARG(t->path))},
@@ -557,9 +561,10 @@ struct sc_error *sc_run_write_commit(struct sc_run *x, const struct sc_output *o
         return NULL;
     if (o->creates && o->replace == SC_REPLACE_NOTHING)
         SC_TRY(sc_run_check_empty(x, now));
+    bool may_be_streamed = o->replace != SC_REPLACE_ALL || o->under.n;
     if (!o->n_partition && o->replace == SC_REPLACE_NOTHING)
-        SC_TRY(check_not_partitioned(x, now, c));
-    if (o->replace != SC_REPLACE_ALL || o->under.n)
+        SC_TRY(check_not_partitioned(x, now, c, &may_be_streamed));
+    if (may_be_streamed)
         SC_TRY(check_not_streamed(x, now));
     struct plan p = {.x = x, .o = o, .c = c, .table = *now};
     p.change = (struct sc_change){.decide = decide,

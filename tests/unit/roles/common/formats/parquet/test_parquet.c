@@ -138,6 +138,8 @@ static void values_that_do_not_fit_are_refused(void **s) {
     n.unit = SC_PQ_NANOS;
     v = -1;
     assert_true(sc_pq_conv_choose(&n, ts, ts, &(struct sc_pq_calendar){0}, &c));
+    assert_false(sc_pq_conv_fixed(&c, (unsigned char *)&v, 1, &got));
+    v = -1000;
     assert_true(sc_pq_conv_fixed(&c, (unsigned char *)&v, 1, &got));
     assert_int_equal(got, -1);
     assert_false(sc_pq_conv_choose(&n, sc_type_of(SC_T_LONG), sc_type_of(SC_T_INT), &(struct sc_pq_calendar){0}, &c));
