@@ -75,7 +75,8 @@ def play(store, is_delayed):
             while not failed.is_set() and (n := next(ids)) < COMMITS:
                 run(f"INSERT INTO {table} VALUES ({n})")
                 written.append((table, n, engine))
-                time.sleep(pauses.uniform(0, 1))  # or one engine would win every race
+                if engine != "Spark":
+                    time.sleep(pauses.uniform(0, 4))  # or sparkc would win every race
         except BaseException:
             failed.set()
             raise
@@ -91,6 +92,7 @@ def play(store, is_delayed):
         expected = sorted(n for name, n, _ in written if name == table)
         assert sorted(row.id for row in spark.table(table).collect()) == expected
         assert sorted(map(int, store.sql(f"TABLE {table}"))) == expected
+    spark.stop()
     by_spark = sum(engine == "Spark" for *_, engine in written)
     assert len(written) == COMMITS and COMMITS / 20 < by_spark < COMMITS * 19 / 20, by_spark
     return f"{by_spark} of {COMMITS} commits by Spark"

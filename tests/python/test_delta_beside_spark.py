@@ -108,6 +108,20 @@ def test_a_commit_that_spark_overwrites_on_s3_is_made_again(tmp_path):
     assert not pending and commit(6) in store.mock.objects
 
 
+def test_a_note_that_is_rewritten_while_it_is_read_is_read_again(tmp_path):
+    store = shared(stores.s3(tmp_path))
+    store.sql(append(2))
+    pending = [b" "]
+
+    def change(request):
+        if pending and request.command == "GET" and request.path.endswith(note := "t/_delta_log/_last_sparkc_commit"):
+            put(store, note, (store.mock.objects[note] + pending.pop()).decode())
+
+    store.mock.server.interfere = change
+    assert store.sql(f"{append(3)}; {IDS}") == ["2", "3"]
+    assert not pending
+
+
 def test_a_commit_that_spark_renames_over_on_azure_is_made_again(tmp_path):
     store = shared(stores.azure(tmp_path))
     put(store, temporary(2), SPARK)

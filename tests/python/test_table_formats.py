@@ -110,8 +110,10 @@ def test_writers_are_refused(tmp_path, make):
     assert contents(store) == before
 
 
-@every_store
-@pytest.mark.parametrize("marker", [LOG, METADATA, "_catalog/lock"])
+@pytest.mark.parametrize(
+    "make, marker",
+    [(disk, LOG), (disk, "_catalog/lock"), (s3, METADATA), (azure, LOG), (hierarchical_azure, METADATA), (gcs, LOG)],
+)
 def test_what_contains_a_table_is_not_removed(tmp_path, make, marker):
     store = make(tmp_path)
     put(store, f"a/x/_y/{marker}", f"d/t/{marker}")

@@ -11,6 +11,7 @@
 #define RENAME_WAIT_MS 10000
 #define RENAME_POLL_MS 5
 #define NOTE_POLL_MS 100
+#define NOTE_READS 5
 #define S3_TIME_STEP_MS 1000
 #define NOTE_NAME "_last_sparkc_commit"
 #define REMEMBERED_TABLES 64u
@@ -106,7 +107,12 @@ static struct sc_delta_trail remember(struct sc_run *x, const struct sc_delta_lo
 static struct sc_error *read_note(const struct sc_delta_log *log, struct sc_delta_trail *ret) {
     const struct sc_json_tree *note = NULL;
     *ret = (struct sc_delta_trail){0};
-    SC_TRY(sc_ignore_not_found(sc_delta_read_pointer(log, NOTE_NAME, &note)));
+    struct sc_error *e = sc_delta_read_pointer(log, NOTE_NAME, &note);
+    for (int i = 1; i < NOTE_READS && e && e->cls == SC_E_FILE_CHANGED; i++) { /* every commit rewrites it */
+        sc_error_free(e);
+        e = sc_delta_read_pointer(log, NOTE_NAME, &note);
+    }
+    SC_TRY(sc_ignore_not_found(e));
     const int64_t version = sc_json_get_integer(note, "version", -1);
     if (version >= 0 && version <= SC_DELTA_VERSION_MAX)
         sc_delta_trail_add_own(ret, version, sc_json_get_integer(note, "size", 0), note);
