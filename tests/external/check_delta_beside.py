@@ -1,6 +1,7 @@
 """Spark and sparkc append single rows to the same Delta tables at once, and no row may be lost or repeated.
 
 A part is a storage, with `-delayed` if Spark pauses for 300 ms between its last test of a version and overwriting it.
+On S3 that adds to the 3 s for which the AWS SDK awaits a `100 Continue` that the delaying proxy does not send.
 """
 
 import contextlib
@@ -48,10 +49,9 @@ def start_spark(store, is_delayed):
     env = {}
     if store.proxy:
         proxy = FaultProxy(store.proxy.upstream)
-        if is_delayed:
-            proxy.reset(delay_commit)
-        own = {"endpoint": proxy.url, "endpoint.region": "us-east-1", "connection.expect.continue": "false"}
-        own |= {"input.stream.type": "classic"}
+        proxy.reset(delay_commit)
+        endpoint = proxy.url if is_delayed else f"http://127.0.0.1:{proxy.upstream}"
+        own = {"endpoint": endpoint, "endpoint.region": "us-east-1", "input.stream.type": "classic"}
         settings |= store.conf | {check_s3.S3A + key: value for key, value in own.items()}
     elif is_delayed:
         subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-oslow.so"], input=SLOW_RENAME, text=True, check=True)
@@ -66,7 +66,7 @@ def start_spark(store, is_delayed):
 def play(store, is_delayed):
     """A commit of sparkc takes seconds on S3, so there are more tables."""
     spark = start_spark(store, is_delayed)
-    tables = [f"delta.`{store.url}/t{n}`" for n in range(6 if store.proxy else 2)]
+    tables = [f"delta.`{store.url}/t{n}`" for n in range(8 if store.proxy else 2)]
     ids, written, failed = itertools.count(), [], threading.Event()
 
     def append(engine, run, table):

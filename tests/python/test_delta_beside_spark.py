@@ -108,6 +108,19 @@ def test_a_commit_that_spark_overwrites_on_s3_is_made_again(tmp_path):
     assert not pending and commit(6) in store.mock.objects
 
 
+def test_a_commit_that_is_overwritten_between_listing_and_reading_is_read_again(tmp_path):
+    store = shared(stores.s3(tmp_path))
+    pending = [SPARK + "\n", SPARK]
+
+    def overwrite(request):
+        if pending and request.path.endswith(commit(2)) and request.command == ("GET", "PUT")[len(pending) - 1]:
+            put(store, commit(2), pending.pop())
+
+    store.mock.server.interfere = overwrite
+    assert store.sql(f"{append(2)}; {IDS}") == ["2"]
+    assert not pending and commit(3) in store.mock.objects
+
+
 def test_a_note_that_is_rewritten_while_it_is_read_is_read_again(tmp_path):
     store = shared(stores.s3(tmp_path))
     store.sql(append(2))

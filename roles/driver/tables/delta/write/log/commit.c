@@ -82,12 +82,15 @@ static struct sc_error *catch_up(struct sc_delta_transaction *t, const struct sc
                                  bool *ret_is_replaced) {
     const struct sc_delta_trail trail = t->trail;
     const int64_t version = t->version;
-    SC_TRY(sc_delta_rebase(t, log));
-    SC_TRY(sc_delta_settle_latest(t->x, log, &t->trail, ret_is_replaced));
-    if (*ret_is_replaced) {
-        t->trail = trail;
-        t->version = version;
-    }
+    struct sc_error *e = sc_delta_rebase(t, log);
+    *ret_is_replaced = e && e->cls == SC_E_FILE_CHANGED;
+    if (!e)
+        e = sc_delta_settle_latest(t->x, log, &t->trail, ret_is_replaced);
+    if (!*ret_is_replaced)
+        return e;
+    sc_error_free(e);
+    t->trail = trail;
+    t->version = version;
     return NULL;
 }
 
