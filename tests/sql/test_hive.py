@@ -277,6 +277,12 @@ def add_and_list():
 
 
 @test
+def transform_starts_no_program_without_rows():
+    count = "SELECT TRANSFORM(id) USING 'wc -l' AS (n) FROM range(0, 5, 1, 3) WHERE id % 7 = {}".format
+    same(rows(f"{count(6)}; {count(4)}"), ["1"])
+
+
+@test
 def transform_finds_added_files():
     put("scripts/tag.sh", b"#!/bin/sh\ncat >/dev/null\ncat words/first\n")
     put("data/words/first", b"found\n")

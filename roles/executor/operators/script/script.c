@@ -41,7 +41,7 @@ struct script_state {
 static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
     struct script_op *op = (struct script_op *)node;
     SC_TRY(sc_sort_start(node, ret_morsels));
-    *ret_morsels = op->sort.morsels = 1; /* a program may have something to say about no rows, too */
+    *ret_morsels = op->sort.morsels = SC_MIN(*ret_morsels, 1); /* as in Spark, no program starts without rows */
     return NULL;
 }
 
