@@ -35,14 +35,14 @@ static struct sc_error *open_catalog(struct sc_client *c) {
     SC_TRY(sc_metastore_attach(c->catalog, &c->conf, &has_metastore));
     if (has_metastore)
         return NULL;
-    const char *folder = sc_arena_printf(&c->conf.mem, "%s/" SC_CATALOG_DIRECTORY, sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR));
-    SC_TRY_ALLOC(folder);
+    const char *directory = sc_arena_printf(&c->conf.mem, "%s/" SC_CATALOG_DIRECTORY, sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR));
+    SC_TRY_ALLOC(directory);
     SC_TRY(sc_storage_with_conf(&c->conf.mem, sc_engine_storage(c->engine), &c->conf, NULL, &storage));
     if (sc_warehouse_is_beside_derby())
         sc_warn(sc_warnings_sink(c->warnings),
                 "Spark's Derby metastore, metastore_db, is not read: this application's catalog is %s. Register each of "
-                "Spark's tables there once, with CREATE TABLE … USING … LOCATION.", folder);
-    SC_TRY(sc_catalog_open(c->catalog, storage, sc_str_c(folder)));
+                "Spark's tables there once, with CREATE TABLE … USING … LOCATION.", directory);
+    SC_TRY(sc_catalog_open(c->catalog, storage, sc_str_c(directory)));
     return sc_catalog_note_transient(c->catalog, getenv(SC_DRIVER_DIRECTORY_VARIABLE));
 }
 

@@ -79,8 +79,8 @@ static int open_in(const char *dir, const char *name) {
     return high(open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0660));
 }
 
-/* The folder and those above it. It gets rows and settings, so only the group, through which a worker reaches the files of
- * another user's child, may enter. */
+/* The directory and those above it. It gets rows and settings, so only the group, through which a worker reaches the files
+ * of another user's child, may enter. */
 static bool make_dir(const char *dir) {
     char path[PATH_MAX];
     if (strlen(dir) >= sizeof path) return false;

@@ -14,7 +14,7 @@ enum {
 static const struct row {
     unsigned kinds;
     const char *traits, *key, *usual;
-    const char *hadoop_key; /* NULL: it is no setting */
+    const char *hadoop_key; /* NULL unless it is a Hadoop setting */
 } rows[] = {
 #define SC_DECIDES(kinds, traits, key, usual) {kinds, traits, key, usual, SC_HADOOP_PREFIX key},
 #define SC_OPTION_DECIDES(kinds, traits, key, usual) {kinds, traits, key, usual, NULL},

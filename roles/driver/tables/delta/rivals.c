@@ -70,7 +70,7 @@ static struct sc_error *create_memory(void **ret) {
     return NULL;
 }
 
-static void keep_memory(void *m) { /* it is no copy of anything stored, so a refresh cannot renew it */
+static void keep_memory(void *m) { /* a refresh could not load it again from storage */
     (void)m;
 }
 

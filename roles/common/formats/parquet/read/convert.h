@@ -13,7 +13,7 @@ struct sc_pq_conv {
     bool is_unsigned; /* INT32, INT64 */
     bool same;        /* a plain value is the vector's already */
     bool strings;     /* BYTE_ARRAY or FIXED to strings */
-    sc_i128 mul;      /* whole numbers are multiplied by mul and divided by div, which must leave no remainder */
+    sc_i128 mul;      /* integers are multiplied by mul and divided by div, which must leave no remainder */
     int64_t div;
     bool *has_remainder; /* is set if that is why a value does not fit; may be NULL */
     struct sc_pq_calendar *calendar; /* that values are rebased from, borrowed; NULL: they are not */
