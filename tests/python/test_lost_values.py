@@ -83,6 +83,21 @@ def test_a_delta_table_is_read_as_parquet_only_until_rows_are_removed(tmp_path, 
         store.refuses(count(part), "as plain files", "p=1")
 
 
+@pytest.mark.parametrize("mode", ["copy-on-write", "merge-on-read"])
+@pytest.mark.parametrize(("place", "names"), [("local", "v{}"), ("local", "{:05}-a"), ("s3", "v{}")])
+def test_an_iceberg_table_is_read_as_parquet_only_until_rows_are_removed(tmp_path, place, names, mode):
+    store = stores.s3(tmp_path) if place == "s3" else stores.Store(tmp_path, None, str(tmp_path), {})
+    create = f"""CREATE TABLE t USING iceberg PARTITIONED BY (p) LOCATION '@/t' TBLPROPERTIES
+        (write.delete.mode = '{mode}') AS SELECT id, id % 2 p FROM range(0, 6, 1, 1)"""
+    count = "SELECT count(*) FROM parquet.`@/t/data{}`".format
+    assert store.sql(f"{create}; {count('')}; DELETE FROM t WHERE id = 1") == ["6"]
+    for path in list(tmp_path.glob("t/metadata/v*.metadata.json")):  # as a catalog names them
+        path.rename(path.with_name(names.format(int(path.name[1])) + ".metadata.json"))
+    assert store.sql(count("/p=0")) == ["3"]
+    for part in ["/p=1"] if mode == "merge-on-read" else ["", "/p=1", "/*"]:  # the delete file is in no partition
+        store.refuses(count(part), "as plain files", 'format("iceberg")', "p=1")
+
+
 def test_a_delta_table_is_checked_under_any_spelling_and_beside_other_paths(spark, tmp_path):
     table, other = str(tmp_path / "t"), str(tmp_path / "other")
     spark.range(2).write.save(table, "delta")

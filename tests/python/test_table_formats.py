@@ -46,7 +46,7 @@ def read_warnings(store, path, source="parquet"):
 def test_reading_warns(tmp_path, make, marker, remedy):
     store = table(make(tmp_path), marker)
     below = ["t/k=1", "t/k=*", "t/*/*.parquet"] if marker == LOG else ["t/data", "t/data/k=1/*"]
-    for path in ["t", "t/", *([] if store.mock and marker != LOG else below)]:
+    for path in ["t", "t/", *below]:
         [line] = read_warnings(store, path)
         assert f"{store.url}/t" in line and remedy in line
     assert not read_warnings(store, "t", "binaryFile")

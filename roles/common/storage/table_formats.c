@@ -79,6 +79,15 @@ static struct sc_error *find_remote_log(struct search *x, const struct sc_listin
     return NULL;
 }
 
+static struct sc_error *find_remote_metadata(struct search *x) {
+    struct sc_listing l;
+    SC_TRY(first_page(x, x->metadata, "", &l));
+    if (!l.is_complete && !shows_iceberg(x, &l)) /* 00001-….metadata.json sorts before the manifests, v1.… after */
+        SC_TRY(first_page(x, x->metadata, "v", &l));
+    x->found = shows_iceberg(x, &l) ? ICEBERG : PLAIN;
+    return NULL;
+}
+
 static struct sc_error *examine_remote(struct search *x, unsigned formats) {
     struct sc_listing l;
     SC_TRY(first_page(x, x->root, "", &l));
@@ -86,11 +95,7 @@ static struct sc_error *examine_remote(struct search *x, unsigned formats) {
         SC_TRY(find_remote_log(x, &l));
     if (x->found || !(formats & ICEBERG) || !(shows(&l, x->metadata) || may_omit(x, &l, x->metadata)))
         return NULL;
-    SC_TRY(first_page(x, x->metadata, "", &l));
-    if (!l.is_complete && !shows_iceberg(x, &l)) /* 00001-….metadata.json sorts before the manifests, v1.… after */
-        SC_TRY(first_page(x, x->metadata, "v", &l));
-    x->found = shows_iceberg(x, &l) ? ICEBERG : PLAIN;
-    return NULL;
+    return find_remote_metadata(x);
 }
 
 static struct sc_error *examine_local(struct search *x, unsigned formats) {
@@ -136,26 +141,25 @@ static struct sc_error *search_upwards(struct search *x, struct sc_str path, boo
     return NULL;
 }
 
-static struct sc_error *search_remote_root(struct search *x, struct sc_str path) {
+/* Costs a request only where the path looks like a part of a table, or the probe is incomplete. */
+static struct sc_error *search_remote(struct search *x, struct sc_str path, const struct sc_probe *probe) {
+    struct sc_str top = path;
     struct sc_listing log;
-    while (path.n > sc_uri_root(path).n && formats_of_part(path, false) & DELTA)
-        path = sc_path_parent(path);
-    SC_TRY(set_root(x, path));
-    SC_TRY(x->storage->remote->find(x->storage->self, x->a, x->log, &(struct sc_find){.limit = 1}, &log));
-    x->found = log.n ? DELTA : PLAIN;
-    return NULL;
-}
-
-static struct sc_error *search_probe(struct search *x, struct sc_str path, const struct sc_probe *probe) {
-    if (formats_of_part(path, false) & DELTA && !sc_uri_is_http(path))
-        return search_remote_root(x, path);
-    if (!probe || probe->found != SC_PROBE_DIRECTORY)
+    while (top.n > sc_uri_root(top).n && formats_of_part(top, false) & DELTA)
+        top = sc_path_parent(top);
+    SC_TRY(set_root(x, top));
+    if (top.n < path.n) {
+        SC_TRY(x->storage->remote->find(x->storage->self, x->a, x->log, &(struct sc_find){.limit = 1}, &log));
+        x->found = log.n ? DELTA : PLAIN;
+    } else if (probe && probe->found == SC_PROBE_DIRECTORY) {
+        SC_TRY(find_remote_log(x, &probe->entries));
+        if (!x->found && shows_iceberg(x, &probe->entries))
+            x->found = ICEBERG;
+    }
+    if (x->found || top.n <= sc_uri_root(top).n || !formats_of_part(top, false))
         return NULL;
-    SC_TRY(set_root(x, path));
-    SC_TRY(find_remote_log(x, &probe->entries));
-    if (!x->found && shows_iceberg(x, &probe->entries))
-        x->found = ICEBERG;
-    return NULL;
+    SC_TRY(set_root(x, sc_path_parent(top)));
+    return find_remote_metadata(x);
 }
 
 struct sc_error *sc_table_formats_check_write(struct sc_arena *a, const struct sc_storage *s, struct sc_str path) {
@@ -174,20 +178,19 @@ struct sc_error *sc_table_formats_check_write(struct sc_arena *a, const struct s
 
 struct sc_error *sc_table_formats_warn_of_read(struct sc_arena *a, const struct sc_storage *s,
                                                const struct sc_warner *w, struct sc_str path,
-                                               const struct sc_probe *probe, struct sc_str *ret_delta_root) {
+                                               const struct sc_probe *probe, struct sc_table_root *ret) {
     struct search x = {a, s};
-    struct sc_error *e =
-        sc_storage_is_remote(s, path) ? search_probe(&x, path, probe) : search_upwards(&x, path, false);
+    struct sc_error *e = sc_storage_is_remote(s, path) && !sc_uri_is_http(path) ? search_remote(&x, path, probe)
+                                                                                : search_upwards(&x, path, false);
     if (e && e->cls == SC_E_OUT_OF_MEMORY)
         return e;
     sc_error_free(e);
-    *ret_delta_root = x.found == DELTA ? x.root : SC_STR("");
+    *ret = (struct sc_table_root){x.found == DELTA ? "delta" : x.found ? "iceberg" : NULL, x.root};
     if (x.found)
-        sc_warn(w, "Files of the %s table " SC_STR_FMT " are read as plain Parquet, %s",
-                x.found == DELTA ? "Delta" : "Iceberg", SC_STR_ARG(x.root),
-                x.found == DELTA ? "which fails once rows are removed from it. Read that path with format(\"delta\")."
-                                 : "so rows that were removed from the table may appear. Read that path with "
-                                   "format(\"iceberg\").");
+        sc_warn(w,
+                "Files of the %s table " SC_STR_FMT " are read as plain Parquet, which fails once rows are removed "
+                "from it. Read that path with format(\"%s\").",
+                x.found == DELTA ? "Delta" : "Iceberg", SC_STR_ARG(x.root), ret->format);
     return NULL;
 }
 

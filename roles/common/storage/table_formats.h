@@ -35,11 +35,17 @@ struct sc_doomed {
  * removal does not reach either: what is behind a link, or may not be listed. */
 struct sc_error *sc_table_formats_check_removal(struct sc_arena *a, const struct sc_storage *s,
                                                 const struct sc_doomed *doomed);
-/* Warns if `path`, which is read as Parquet, belongs to one. *ret_delta_root is then a Delta table's root, in `a` or in
- * `path`, and else empty. To save requests, a remote root is recognized only if it has a `probe`, and a part only of a
- * Delta table. Fails only without memory: the read itself reports what is wrong with the storage. */
+
+struct sc_table_root {
+    const char *format; /* "delta" or "iceberg"; NULL: there is no such table */
+    struct sc_str path;
+};
+
+/* Warns if `path`, which is read as Parquet, belongs to one, whose path then lies in `a` or in `path`. To save
+ * requests, a remote root is recognized only if it has a `probe`. Fails only without memory: the read itself reports
+ * what is wrong with the storage. */
 struct sc_error *sc_table_formats_warn_of_read(struct sc_arena *a, const struct sc_storage *s,
                                                const struct sc_warner *w, struct sc_str path,
-                                               const struct sc_probe *probe, struct sc_str *ret_delta_root);
+                                               const struct sc_probe *probe, struct sc_table_root *ret);
 
 #endif

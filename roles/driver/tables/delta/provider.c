@@ -3,8 +3,6 @@
 #include "relation.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
-#include "roles/common/storage/partition.h"
-#include "roles/common/storage/path.h"
 #include "stream/stream.h"
 
 static struct sc_error *check_columns(const struct sc_delta_table *d, const struct sc_table *t,
@@ -82,30 +80,19 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     return !r->schema.n ? SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p}) : check_columns(&d, t, &r->schema);
 }
 
-static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table *root,
-                                         const struct sc_relation *files) {
+static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, struct sc_data_files *ret,
+                                    bool *ret_is_known) {
     const struct sc_delta_snapshot *snapshot;
     struct sc_delta_table d;
-    struct sc_map whole = {0};
-    SC_TRY(sc_delta_table_locate(x, root, &d));
+    SC_TRY(sc_delta_table_locate(x, t, &d));
     struct sc_error *e = sc_delta_table_snapshot(&d, SC_DELTA_LATEST, &snapshot);
     if (e && !sc_delta_is_damage(e) && e->cls != SC_E_DELTA_TABLE_NOT_FOUND && e->cls != SC_E_DELTA_READER_FEATURE)
         return e;
-    if (e) { /* the files are then the only way to the rows */
-        sc_error_free(e);
-        return NULL;
-    }
-    for (uint32_t i = 0; i < snapshot->n_files; i++)
-        if (!snapshot->files[i]->deleted &&
-            !sc_map_put(x->a, &whole, sc_partition_file_key(snapshot->files[i]->path), &d))
-            return sc_error_no_memory();
-    for (const struct sc_file_facts *f = files->files; f < files->files + files->n_files; f++)
-        if (f->n_splits && sc_path_is_within(f->splits->path, root->path, NULL) &&
-            !sc_map_get(&whole, sc_partition_file_key(f->splits->path)))
-            return SC_ERR(INVALID_ARGUMENT,
-                          {"what", SC_F("Cannot read the Delta table %s as plain files", d.log.root.p)},
-                          {"reason", SC_F("use format(\"delta\"), since rows of " SC_STR_FMT " are not in the table",
-                                          SC_STR_ARG(f->splits->path))});
+    *ret_is_known = !e;
+    sc_error_free(e);
+    for (uint32_t i = 0; *ret_is_known && i < snapshot->n_files; i++)
+        if (!snapshot->files[i]->deleted)
+            SC_TRY_ALLOC(sc_vec_push(x->a, ret, snapshot->files[i]));
     return NULL;
 }
 
@@ -140,7 +127,7 @@ const struct sc_provider sc_provider_delta = {
     .refuse = refuse,
     .not_found = SC_E_DELTA_TABLE_NOT_FOUND,
     .not_empty = SC_E_DELTA_NON_EMPTY_LOCATION,
-    .check_plain_read = check_plain_read,
+    .whole_files = whole_files,
     .row_operations = &sc_delta_row_operations,
     .estimate = sc_file_set_estimate,
     .list_deferred = sc_file_set_list,

@@ -12,6 +12,8 @@
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/storage/table_formats.h"
+#include "roles/common/storage/partition.h"
+#include "roles/driver/tables/snapshot/file_set.h"
 #include "remote.h"
 
 /* What the files tell when the table is created stays; columns in the names of folders make it partitioned, if they are
@@ -130,15 +132,35 @@ struct sc_error *sc_run_table_of_files(struct sc_run *x, const struct sc_file_so
     return from->schema && from->schema->n_fields ? set_columns(x, from->schema, ret) : NULL;
 }
 
-static struct sc_error *check_delta_files(struct sc_run *x, const struct sc_table *t, struct sc_str root,
-                                          const struct sc_relation *files) {
-    struct sc_table delta = {.format = SC_STR("delta"), .path = root, .external = true};
+/* Refuses those of `files` that lie in the table at `root` and have rows that it does not. Without readable metadata,
+ * the files are the only way to the rows. */
+static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table *t, struct sc_table_root root,
+                                         const struct sc_relation *files) {
+    struct sc_table table = {.format = sc_str_c(root.format), .path = root.path, .external = true};
+    struct sc_data_files whole = {0};
+    struct sc_map keys = {0};
+    bool is_known = false;
     for (const struct sc_option *o = t->options; o && o < t->options + t->n_options; o++)
         if (sc_is_file_system_key(o->key))
-            SC_TRY(sc_options_append(x->a, &delta.options, &delta.n_options, o->key, o->value));
+            SC_TRY(sc_options_append(x->a, &table.options, &table.n_options, o->key, o->value));
     if (files->deferred)
         SC_TRY(files->provider->list_deferred(x, &x->r->hold, files, &files));
-    return files ? sc_table_format_of(x->s, delta.format)->check_plain_read(x, &delta, files) : NULL;
+    if (files)
+        SC_TRY(sc_table_format_of(x->s, table.format)->whole_files(x, &table, &whole, &is_known));
+    if (!is_known)
+        return NULL;
+    for (size_t i = 0; i < whole.n; i++)
+        if (!sc_map_put(x->a, &keys, sc_partition_file_key(whole.v[i]->path), x))
+            return sc_error_no_memory();
+    for (const struct sc_file_facts *f = files->files; f < files->files + files->n_files; f++)
+        if (f->n_splits && sc_path_is_within(f->splits->path, root.path, NULL) &&
+            !sc_map_get(&keys, sc_partition_file_key(f->splits->path)))
+            return SC_ERR(
+                INVALID_ARGUMENT,
+                {"what", SC_F("Cannot read the table in " SC_STR_FMT " as plain files", SC_STR_ARG(root.path))},
+                {"reason", SC_F("use format(\"%s\"), since rows of " SC_STR_FMT " are not in the table", root.format,
+                                SC_STR_ARG(f->splits->path))});
+    return NULL;
 }
 
 struct sc_error *sc_files_list(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
@@ -151,15 +173,15 @@ struct sc_error *sc_files_list(struct sc_run *x, struct sc_hold *hold, const str
         SC_TRY(sc_scope_for_table(x->a, &x->scope, t, &s));
     for (size_t i = 0; i < n; i++) {
         const struct sc_str path = i ? t->more_paths[i - 1] : t->path;
-        struct sc_str root;
+        struct sc_table_root root;
         SC_TRY(
             sc_table_formats_warn_of_read(x->a, s->env->storage, s->env->warner, path, sc_scope_probe(s, path), &root));
-        if (root.n && !sc_map_put(x->a, &roots, root, x))
+        if (root.format && !sc_map_put(x->a, &roots, root.path, (void *)(uintptr_t)root.format))
             return sc_error_no_memory();
     }
     SC_TRY(sc_catalog_relation(x->s->env.catalog, &x->scope, hold, t, ret));
     for (uint32_t i = 0; i < roots.n; i++)
-        SC_TRY(check_delta_files(x, t, roots.entries[i].key, *ret));
+        SC_TRY(check_plain_read(x, t, (struct sc_table_root){roots.entries[i].value, roots.entries[i].key}, *ret));
     return NULL;
 }
 

@@ -1,9 +1,11 @@
 /* The provider's row, and the relation that a name or a path stands for. */
+#include "catalog/directory.h"
 #include "changes/changes.h"
 #include "define/define.h"
 #include "inspect/inspect.h"
 #include "procedures/procedures.h"
 #include "read_options.h"
+#include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "stream/stream.h"
 #include "write/transaction.h"
@@ -89,18 +91,46 @@ static struct sc_error *refuse(enum sc_table_fault fault, const char *table, con
     }
 }
 
+static bool is_unreadable(const struct sc_error *e) {
+    return e->cls == SC_E_ICEBERG_TABLE_NOT_FOUND || e->cls == SC_E_ICEBERG_METADATA ||
+           e->cls == SC_E_ICEBERG_UNSUPPORTED;
+}
+
 /* gc.enabled=false says that other tables may use the files. */
 static struct sc_error *shares_files(struct sc_run *x, const struct sc_table *t, bool *ret) {
     struct sc_table described;
     *ret = false;
     struct sc_error *e = sc_iceberg_describe(x, t, &described);
-    if (e && e->cls != SC_E_ICEBERG_TABLE_NOT_FOUND && e->cls != SC_E_ICEBERG_METADATA &&
-        e->cls != SC_E_ICEBERG_UNSUPPORTED)
+    if (e && !is_unreadable(e))
         return e;
     for (uint32_t i = 0; !e && i < described.n_properties; i++)
         *ret |= sc_str_eqc(described.properties[i].key, "gc.enabled") &&
                 !sc_str_ieqc(described.properties[i].value, "true");
     sc_error_free(e);
+    return NULL;
+}
+
+static struct sc_error *newest_tasks(struct sc_run *x, struct sc_table directory, struct sc_data_files *ret) {
+    const struct sc_storage *storage;
+    struct sc_iceberg_table t;
+    SC_TRY(sc_storage_with_options(x->a, x->reader.storage, directory.options, directory.n_options, x->r->cancel,
+                                   &storage));
+    SC_TRY(sc_iceberg_directory_guess_current(x->a, storage, &directory.path));
+    SC_TRY(sc_iceberg_table_open(x, &directory, &t));
+    return sc_iceberg_numbered_tasks(&t, sc_iceberg_head(&t.metadata, SC_STR(SC_ICEBERG_MAIN)), ret);
+}
+
+static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, struct sc_data_files *ret,
+                                    bool *ret_is_known) {
+    struct sc_data_files tasks = {0};
+    struct sc_error *e = newest_tasks(x, *t, &tasks);
+    if (e && !is_unreadable(e) && e->cls != SC_E_PATH_NOT_FOUND)
+        return e;
+    *ret_is_known = !e;
+    sc_error_free(e);
+    for (size_t i = 0; i < tasks.n; i++)
+        if (!sc_iceberg_task_of(tasks.v[i])->positions.n && !sc_iceberg_has_equalities(sc_iceberg_task_of(tasks.v[i])))
+            SC_TRY_ALLOC(sc_vec_push(x->a, ret, tasks.v[i]));
     return NULL;
 }
 
@@ -115,6 +145,7 @@ const struct sc_provider sc_provider_iceberg = {
     .not_found = SC_E_ICEBERG_TABLE_NOT_FOUND,
     .not_empty = SC_E_ICEBERG_OPERATION,
     .shares_files = shares_files,
+    .whole_files = whole_files,
     .purge = sc_iceberg_purge,
     .row_operations = &sc_iceberg_row_operations,
     .estimate = sc_iceberg_estimate,

@@ -68,18 +68,42 @@ struct sc_error *sc_iceberg_directory_is_table(struct sc_arena *a, const struct 
     return NULL;
 }
 
-/* For a directory without numbered files. The newest of other files need not have been committed. */
-static struct sc_error *check_no_other_catalog(struct sc_arena *a, const struct sc_storage *s, struct sc_str metadata) {
+/* Of the files that catalogs write, 00001-UUID.metadata.json and so on. Empty if there is none. */
+static struct sc_error *newest_of_catalog(struct sc_arena *a, const struct sc_storage *s, struct sc_str metadata,
+                                          struct sc_str *ret) {
     struct sc_listing files;
+    int64_t newest = -1, number;
+    *ret = SC_STR("");
     SC_TRY(sc_list_if_exists(a, s, metadata, &files.v, &files.n));
     for (size_t i = 0; i < files.n; i++) {
         const struct sc_str name = sc_path_base(files.v[i].path);
-        if (sc_str_ends(name, SC_STR(SC_ICEBERG_METADATA_SUFFIX)) && name.p[0] >= '0' && name.p[0] <= '9')
-            return SC_ERR(ICEBERG_OPERATION, {"operation", "use"},
-                          {"tableName", sc_arena_str(a, sc_path_parent(metadata)).p},
-                          {"reason", "only its catalog knows which of its metadata files is current. Use its name in "
-                                     "that catalog, or read it by the path of one *.metadata.json file"});
+        if (sc_str_ends(name, SC_STR(SC_ICEBERG_METADATA_SUFFIX)) &&
+            sc_parse_i64(sc_str_sub(name, 0, strspn(name.p, "0123456789")), false, &number) && number > newest) {
+            newest = number;
+            *ret = files.v[i].path;
+        }
     }
+    return NULL;
+}
+
+/* For a directory without numbered files. The newest of other files need not have been committed. */
+static struct sc_error *check_no_other_catalog(struct sc_arena *a, const struct sc_storage *s, struct sc_str metadata) {
+    struct sc_str newest;
+    SC_TRY(newest_of_catalog(a, s, metadata, &newest));
+    return newest.n ? SC_ERR(ICEBERG_OPERATION, {"operation", "use"},
+                             {"tableName", sc_arena_str(a, sc_path_parent(metadata)).p},
+                             {"reason", "only its catalog knows which of its metadata files is current. Use its name "
+                                        "in that catalog, or read it by the path of one *.metadata.json file"})
+                    : NULL;
+}
+
+struct sc_error *sc_iceberg_directory_guess_current(struct sc_arena *a, const struct sc_storage *s,
+                                                    struct sc_str *path) {
+    struct sc_str metadata, newest;
+    SC_TRY(metadata_directory(a, *path, &metadata));
+    SC_TRY(newest_of_catalog(a, s, metadata, &newest));
+    if (newest.n)
+        *path = newest;
     return NULL;
 }
 
