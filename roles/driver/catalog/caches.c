@@ -15,14 +15,16 @@ static struct sc_error *find_or_create(struct sc_catalog_caches *caches, const s
         *ret = entry->cache;
         return NULL;
     }
-    SC_TRY(kind->create(ret));
+    void *cache;
+    SC_TRY(kind->create(&cache));
     entry = malloc(sizeof *entry);
     if (!entry) {
-        kind->destroy(*ret);
+        kind->destroy(cache);
         return sc_error_no_memory();
     }
-    *entry = (struct sc_catalog_cache_entry){caches->first, kind, *ret};
+    *entry = (struct sc_catalog_cache_entry){caches->first, kind, cache};
     caches->first = entry;
+    *ret = cache;
     return NULL;
 }
 

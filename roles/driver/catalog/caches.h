@@ -14,7 +14,7 @@ struct sc_catalog_cache_kind {
     void (*forget)(void *cache, struct sc_str directory); /* for sc_catalog_forget; may be NULL */
 };
 
-/* Creates it on first use. The catalog owns it. */
+/* Creates it on first use. The catalog owns it. An error leaves *ret as it was. */
 struct sc_error *sc_catalog_cache(struct sc_catalog *c, const struct sc_catalog_cache_kind *kind, void **ret);
 /* Frees what is cached of the table in this directory, which has been dropped. */
 void sc_catalog_forget(struct sc_catalog *c, struct sc_str directory);
