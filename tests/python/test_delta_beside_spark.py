@@ -121,6 +121,31 @@ def test_a_commit_that_is_overwritten_between_listing_and_reading_is_read_again(
     assert not pending and commit(3) in store.mock.objects
 
 
+@pytest.mark.parametrize("reader", ["writer", "stream"])
+def test_commits_that_are_overwritten_under_several_reads_are_read_again(tmp_path, reader):
+    store = shared(stores.s3(tmp_path))
+    pending = [SPARK + "\n" * n for n in (4, 3, 2, 1)]
+
+    def overwrite(request):
+        is_due = reader == "writer" or (tmp_path / "started").exists()
+        if pending and is_due and request.command == "GET" and request.path.endswith(commit(1)):
+            put(store, commit(1), pending.pop())
+
+    store.mock.server.interfere = overwrite
+    if reader == "writer":
+        assert store.sql(f"{append(2)}; {IDS}") == ["2"]
+    else:
+        store.sql(append(2))
+        store.program("""
+    rows = spark.readStream.option("startingVersion", 1).load("@/t", "delta")
+    spark.read.load("@/t", "delta").count()
+    open("started", "w").close()
+    rows.writeStream.format("memory").queryName("seen").trigger(availableNow=True).start().awaitTermination()
+    assert spark.table("seen").collect() == [(2,)]
+    """)
+    assert not pending
+
+
 def test_a_note_that_is_rewritten_while_it_is_read_is_read_again(tmp_path):
     store = shared(stores.s3(tmp_path))
     store.sql(append(2))

@@ -3,6 +3,7 @@
 #include "log.h"
 #include "roles/common/formats/scan/files.h"
 
+#define REPEATED_READS_MAX 8u
 #define CHUNK_BYTES ((uint64_t)1 << 20)
 #define LINE_MIB_MAX 64u
 #define COMMITS_AHEAD 64u /* remote ones that are fetched at once */
@@ -90,6 +91,14 @@ static struct sc_error *read_commit(struct sc_delta_visitor *v, const struct sc_
     sc_buf_free(&l.pending);
     sc_arena_free(&l.scratch);
     return e;
+}
+
+bool sc_delta_reads_again(struct sc_error **e, unsigned *count) {
+    if (!*e || (*e)->cls != SC_E_FILE_CHANGED || ++*count > REPEATED_READS_MAX)
+        return false;
+    sc_error_free(*e);
+    *e = NULL;
+    return true;
 }
 
 struct sc_error *sc_delta_read_commits(struct sc_delta_visitor *v, const struct sc_delta_commit *commits, size_t n) {

@@ -85,6 +85,9 @@ struct sc_delta_visitor {
 
 /* Commits are visited from the last to the first, the actions of each in their order. */
 struct sc_error *sc_delta_read_commits(struct sc_delta_visitor *v, const struct sc_delta_commit *commits, size_t n);
+/* Is *e, which may be NULL, about a file that was replaced after it was listed, as Spark does with commits? Then it is
+ * freed and cleared, and the caller lists again. That holds for a few reads, which *count counts from 0. */
+bool sc_delta_reads_again(struct sc_error **e, unsigned *count);
 /* With its sidecars. */
 struct sc_error *sc_delta_read_checkpoint(struct sc_delta_visitor *v, const struct sc_delta_checkpoint *checkpoint);
 struct sc_error *sc_delta_corrupt(const struct sc_delta_visitor *v, const char *problem); /* "has no path" */

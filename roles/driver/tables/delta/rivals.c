@@ -11,7 +11,6 @@
 #define RENAME_WAIT_MS 10000
 #define RENAME_POLL_MS 5
 #define NOTE_POLL_MS 100
-#define NOTE_READS 5
 #define S3_TIME_STEP_MS 1000
 #define NOTE_NAME "_last_sparkc_commit"
 #define REMEMBERED_TABLES 64u
@@ -107,11 +106,11 @@ static struct sc_delta_trail remember(struct sc_run *x, const struct sc_delta_lo
 static struct sc_error *read_note(const struct sc_delta_log *log, struct sc_delta_trail *ret) {
     const struct sc_json_tree *note = NULL;
     *ret = (struct sc_delta_trail){0};
-    struct sc_error *e = sc_delta_read_pointer(log, NOTE_NAME, &note);
-    for (int i = 1; i < NOTE_READS && e && e->cls == SC_E_FILE_CHANGED; i++) { /* every commit rewrites it */
-        sc_error_free(e);
+    struct sc_error *e;
+    unsigned reads = 0;
+    do /* every commit rewrites it */
         e = sc_delta_read_pointer(log, NOTE_NAME, &note);
-    }
+    while (sc_delta_reads_again(&e, &reads));
     SC_TRY(sc_ignore_not_found(e));
     const int64_t version = sc_json_get_integer(note, "version", -1);
     if (version >= 0 && version <= SC_DELTA_VERSION_MAX)
@@ -170,13 +169,12 @@ static struct sc_error *is_replaced(struct sc_delta_log log, int64_t version, bo
     SC_TRY_ALLOC(path.p);
     log.commits.v = &commit;
     log.commits.n = 1;
-    for (bool is_first = true;; is_first = false) {
+    for (unsigned reads = 0;;) {
         SC_TRY(sc_delta_stat(&log, path, &commit.file));
         struct sc_error *e = sc_delta_commit_infos(&log, &commit, 1, &info);
         *ret = !e && !sc_delta_is_own(*info);
-        if (!e || !is_first || e->cls != SC_E_FILE_CHANGED)
+        if (!sc_delta_reads_again(&e, &reads))
             return e;
-        sc_error_free(e);
     }
 }
 

@@ -223,8 +223,12 @@ static struct sc_error *list_and_load(struct sc_delta_log *log, struct sc_delta_
     if (log->latest >= 0 ? !sc_delta_is_damage(e) : log->is_whole)
         return e;
     sc_error_free(e);
-    SC_TRY(sc_delta_log_list(log, 0));
-    return load(log, cached, version, ret);
+    unsigned reads = 0;
+    do {
+        SC_TRY(sc_delta_log_list(log, 0));
+        e = load(log, cached, version, ret);
+    } while (sc_delta_reads_again(&e, &reads));
+    return e;
 }
 
 static struct sc_error *get(struct sc_catalog *catalog, struct sc_delta_log *log, bool is_listed, int64_t version,

@@ -243,12 +243,15 @@ struct sc_error *sc_delta_load_version(struct sc_delta_stream *s, struct sc_delt
     if (s->recent && s->recent->number == at->version && s->recent->is_snapshot == at->is_snapshot)
         return NULL;
     struct sc_delta_version *v = NULL;
+    unsigned reads = 0;
     for (bool is_replaced = true; is_replaced;) {
         sc_shared_unref(v);
         SC_TRY_ALLOC(v = sc_shared_new(sizeof *v, release));
         v->number = at->version;
         v->is_snapshot = at->is_snapshot;
         struct sc_error *e = v->is_snapshot ? read_snapshot(s, d, v) : read_commit(s, d, v);
+        if (sc_delta_reads_again(&e, &reads))
+            continue;
         if (e || (e = sc_delta_settle_latest(d->x, &d->log, &v->trail, &is_replaced))) {
             sc_shared_unref(v);
             return e;
