@@ -19,6 +19,7 @@ PIPES = "ROW FORMAT DELIMITED FIELDS TERMINATED BY '|'"
 NESTED = PIPES + " COLLECTION ITEMS TERMINATED BY ',' MAP KEYS TERMINATED BY ':'"
 ESCAPED = PIPES + r" ESCAPED BY '\\' COLLECTION ITEMS TERMINATED BY ',' MAP KEYS TERMINATED BY ':'"
 SERDE = "ROW FORMAT SERDE 'org.apache.hadoop.hive.serde2.{}' WITH SERDEPROPERTIES ({})"
+TABS = SERDE.format("lazy.LazySimpleSerDe", "'serialization.null.format' = 'NA', 'field.delim' = '9'")
 OPEN_CSV = SERDE.format("OpenCSVSerde", "'separatorChar' = ','")
 OPEN_CSV_ESCAPED = SERDE.format("OpenCSVSerde", "'separatorChar' = ';', 'escapeChar' = '~'")
 NUMBERS = ["0", "1", "27", "999", "2147483647", ".", ".", "-", "+", "e", " ", "d", "NaN", "Infinity", "x", "true"]
@@ -39,15 +40,20 @@ READS = [  # columns, clauses, what lines are made of, most pieces a line
     ("a STRING, b STRING", OPEN_CSV_ESCAPED, ["a", ";", '"x;y"', '"t~"u"', "\\"], 5),
 ]
 SCALARS = r"""1Y, -5L, 1e-7, 1.5F, double('NaN'), 0.0000000100, 100.00, true, DATE'0001-01-01', X'00ff41', NULL, '',
-    TIMESTAMP'2021-03-14 03:30:00.120', TIMESTAMP'1850-01-01 00:00:00', 'a|b,c:d\\e\u0004f\ng"'"""
+    TIMESTAMP'2021-03-14 03:30:00.120', TIMESTAMP'1850-01-01 00:00:00', 'b,c:d\\e\u0004fg"'"""
+# Beside other columns it is refused, unless its delimiter and line break are escaped.
+BREAKING = r"""'a|b,c:d\\e\u0004f\ng"'"""
 LISTS = (
     "array(1, NULL), map('k', array('x,', 'y')), struct(1, map(2, struct(3, array(4, 5)))), array(array(1), array())"
 )
 STRINGS = r"""'a"b', string(NULL), '', 'c\\d~e;'"""
 WRITES = [
-    *[(clauses, values) for clauses in ("", NESTED, ESCAPED) for values in (SCALARS, LISTS)],
-    (SERDE.format("lazy.LazySimpleSerDe", "'escape.delim' = '~', 'serialization.escape.crlf' = 'true'"), SCALARS),
-    (SERDE.format("lazy.LazySimpleSerDe", "'serialization.null.format' = 'NA', 'field.delim' = '9'"), SCALARS),
+    *[(clauses, values) for clauses in ("", NESTED, ESCAPED, TABS) for values in (SCALARS, LISTS, BREAKING)],
+    (ESCAPED, "1, 'a|b'"),
+    (
+        SERDE.format("lazy.LazySimpleSerDe", "'escape.delim' = '~', 'serialization.escape.crlf' = 'true'"),
+        f"{SCALARS}, {BREAKING}",
+    ),
     (OPEN_CSV, STRINGS),
     (OPEN_CSV_ESCAPED, STRINGS),
 ]
