@@ -49,12 +49,10 @@ static struct sc_error *load_settled(struct sc_delta_transaction *t) {
     for (bool is_replaced = true; is_replaced;) {
         SC_TRY(sc_cancel_check(t->table.log.env.cancel));
         t->log_time_us = sc_delta_log_time_us(&t->table.log);
-        SC_TRY(sc_delta_table_snapshot(&t->table, SC_DELTA_LATEST, &t->snapshot));
-        struct sc_error *e = sc_delta_load_trail(&t->table, t->snapshot, &t->trail);
-        if (sc_delta_reads_again(&e, &reads))
-            continue;
-        SC_TRY(e);
-        SC_TRY(sc_delta_settle_latest(t->x, &t->table.log, &t->trail, &is_replaced));
+        struct sc_error *e = sc_delta_table_snapshot(&t->table, SC_DELTA_LATEST, &t->snapshot);
+        e = e ? e : sc_delta_load_trail(&t->table, t->snapshot, &t->trail);
+        if (!sc_delta_reads_again(&e, &reads))
+            SC_TRY(e ? e : sc_delta_settle_latest(t->x, &t->table.log, &t->trail, &is_replaced));
         if (is_replaced)
             SC_TRY(sc_delta_log_list(&t->table.log, 0));
     }
