@@ -51,6 +51,7 @@ INSTALLERS = {
     "ha": [released_binary],
     "hdfs": [servers.hadoop_jars],
     "iceberg": [
+        databases.driver_jars,
         servers.iceberg_class_path,
         servers.iceberg_pyspark,
         servers.seaweedfs_program,
