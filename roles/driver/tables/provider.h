@@ -81,7 +81,6 @@ struct sc_table_write {
 
 struct sc_table_change;   /* change.h */
 struct sc_row_operations; /* snapshot/row_change.h */
-struct sc_data_files;     /* snapshot/file_set.h */
 struct sc_source_kind;    /* source.h */
 struct sc_stream_sink;    /* sink.h, like the next */
 struct sc_stream_spec;
@@ -173,10 +172,9 @@ struct sc_provider {
     /* ---- each of the rest is optional by itself ---- */
     /* May other tables use the files of t, so that DROP must leave them? A table that is damaged shares none. */
     struct sc_error *(*shares_files)(struct sc_run *x, const struct sc_table *t, bool *ret);
-    /* Adds to *ret the files of the table in the directory of t that have no deleted rows. *ret_is_known is false if
-     * its metadata is damaged or of a kind that cannot be read. */
-    struct sc_error *(*whole_files)(struct sc_run *x, const struct sc_table *t, struct sc_data_files *ret,
-                                    bool *ret_is_known);
+    /* Adds to *ret, as keys, the sc_partition_file_key of each file without deleted rows of the table in the directory
+     * of t. *ret_is_known is false if its metadata is damaged or of a kind that cannot be read. */
+    struct sc_error *(*whole_files)(struct sc_run *x, const struct sc_table *t, struct sc_map *ret, bool *ret_is_known);
     /* Required with SC_TABLE_POINTER: drops t from its catalog, and removes the files that its metadata names. */
     struct sc_error *(*purge)(struct sc_run *x, const struct sc_table *t);
     /* Before costs are compared: a relation with the same schema and better statistics, which may lack rows that

@@ -3,6 +3,7 @@
 #include "relation.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
+#include "roles/common/storage/partition.h"
 #include "stream/stream.h"
 
 static struct sc_error *check_columns(const struct sc_delta_table *d, const struct sc_table *t,
@@ -80,7 +81,7 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     return !r->schema.n ? SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p}) : check_columns(&d, t, &r->schema);
 }
 
-static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, struct sc_data_files *ret,
+static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, struct sc_map *ret,
                                     bool *ret_is_known) {
     const struct sc_delta_snapshot *snapshot;
     struct sc_delta_table d;
@@ -91,8 +92,8 @@ static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, 
     *ret_is_known = !e;
     sc_error_free(e);
     for (uint32_t i = 0; *ret_is_known && i < snapshot->n_files; i++)
-        if (!snapshot->files[i]->deleted)
-            SC_TRY_ALLOC(sc_vec_push(x->a, ret, snapshot->files[i]));
+        if (!snapshot->files[i]->deleted && !sc_map_put(x->a, ret, sc_partition_file_key(snapshot->files[i]->path), x))
+            return sc_error_no_memory();
     return NULL;
 }
 

@@ -13,7 +13,6 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/storage/table_formats.h"
 #include "roles/common/storage/partition.h"
-#include "roles/driver/tables/snapshot/file_set.h"
 #include "remote.h"
 
 /* What the files tell when the table is created stays; columns in the names of folders make it partitioned, if they are
@@ -137,9 +136,11 @@ struct sc_error *sc_run_table_of_files(struct sc_run *x, const struct sc_file_so
 static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table *t, struct sc_table_root root,
                                          const struct sc_relation *files) {
     struct sc_table table = {.format = sc_str_c(root.format), .path = root.path, .external = true};
-    struct sc_data_files whole = {0};
-    struct sc_map keys = {0};
+    struct sc_map whole = {0};
+    struct sc_str rest;
     bool is_known = false;
+    if (t->name.n && sc_str_eqc(table.format, "iceberg") && sc_path_is_within(t->path, root.path, &rest) && !rest.n)
+        return NULL; /* the backup that `migrate` leaves shares the directory, and is meant to have the old rows */
     for (const struct sc_option *o = t->options; o && o < t->options + t->n_options; o++)
         if (sc_is_file_system_key(o->key))
             SC_TRY(sc_options_append(x->a, &table.options, &table.n_options, o->key, o->value));
@@ -149,12 +150,9 @@ static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table
         SC_TRY(sc_table_format_of(x->s, table.format)->whole_files(x, &table, &whole, &is_known));
     if (!is_known)
         return NULL;
-    for (size_t i = 0; i < whole.n; i++)
-        if (!sc_map_put(x->a, &keys, sc_partition_file_key(whole.v[i]->path), x))
-            return sc_error_no_memory();
     for (const struct sc_file_facts *f = files->files; f < files->files + files->n_files; f++)
         if (f->n_splits && sc_path_is_within(f->splits->path, root.path, NULL) &&
-            !sc_map_get(&keys, sc_partition_file_key(f->splits->path)))
+            !sc_map_get(&whole, sc_partition_file_key(f->splits->path)))
             return SC_ERR(
                 INVALID_ARGUMENT,
                 {"what", SC_F("Cannot read the table in " SC_STR_FMT " as plain files", SC_STR_ARG(root.path))},

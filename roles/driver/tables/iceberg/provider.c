@@ -7,6 +7,7 @@
 #include "read_options.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/common/storage/partition.h"
 #include "stream/stream.h"
 #include "write/transaction.h"
 
@@ -120,7 +121,7 @@ static struct sc_error *newest_tasks(struct sc_run *x, struct sc_table directory
     return sc_iceberg_numbered_tasks(&t, sc_iceberg_head(&t.metadata, SC_STR(SC_ICEBERG_MAIN)), ret);
 }
 
-static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, struct sc_data_files *ret,
+static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, struct sc_map *ret,
                                     bool *ret_is_known) {
     struct sc_data_files tasks = {0};
     struct sc_error *e = newest_tasks(x, *t, &tasks);
@@ -129,8 +130,10 @@ static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, 
     *ret_is_known = !e;
     sc_error_free(e);
     for (size_t i = 0; i < tasks.n; i++)
-        if (!sc_iceberg_task_of(tasks.v[i])->positions.n && !sc_iceberg_has_equalities(sc_iceberg_task_of(tasks.v[i])))
-            SC_TRY_ALLOC(sc_vec_push(x->a, ret, tasks.v[i]));
+        if (!sc_iceberg_task_of(tasks.v[i])->positions.n &&
+            !sc_iceberg_has_equalities(sc_iceberg_task_of(tasks.v[i])) &&
+            !sc_map_put(x->a, ret, sc_partition_file_key(tasks.v[i]->path), x))
+            return sc_error_no_memory();
     return NULL;
 }
 
