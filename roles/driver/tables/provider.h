@@ -173,8 +173,10 @@ struct sc_provider {
     /* May other tables use the files of t, so that DROP must leave them? A table that is damaged shares none. */
     struct sc_error *(*shares_files)(struct sc_run *x, const struct sc_table *t, bool *ret);
     /* Adds to *ret, as keys, the sc_partition_file_key of each file without deleted rows of the table in the directory
-     * of t. *ret_is_known is false if its metadata is damaged or of a kind that cannot be read. */
-    struct sc_error *(*whole_files)(struct sc_run *x, const struct sc_table *t, struct sc_map *ret, bool *ret_is_known);
+     * of t, which `plain` reads as files. *ret_is_known is false if its metadata is damaged or of a kind that cannot be
+     * read, or says nothing of `plain`. */
+    struct sc_error *(*whole_files)(struct sc_run *x, const struct sc_table *t, const struct sc_table *plain,
+                                    struct sc_map *ret, bool *ret_is_known);
     /* Required with SC_TABLE_POINTER: drops t from its catalog, and removes the files that its metadata names. */
     struct sc_error *(*purge)(struct sc_run *x, const struct sc_table *t);
     /* Before costs are compared: a relation with the same schema and better statistics, which may lack rows that

@@ -81,10 +81,11 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
     return !r->schema.n ? SC_ERR(DELTA_NO_SCHEMA, {"path", d.path.p}) : check_columns(&d, t, &r->schema);
 }
 
-static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, struct sc_map *ret,
-                                    bool *ret_is_known) {
+static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, const struct sc_table *plain,
+                                    struct sc_map *ret, bool *ret_is_known) {
     const struct sc_delta_snapshot *snapshot;
     struct sc_delta_table d;
+    (void)plain;
     SC_TRY(sc_delta_table_locate(x, t, &d));
     struct sc_error *e = sc_delta_table_snapshot(&d, SC_DELTA_LATEST, &snapshot);
     if (e && !sc_delta_is_damage(e) && e->cls != SC_E_DELTA_TABLE_NOT_FOUND && e->cls != SC_E_DELTA_READER_FEATURE)

@@ -137,17 +137,14 @@ static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table
                                          const struct sc_relation *files) {
     struct sc_table table = {.format = sc_str_c(root.format), .path = root.path, .external = true};
     struct sc_map whole = {0};
-    struct sc_str rest;
     bool is_known = false;
-    if (t->name.n && sc_str_eqc(table.format, "iceberg") && sc_path_is_within(t->path, root.path, &rest) && !rest.n)
-        return NULL; /* the backup that `migrate` leaves shares the directory, and is meant to have the old rows */
     for (const struct sc_option *o = t->options; o && o < t->options + t->n_options; o++)
         if (sc_is_file_system_key(o->key))
             SC_TRY(sc_options_append(x->a, &table.options, &table.n_options, o->key, o->value));
     if (files->deferred)
         SC_TRY(files->provider->list_deferred(x, &x->r->hold, files, &files));
     if (files)
-        SC_TRY(sc_table_format_of(x->s, table.format)->whole_files(x, &table, &whole, &is_known));
+        SC_TRY(sc_table_format_of(x->s, table.format)->whole_files(x, &table, t, &whole, &is_known));
     if (!is_known)
         return NULL;
     for (const struct sc_file_facts *f = files->files; f < files->files + files->n_files; f++)

@@ -8,6 +8,7 @@
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/storage/partition.h"
+#include "roles/common/storage/path.h"
 #include "stream/stream.h"
 #include "write/transaction.h"
 
@@ -121,9 +122,13 @@ static struct sc_error *newest_tasks(struct sc_run *x, struct sc_table directory
     return sc_iceberg_numbered_tasks(&t, sc_iceberg_head(&t.metadata, SC_STR(SC_ICEBERG_MAIN)), ret);
 }
 
-static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, struct sc_map *ret,
-                                    bool *ret_is_known) {
+static struct sc_error *whole_files(struct sc_run *x, const struct sc_table *t, const struct sc_table *plain,
+                                    struct sc_map *ret, bool *ret_is_known) {
     struct sc_data_files tasks = {0};
+    struct sc_str rest;
+    *ret_is_known = false;
+    if (plain->name.n && sc_path_is_within(plain->path, t->path, &rest) && !rest.n)
+        return NULL; /* the backup that `migrate` leaves shares the directory, and is meant to have the old rows */
     struct sc_error *e = newest_tasks(x, *t, &tasks);
     if (e && !is_unreadable(e) && e->cls != SC_E_PATH_NOT_FOUND)
         return e;
