@@ -6,7 +6,7 @@ ifeq ($(MAKELEVEL),0)
 MAKEFLAGS += -j$(shell nproc) # unless -j was given
 endif
 Q := $(if $(V),,@)
-say = $(if $(V),,@printf '  %-5s %s\n' '$(1)' '$(2)')
+say = $(if $(V),,$(info $()  $(1)	$(2)))
 .DELETE_ON_ERROR:
 
 # CHECKED=1 selects the checked build (CONTRIBUTING.md), which has a directory for each set of sanitizers.
@@ -33,12 +33,12 @@ WARN   := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototype
 # The version script hides symbols, not the compiler, because the tests' library exports all of them.
 # A signed char and no fused multiply-add make results on arm64 equal to those on x86-64, and to Java's.
 CFLAGS += -std=c17 $(OPT) $(WARN) -fPIC -fno-semantic-interposition -fno-strict-aliasing -fno-omit-frame-pointer \
-          -fsigned-char -ffp-contract=off -ffunction-sections -fdata-sections -pthread
+          -fsigned-char -ffp-contract=off -ffunction-sections -fdata-sections -pthread -pipe
 # GCC 10 cannot combine target_clones with the local aliases that -fno-semantic-interposition gives exported functions.
 CFLAGS_roles_common_linalg_vector = $(if $(filter 10 10.%,$(shell $(CC) -dumpversion)),-fsemantic-interposition)
 # Skylake and its successors run a loop up to a fifth slower if a jump in it crosses 32 bytes. Clang's flag, or GNU as's.
-ALIGN_JUMPS = $(shell for f in -mbranches-within-32B-boundaries -Wa,-mbranches-within-32B-boundaries; do \
-                $(CC) -Werror $$f -c -x c -o /dev/null /dev/null 2>/dev/null && echo $$f && break; done)
+ALIGN_JUMPS = $(eval ALIGN_JUMPS := $(shell for f in -mbranches-within-32B-boundaries -Wa,-mbranches-within-32B-boundaries; do \
+                $(CC) -Werror $$f -c -x c -o /dev/null /dev/null 2>/dev/null && echo $$f && break; done))$(ALIGN_JUMPS)
 $(addprefix $(BUILD)/obj/roles/,$(addsuffix /%.o,common/formats/parquet common/formats/orc executor/operators)): private CFLAGS += $(ALIGN_JUMPS)
 CPPFLAGS += -D_GNU_SOURCE -DSC_VERSION='"$(VERSION)"' -Iinclude -I. -I$(BUILD)/gen $(if $(CHECKED),-DSC_CHECKED=1)
 LDFLAGS += -pthread -Wl,--gc-sections -Wl,--as-needed -Wl,-z,relro
@@ -58,6 +58,12 @@ GEN_H := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.h) $(BUILD)/gen/sonames.h $(BUILD)/
 BPF   := $(sort $(wildcard metrics/bpf/*.bpf.c))
 SKEL  := $(BUILD)/gen/metrics/bpf/programs.skel.h
 OBJ   := $(SRC:%.c=$(BUILD)/obj/%.o) $(GEN_C:$(BUILD)/gen/%.c=$(BUILD)/obj/gen/%.o)
+
+# Only code whose cost grows with rows, files, tasks or the size of a plan gets -O2, unless OPT is given.
+HOT := include roles/common roles/executor roles/driver/compiler/optimizer roles/driver/scheduler net/block tests/bench
+ifeq ($(origin OPT)$(CHECKED),file)
+$(BUILD)/obj/%.o: private OPT = $(if $(filter $(HOT:=/%),$<),-O2,-O1)
+endif
 
 LIB_A  := $(BUILD)/libsparkc.a
 LIB_SO := $(BUILD)/libsparkc.so
@@ -94,12 +100,11 @@ $(BUILD)/gen/web_assets.h: metrics/web/ui/embed.py $(sort $(wildcard metrics/web
 $(BUILD)/obj/gen/%.o: $(BUILD)/gen/%.c | $(GEN_H)
 	@mkdir -p $(@D)
 	$(call say,CC,$<)
-	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(filter-out -Wmissing-prototypes -Wshadow,$(CFLAGS)) -MMD -MP -c -o $@ $<
+	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(filter-out -Wmissing-prototypes -Wshadow,$(CFLAGS)) -MD -MP -c -o $@ $<
 
 $(BUILD)/obj/%.o: %.c | $(GEN_H) $(SKEL)
-	@mkdir -p $(@D)
 	$(call say,CC,$<)
-	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) $(CFLAGS_$(subst /,_,$*)) -MMD -MP -c -o $@ $<
+	$(Q)[ -d $(@D) ] || mkdir -p $(@D); $(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) $(CFLAGS_$(subst /,_,$*)) -MD -MP -c -o $@ $<
 
 $(OBJ): VERSION # peers compare it
 

@@ -14,6 +14,9 @@ CCACHE := $(if $(SHARED_CACHE),$(if $(findstring ccache,$(CC)),,$(shell command 
 ifneq ($(CCACHE),)
 export CCACHE_DIR ?= $(SC_CACHE)/ccache
 export CCACHE_MAXSIZE ?= 2G
+# A miss does not run the preprocessor twice, and a new error class or setting causes none (packaging/row_ids.py).
+export CCACHE_DEPEND := 1
+export CCACHE_IGNOREHEADERS := $(BUILD)/gen/error_ids.h:$(BUILD)/gen/setting_ids.h
 endif
 
 # The recipe of a target DIRECTORY/ready, which depends on FORCE: $(call cached,key,command that fills "$$1")

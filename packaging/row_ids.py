@@ -3,9 +3,9 @@
 
 usage: row_ids.py HEADER MACRO PREFIX TYPE TABLE
 
-Nearly every source includes these headers. So that a new row leaves the preprocessed text of other sources unchanged,
-for ccache and the lint cache, the constants are macros and their values are hashes of their names. Two names with one
-hash are a duplicate case in the table's switch. The header is replaced only when it differs.
+Nearly every source includes these headers. The value of a constant is a hash of its name, so ccache and the lint cache
+ignore them, and a new row compiles nothing again. tests/tidy/test_names.py reports the use of a row that is gone. Two
+names with one hash are a duplicate case in the table's switch. The header is replaced only when it differs.
 """
 
 import re

@@ -1,6 +1,7 @@
 /* sparkc submit: runs an application with its driver in this process, or hands it to the cluster (deploy.h). */
 #include <dlfcn.h>
 #include <errno.h>
+#include <limits.h>
 #include <unistd.h>
 
 #include "cmd/api/application.h"

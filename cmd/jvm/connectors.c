@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cmd/api/scratch.h"
+#include "roles/common/plan/plan.h"
 #include "roles/common/plan/record.h"
 #include "roles/driver/app/side_data.h"
 #include "roles/driver/tables/hosted/host.h"

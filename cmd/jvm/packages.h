@@ -4,7 +4,7 @@
 #define SC_CMD_JVM_PACKAGES_H
 
 #include "roles/common/conf/conf.h"
-#include "roles/driver/session/java.h"
+#include "roles/driver/session/languages/java.h"
 
 /* `conf` is borrowed until sc_packages_free. */
 struct sc_error *sc_packages_new(const struct sc_conf *conf, struct sc_package_resolver **ret);

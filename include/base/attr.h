@@ -11,6 +11,8 @@
 #define SC_LIKELY(x) __builtin_expect(!!(x), 1)
 #define SC_UNLIKELY(x) __builtin_expect(!!(x), 0)
 #define SC_COUNTOF(a) (sizeof(a) / sizeof((a)[0]))
+#define SC_COLD __attribute__((cold)) /* paths that call it are optimized for size */
+#define SC_NEVER_NULL __attribute__((returns_nonnull))
 #define SC_UNUSED __attribute__((unused))
 #define SC_API __attribute__((visibility("default")))
 

@@ -27,25 +27,7 @@ static inline void sc_buf_free(struct sc_buf *b) {
 }
 
 /* Apart from sc_buf_reserve, which is then small enough to be inlined everywhere. */
-__attribute__((noinline, unused)) static unsigned char *sc_buf_grow_(struct sc_buf *b, size_t n) {
-    size_t need, limit = b->limit ? b->limit : (size_t)1 << 30;
-    if (b->failed) return NULL;
-    if (!sc_size_add(b->n, n, &need) || need > limit) {
-        b->failed = b->is_full = true;
-        return NULL;
-    }
-    if (need > b->cap || !b->p) { /* room for nothing is a place too */
-        size_t cap = SC_MIN(SC_MAX(SC_MAX(b->cap * 2, need), 64), SC_MAX(limit, need));
-        unsigned char *p = realloc(b->p, cap);
-        if (!p) {
-            b->failed = true;
-            return NULL;
-        }
-        b->p = p;
-        b->cap = cap;
-    }
-    return b->p + b->n;
-}
+unsigned char *sc_buf_grow_(struct sc_buf *b, size_t n);
 
 /* Room for n more bytes at the end, not yet counted in b->n; NULL (and failed) when that is not to be had. */
 static inline unsigned char *sc_buf_reserve(struct sc_buf *b, size_t n) {
@@ -93,21 +75,7 @@ static inline void sc_put_str(struct sc_buf *b, struct sc_str s) {
     sc_put_varint(b, s.n);
     sc_put_bytes(b, s.p, s.n);
 }
-static inline SC_PRINTF(2, 3) void sc_put_fmt(struct sc_buf *b, const char *fmt, ...) {
-    va_list ap;
-    va_start(ap, fmt);
-    int n = vsnprintf(NULL, 0, fmt, ap);
-    va_end(ap);
-    unsigned char *to = n < 0 ? NULL : sc_buf_reserve(b, (size_t)n + 1);
-    if (!to) {
-        b->failed = true;
-        return;
-    }
-    va_start(ap, fmt);
-    vsnprintf((char *)to, (size_t)n + 1, fmt, ap);
-    va_end(ap);
-    b->n += (size_t)n;
-}
+SC_PRINTF(2, 3) void sc_put_fmt(struct sc_buf *b, const char *fmt, ...);
 
 struct sc_reader {
     const unsigned char *p, *end;

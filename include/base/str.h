@@ -57,13 +57,7 @@ static inline struct sc_str sc_str_trim(struct sc_str a) {
 }
 
 /* Formats into `buf` and returns it: for short values inside one expression, see SC_F. */
-static inline SC_PRINTF(3, 4) const char *sc_fmt_into(char *buf, size_t cap, const char *fmt, ...) {
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(buf, cap, fmt, ap);
-    va_end(ap);
-    return buf;
-}
+SC_PRINTF(3, 4) const char *sc_fmt_into(char *buf, size_t cap, const char *fmt, ...);
 
 /* A short formatted string that lives until the end of the enclosing block; longer text is cut at 255 bytes. */
 #define SC_F(...) sc_fmt_into((char[256]){0}, 256, __VA_ARGS__)

@@ -17,27 +17,12 @@ struct sc_uri sc_uri_split(const char *text);
 bool sc_uri_has_scheme(const char *text);
 
 /* The scheme and authority of a URI, "s3a://bucket"; empty for a path without both. */
-static inline struct sc_str sc_uri_root(struct sc_str path) {
-    size_t end = 0;
-    while (end < path.n && path.p[end] != ':' && path.p[end] != '/')
-        end++;
-    if (!end || !sc_str_starts(sc_str_sub(path, end, path.n), SC_STR("://")))
-        return SC_STR("");
-    for (end += 3; end < path.n && path.p[end] != '/';)
-        end++;
-    return sc_str_sub(path, 0, end);
-}
+struct sc_str sc_uri_root(struct sc_str path);
 
-static inline bool sc_uri_is_http(struct sc_str path) {
-    return (path.n > 7 && sc_str_ieqc(sc_str_sub(path, 0, 7), "http://")) ||
-           (path.n > 8 && sc_str_ieqc(sc_str_sub(path, 0, 8), "https://"));
-}
+bool sc_uri_is_http(struct sc_str path);
 
 /* A URL without its query, which may hold a signature. Other paths stay whole. */
-static inline struct sc_str sc_uri_without_query(struct sc_str path) {
-    const char *query = sc_uri_is_http(path) ? memchr(path.p, '?', path.n) : NULL;
-    return query ? sc_str_sub(path, 0, (size_t)(query - path.p)) : path;
-}
+struct sc_str sc_uri_without_query(struct sc_str path);
 
 /* Selects the bytes that are not encoded. */
 typedef bool sc_uri_keeps(unsigned char byte);

@@ -14,15 +14,7 @@
         size_t n, cap; \
     }
 
-static inline void *sc_vec_grow_(struct sc_arena *a, void *v, size_t n, size_t *cap, size_t each) {
-    size_t want = *cap ? *cap * 2 : 8, bytes;
-    if (want < *cap || !sc_size_mul(want, each, &bytes)) return NULL;
-    void *p = sc_arena_alloc(a, bytes);
-    if (!p) return NULL;
-    if (n) memcpy(p, v, n * each);
-    *cap = want;
-    return p;
-}
+void *sc_vec_grow_(struct sc_arena *a, void *v, size_t n, size_t *cap, size_t each);
 
 /* Makes room for one more; evaluates to the array, or NULL when memory is exhausted (the vector is then unusable). */
 #define sc_vec_reserve1(arena, vec) \

@@ -17,15 +17,6 @@ struct sc_warner {
 };
 
 /* `w` may be NULL: nobody listens. Longer texts are truncated. */
-static inline SC_PRINTF(2, 3) void sc_warn(const struct sc_warner *w, const char *format, ...) {
-    char text[SC_WARNING_MAX_BYTES];
-    va_list args;
-    if (!w)
-        return;
-    va_start(args, format);
-    (void)vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    w->warn(w->self, text);
-}
+SC_PRINTF(2, 3) void sc_warn(const struct sc_warner *w, const char *format, ...);
 
 #endif

@@ -8,6 +8,7 @@
 #include "roles/common/formats/format.h"
 #include "roles/common/formats/parquet/read/pages.h"
 #include "roles/common/formats/parquet/read/reader.h"
+#include "roles/common/plan/plan.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/session/session.h"

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cmd/api/engine.h"
+#include "roles/common/plan/plan.h"
 
 #define TASK_BYTES ((uint64_t)4 << 20) /* the least that a task is cut to */
 

@@ -78,4 +78,5 @@ def all_checks(seed):
         yield make(f"longevity-{name}", "longevity", f"ONLY={name}")
     yield from (make(f"package-{name}", name) for name in ("deb", "wheel"))
     yield from (make(f"package-{name}", name, needs_root=True) for name in ("deb-test", "systemd-test", "release"))
+    yield make("analyzer", "lint", "SC_ANALYZE=all")
     yield make("docs")

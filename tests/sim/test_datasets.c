@@ -1,6 +1,7 @@
 /* The scheduler over a dataset whose partitions lie on random executors, while executors die under a seed. Each
  * partition is read exactly once and only where it lies, or else the job ends with DATASET_LOST; it never hangs. */
 #include "base/rand.h"
+#include "roles/common/plan/plan.h"
 #include "roles/common/proto/messages.h"
 #include "roles/driver/scheduler/scheduler.h"
 #include "world.h"

@@ -1,8 +1,10 @@
 /* A job reads a dataset while executors die under a seed, and their shards come back elsewhere, perhaps with their rows
  * in another order. Each row is read exactly once, and the job fails only for a reason that the manual gives. */
 #include "base/rand.h"
+#include "roles/common/plan/plan.h"
 #include "roles/common/proto/messages.h"
 #include "roles/driver/scheduler/datasets/relocation.h"
+#include "roles/driver/scheduler/scheduler.h"
 #include "world.h"
 
 #include <setjmp.h>

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "roles/common/conf/conf.h"
+#include "roles/common/plan/plan.h"
 #include "roles/common/shuffle/merge.h"
 #include "roles/common/shuffle/sizes.h"
 #include "roles/driver/app/core.h"

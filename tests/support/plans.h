@@ -3,6 +3,7 @@
 #define SC_TESTS_PLANS_H
 
 #include "roles/driver/compiler/compile.h"
+#include "roles/driver/compiler/logical.h"
 
 struct sc_tp {
     struct sc_arena a;

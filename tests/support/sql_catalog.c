@@ -1,6 +1,7 @@
 #include "sql_catalog.h"
 
 #include "base/buf.h"
+#include "roles/driver/compiler/logical.h"
 
 void sql_catalog_init(struct sql_catalog *c) {
     *c = (struct sql_catalog){0};

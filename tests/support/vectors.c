@@ -24,7 +24,7 @@ static double some_double(struct sc_rand *r) {
 
 static struct sc_strv some_string(struct sc_arena *a, struct sc_rand *r) {
     static const char *const pieces[] = {"", "a", "Ab", " ", "%", "_", "green", "12", "é", "ß", "漢字", "🙂", ".5", "special", "requests", "-", "\\", "x"};
-    char buf[200];
+    char buf[200] = "";
     uint32_t n = 0;
     for (uint64_t k = sc_rand_below(r, sc_rand_below(r, 4) ? 4 : 16); k; k--) {
         const char *p = pieces[sc_rand_below(r, SC_COUNTOF(pieces))];

@@ -2,6 +2,8 @@
 """Lints, or with --format formats, every C, Python and Java file that release 0.1.0 did not have.
 
 usage: lint.py [--format] [FILE ...]      (default: all such files; SC_BUILD names the build directory)
+
+clang-tidy's analyzer sees the files that are named, or else the change (CONTRIBUTING.md). SC_ANALYZE=all gives it all.
 """
 
 import hashlib
@@ -15,6 +17,9 @@ from pathlib import Path
 from passes import Passes
 
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests"))
+from runner.changes import changed_files, git
+
 BUILD = Path(os.environ.get("SC_BUILD", ROOT / "build"))
 OLDER_LIST = ROOT / "tests/tidy/older-files.txt"
 # Of the list's first column. It is a constant of history: this is what keeps the list from growing.
@@ -65,14 +70,15 @@ def included_by(path):
     return {os.path.normpath(os.path.join(base, n)) for n in names for base in (os.path.dirname(path), "", "include")}
 
 
-def tidy_runs(files):
+def tidy_runs(files, analyzed):
     """The arguments of each. A header without functions is checked as part of the sources that include it."""
     included = set().union(*(included_by(f) for f in files if f.endswith(".c")))
     passive = {f for f in files if f in included and "static inline" not in (ROOT / f).read_text()}
     for f in sorted(set(files) - passive):  # one at a time: the analyzer's checkers keep state from the first file
         headers = sorted(passive & included_by(f))
         shown = [f"--header-filter=(^|/)({'|'.join(map(re.escape, headers))})$"] if headers else []
-        yield [*shown, f, "--", *C_FLAGS]
+        checks = [] if f in analyzed else ["--checks=-clang-analyzer-*"]
+        yield [*checks, *shown, f, "--", *C_FLAGS]
 
 
 def layers_command(directory):
@@ -81,7 +87,7 @@ def layers_command(directory):
     return ["env", f"PYTHONPATH={directory}", *tool]
 
 
-def commands(files, fix=False):
+def commands(files, fix, analyzed):
     """[(tool, command line)] for these files."""
     c = [f for f in files if f.endswith((".c", ".h"))]
     python = [f for f in files if f.endswith(".py")]
@@ -113,7 +119,8 @@ def commands(files, fix=False):
     if not fix and any(f.startswith("contrib/java/") for f in java):
         result.append(("javac", [*lint_java, "compile"]))
     if not fix:  # eBPF programs are C for another target, with headers of their own
-        result += [("clang-tidy", [*clang_tidy, *run]) for run in tidy_runs([f for f in c if ".bpf." not in f])]
+        runs = tidy_runs([f for f in c if ".bpf." not in f], analyzed)
+        result += [("clang-tidy", [*clang_tidy, *run]) for run in runs]
     return result
 
 
@@ -126,9 +133,16 @@ def run(tool, command):
     return f"{r.stdout}{r.stderr}".strip() or f"exit status {r.returncode}" if r.returncode else None
 
 
-def lint(files, fix=False):
+def analyzed_by_default():
+    """A source archive has no change."""
+    if os.environ.get("SC_ANALYZE") == "all":
+        return new_files()
+    return changed_files() if git(ROOT, "rev-parse", "HEAD~") else []
+
+
+def lint(files, fix=False, analyzed=None):
     """[(tool, complaint)]"""
-    jobs = commands(files, fix)
+    jobs = commands(files, fix, set(files if analyzed is None else analyzed))
     passes = Passes(BUILD)
 
     def check(tool, command):
@@ -145,10 +159,11 @@ def lint(files, fix=False):
 def main():
     fix = "--format" in sys.argv
     older = {now for _, now in older_rows(OLDER_LIST.read_text())}
-    files = [f for f in [a for a in sys.argv[1:] if a != "--format"] or new_files() if f not in older]
+    named = [a for a in sys.argv[1:] if a != "--format"]
+    files = [f for f in named or new_files() if f not in older]
     problems = [("list", text) for text in check_older(older_rows(OLDER_LIST.read_text()))]
     # With a stale list, a moved file would be formatted as if it were new.
-    problems = problems or lint(files, fix)
+    problems = problems or lint(files, fix, named or analyzed_by_default())
     for tool, text in problems:
         print(f"---- {tool}\n{text}")
     if problems:

@@ -82,7 +82,7 @@ def tree():
     files = lint.new_files()
     if "tests/tidy/lint.py" not in files or "tests/tidy/test_tidy.py" in files:
         yield "new and older files are not told apart"
-    for tool, text in lint.lint(files):
+    for tool, text in lint.lint(files, analyzed=lint.analyzed_by_default()):
         yield f"{tool}: {text}"
 
 

@@ -10,11 +10,8 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/support"))
 from processes import run_tests
 
-SOURCES = {
-    str(path.relative_to(ROOT)): path.read_text()
-    for top in ("cmd", "include", "metrics", "net", "roles")
-    for path in (ROOT / top).rglob("*.[ch]")
-}
+TOPS = ("cmd", "include", "metrics", "net", "roles")
+SOURCES = {str(path.relative_to(ROOT)): path.read_text() for top in TOPS for path in (ROOT / top).rglob("*.[ch]")}
 # Opaque handles, which each implementation of an interface defines for itself.
 HANDLES = {"file", "lock", "manager", "sink"}
 # Release 0.1.0 had two types of each name, and its files are not renamed.
@@ -56,6 +53,25 @@ def tested_names(sources):
     return [f"{path}: {found}" for path in outside for found in re.findall(test, sources[path], re.I)]
 
 
+def rows(table):
+    return set(re.findall(r"^SC_(?:ERROR|CONF)\(\s*(\w+)", (ROOT / table).read_text(), re.M))
+
+
+def constants_have_rows(_):
+    """ccache ignores their headers, so an object may outlive a row that it uses."""
+    text = "".join(path.read_text() for top in TOPS for path in (ROOT / top).rglob("*.def")) + "".join(SOURCES.values())
+    name = r"([A-Z]\w*[A-Z0-9])\b"
+    errors, raised = rows("include/base/errors.def"), set(re.findall(rf"SC_(?:E_|ERR\(\s*){name}", text))
+    raised |= {
+        f"{kind}_{rest}" for kind, rest in re.findall(rf"SC_(DELTA|MODIFY)_(?:COLUMN_)?ERR\([^,]+,\s*{name}", text)
+    }
+    assert not (gone := raised - errors - {"NONE", "ID_MAX"}), f"errors.def lacks {gone}"
+    assert not (unused := errors - raised - set(re.findall(name, "".join(SOURCES.values())))), f"unused: {unused}"
+    kernel_flags = set(re.findall(f"SC_K_{name}", SOURCES["roles/common/expr/eval/kernel.h"]))
+    settings = rows("roles/common/conf/keys.def") | kernel_flags | {"ID_MAX"}
+    assert not (gone := set(re.findall(f"SC_K_{name}", text)) - settings), f"keys.def lacks {gone}"
+
+
 def a_tag_names_one_type(_):
     assert repeated_tags({"a.h": "struct sc_log {", "b.c": "enum sc_log {"})
     assert repeated_tags(dict.fromkeys("abc", "struct sc_run {"))
@@ -76,6 +92,9 @@ def commands_know_no_kind_of_catalog_or_format(_):
 
 sys.exit(
     run_tests(
-        a_tag_names_one_type, nothing_tests_the_name_of_a_provider_or_format, commands_know_no_kind_of_catalog_or_format
+        constants_have_rows,
+        a_tag_names_one_type,
+        nothing_tests_the_name_of_a_provider_or_format,
+        commands_know_no_kind_of_catalog_or_format,
     )
 )

@@ -143,7 +143,7 @@ class Job:
             self._send(pa.record_batch([pa.nulls(rows)], ["rows"]).select([]))
 
     def reply(self, data: bytes) -> None:
-        """The result of a call from the driver (roles/driver/session/python_call.h)."""
+        """The result of a call from the driver (roles/driver/session/languages/python_call.h)."""
         self.emit([pa.array([data], pa.binary())], 1)
 
     def _send(self, batch: Any) -> None:

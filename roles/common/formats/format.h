@@ -6,7 +6,7 @@
 #include "base/buf.h"
 #include "base/storage.h"
 #include "base/warn.h"
-#include "roles/common/plan/plan.h"
+#include "roles/common/plan/scan.h"
 
 struct sc_prefetch; /* base/remote.h */
 

@@ -12,7 +12,8 @@
 #ifndef SC_PLAN_DATASET_H
 #define SC_PLAN_DATASET_H
 
-#include "plan.h"
+#include "query.h"
+#include "scan.h"
 #include "roles/common/column/block.h"
 
 #define SC_DATASET_FORMAT "dataset"

@@ -7,7 +7,8 @@
 #define SC_PLAN_EXPLAIN_H
 
 #include "base/buf.h"
-#include "plan.h"
+#include "query.h"
+#include "specs.h"
 
 struct sc_branch { /* the way from the root to a line; on the stack of the function that prints it */
     const struct sc_branch *up; /* NULL at the root */

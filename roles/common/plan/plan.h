@@ -7,34 +7,16 @@
 #ifndef SC_PLAN_PLAN_H
 #define SC_PLAN_PLAN_H
 
-#include "roles/common/expr/expr.h"
-#include "roles/common/conf/option.h"
 #include "morsels.h"
+#include "query.h"
+#include "scan.h"
+#include "specs.h"
 
 enum sc_op {
 #define SC_OP(id, name, children) SC_OP_##id,
 #include "ops.def"
 #undef SC_OP
     SC_OP_COUNT
-};
-
-enum sc_join_type {
-    SC_JOIN_INNER,
-    SC_JOIN_LEFT,  /* every row of children[0] */
-    SC_JOIN_RIGHT, /* every row of children[1] */
-    SC_JOIN_FULL,
-    SC_JOIN_SEMI,   /* rows of children[0] that have a match; only their columns come out */
-    SC_JOIN_ANTI,   /* rows of children[0] that have none */
-    /* NOT IN, one key and no condition: without rows in children[1] every row of children[0] comes out; else none when a key
-     * there is null, and none whose own key is null. (The compiler turns wider forms into ANTI with a condition.) */
-    SC_JOIN_ANTI_NULL,
-    /* Rows of children[0] and a last column: boolean, has it a match? With `null_aware` (one key, no condition) as IN answers:
-     * null where there is no match but a key of either side is null; false when children[1] is empty. */
-    SC_JOIN_MARK,
-    SC_JOIN_SINGLE, /* as LEFT, but a second match is the error SCALAR_SUBQUERY_TOO_MANY_ROWS */
-    SC_JOIN_RIGHT_SEMI, /* rows of children[1] that have a match in children[0]: semi join that builds the kept side */
-    SC_JOIN_RIGHT_ANTI,
-    SC_JOIN_TYPE_COUNT
 };
 
 enum sc_agg_phase {
@@ -44,74 +26,6 @@ enum sc_agg_phase {
     SC_AGG_MERGE,    /* groups and states in, groups and states out */
 };
 
-struct sc_sort_key {
-    const struct sc_expr *expr;
-    bool desc;
-    bool nulls_last;
-};
-
-/* A piece of a table that one thread reads: some rows or a byte range. Splits have an order: their place in the list. */
-struct sc_split {
-    struct sc_str path;
-    uint64_t off, len;     /* bytes; parquet: off = number of the first row, len = how many */
-    uint64_t file_size;    /* as planned: a file that changed since is an error */
-    int64_t mtime_us;
-    uint64_t version;      /* as in sc_file_info */
-    uint64_t rows;         /* 0: unknown */
-    struct sc_str *hosts;  /* where its bytes are local; may be none */
-    uint32_t n_hosts;
-    struct sc_str partition; /* "a=1/b=2" where the path does not spell it; else empty */
-    struct sc_str payload;   /* from the table's provider to the scan's reader; opaque to all between them */
-    uint32_t number;         /* 1 + the partition that it is, if its scan is pinned or has stated partitions */
-    uint32_t affinity;       /* prefers the executor that last read a split with this key; 0: none. Not serialized */
-    /* The rest is set only in sc_stage.splits. */
-    uint32_t scan;            /* id of the node that reads it */
-    uint32_t key_range;       /* from 1: splits with the same number are one task; 0: it is in no key range */
-    int64_t key_min, key_max; /* only rows whose sc_scan.range_key lies in [key_min, key_max] are read */
-    bool repeated;            /* it is in the previous key range too */
-};
-
-#define SC_COLUMN_IN_FOLDERS UINT32_MAX
-
-struct sc_scan {
-    struct sc_str format;        /* "parquet", "csv": formats/format.h */
-    struct sc_option *options;
-    uint32_t n_options;
-    struct sc_schema table;      /* columns of the table that are read, in output order; types as the query sees them */
-    uint32_t *columns;           /* their ordinals in the file's schema as planned; names decide, ordinals help;
-                                  * SC_COLUMN_IN_FOLDERS: in no file, but in the names of its folders (formats/folders.h) */
-    const struct sc_expr **filters; /* conjuncts over the scan's output; the scan applies them all exactly */
-    uint32_t n_filters;
-    struct sc_split *splits;     /* all of them in one-stage plans; in a stage for several executors the tasks carry them */
-    uint32_t n_splits;
-    struct sc_str name;          /* of the table, for EXPLAIN and messages */
-    uint32_t range_key;          /* 1 + the output column, of whose values or buckets each task reads a range; 0: none */
-    uint32_t n_partitions;       /* its splits, with those that were skipped. For the planner, and not serialized */
-};
-
-/* Files that tasks write for a table. They appear below `folder`, which the driver has made and will remove, under names that no
- * other attempt uses; the rows that come out tell of them, so that the driver can move those of the attempts that count to their
- * places (driver/commit). */
-struct sc_write {
-    struct sc_str folder, format;
-    struct sc_option *options;
-    uint32_t n_options;
-    uint32_t n_partition;  /* the last so many columns, strings all, name folders and stand in no file */
-    bool buckets;          /* one more behind them, an INT: each of its values has files of its own */
-    uint64_t max_rows;     /* of a file; 0: no bound */
-    uint8_t durable;       /* enum sc_durable */
-    /* Set for an object store: the files are uploaded below `table` under their final names, which end with `suffix`. */
-    struct sc_str table, suffix;
-};
-
-/* Columns that come out of it: a row for each file. */
-enum { SC_WRITTEN_ORDER, SC_WRITTEN_FILE, SC_WRITTEN_PARTITION, SC_WRITTEN_ROWS, SC_WRITTEN_BYTES,
-       SC_WRITTEN_PATH, SC_WRITTEN_UPLOAD, SC_WRITTEN_STATISTICS, SC_WRITTEN_COLUMNS };
-/* Where its first row stood among all, name in `folder`, "a=1/b=2" ("a=1/b=2/_00003", "_00003" for bucket 3), rows, bytes;
- * of an upload also its final path and its token; of a table format's data file its statistics. In `a`. */
-struct sc_error *sc_written_schema(struct sc_arena *a, struct sc_schema *ret);
-bool sc_written_is(const struct sc_schema *s);
-
 struct sc_window_fn {
     const struct sc_expr *call;      /* SC_X_AGG, or SC_X_CALL of a window function; args: columns, and literals where they say how far
                                       * or how many, or are null */
@@ -119,8 +33,6 @@ struct sc_window_fn {
     struct sc_frame_spec frame;
     const struct sc_expr *bounds[2]; /* RANGE with PRECEDING or FOLLOWING: the column with the order's value that the frame begins, ends with */
 };
-
-#define SC_REPARTITION_MAX ((uint32_t)1 << 20) /* partitions */
 
 /* Where Repartition cuts its rows, once it has sorted them by its keys. */
 enum sc_cut {
@@ -288,21 +200,6 @@ struct sc_stage {
      * every task, so a union with one of them under several tasks must read it from a stage of its own. */
 };
 
-struct sc_adaptive;
-
-struct sc_query {
-    uint32_t n_stages;
-    struct sc_stage *stages;  /* the last one gives the result */
-    struct sc_schema out;
-    struct sc_adaptive *adaptive; /* adaptive.h: plans it again while it runs; NULL: `stages` is final */
-};
-
-/* Which executors there are when the query is planned: one -> a gang on it; several -> stages cut at exchanges. */
-struct sc_topology {
-    uint32_t executors, slots_each;
-    uint32_t attempts; /* that a task has if a user's function raises exceptions */
-};
-
 #define SC_STAGE_BYTES_MAX ((size_t)1 << 30) /* of one that runs */
 
 /* One stage as bytes: magic "SCP1", version, length, XXH3 checksum, then nodes in pre-order. Splits of scans are included
@@ -322,11 +219,5 @@ struct sc_plan *sc_plan_origin(const struct sc_plan *p, uint32_t *col);
 const struct sc_plan *sc_plan_partitioning(const struct sc_plan *p);
 /* Does this key of a Repartition leave each row in its partition, as for sortWithinPartitions? */
 bool sc_repartition_key_keeps(const struct sc_expr *key);
-
-void sc_split_encode(struct sc_buf *b, const struct sc_split *s);
-bool sc_split_decode(struct sc_arena *a, struct sc_reader *r, struct sc_split *ret);
-
-/* EXPLAIN's text for a query. In `a`; NULL when memory is exhausted. */
-const char *sc_query_explain(struct sc_arena *a, const struct sc_query *q);
 
 #endif

@@ -1,7 +1,7 @@
 /* Hands the accumulator updates of a job to the action that started it. */
 #include "private.h"
 #include "roles/common/plan/sources/connector.h"
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
 #include "side_data.h"
 
 struct sc_app *sc_app_of_runner(struct sc_runner *r) {

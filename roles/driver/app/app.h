@@ -12,10 +12,10 @@
 #include "roles/common/conf/conf.h"
 #include "roles/common/shuffle/segment.h"
 #include "runner.h"
-#include "roles/driver/scheduler/scheduler.h"
 
 struct sc_app;
 
+struct sc_bus;
 struct sc_storage;
 
 struct sc_app_options { /* borrowed until sc_app_stop has returned */

@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "app.h"
+#include "roles/driver/scheduler/scheduler.h"
 #include "core.h"
 #include "net/block/block.h"
 #include "net/loop/pair.h"

@@ -40,7 +40,8 @@ struct sc_update_collector {
 };
 
 void sc_app_collect_begin(struct sc_app *app, const struct sc_cancel *cancel, struct sc_update_collector *ret);
-/* Instead the reports of this run of a streaming query (common/plan/stateful.h), whoever has started their jobs. */
+/* Instead the reports of this run of a streaming query (common/plan/state/stateful.h), whoever has started their jobs.
+ */
 void sc_app_collect_state(struct sc_app *app, const char *run_id, struct sc_update_collector *ret);
 /* Instead the commit messages of this write (common/plan/sources/connector.h), also of a job that has failed. */
 void sc_app_collect_commits(struct sc_app *app, const char *write_id, struct sc_update_collector *ret);

@@ -3,6 +3,7 @@
 #include "file_index.h"
 #include "private.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/session/catalogs.h"
 #include "roles/driver/session/dispatcher.h"
 

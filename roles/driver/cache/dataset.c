@@ -4,8 +4,10 @@
 #include "repair.h"
 #include "reuse.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/plan/plan.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "roles/driver/compiler/pinning/pinning.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/provider.h"
 #include "snapshot.h"
 

@@ -2,6 +2,7 @@
 
 #include "base/vec.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/plan/plan.h"
 
 struct retained_stage {
     struct sc_shared shared;

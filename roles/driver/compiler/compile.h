@@ -8,7 +8,7 @@
 #ifndef SC_COMPILER_COMPILE_H
 #define SC_COMPILER_COMPILE_H
 
-#include "logical.h"
+#include "relation.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/plan/table_names.h"
 

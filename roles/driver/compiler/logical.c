@@ -3,7 +3,7 @@
 #include "roles/common/plan/record.h"
 
 #include "roles/common/native/bound.h"
-#include "roles/common/plan/python_state.h"
+#include "roles/common/plan/state/python_state.h"
 
 const struct sc_logical_info *sc_logical_info(const struct sc_logical *n) {
     static const struct sc_logical_info table[] = {

@@ -10,6 +10,7 @@
 #include "roles/driver/scripting/scripting.h"
 #include "roles/driver/session/catalogs.h"
 #include "roles/driver/session/dispatcher.h"
+#include "roles/driver/session/variables.h"
 #include "roles/driver/tables/warehouse/warehouse.h"
 #include "roles/driver/trial/targets.h"
 

@@ -5,7 +5,7 @@
 #include "roles/driver/commands/commands.h"
 #include "roles/driver/compiler/needs.h"
 #include "roles/driver/graph/graph.h"
-#include "roles/driver/session/python_call.h"
+#include "roles/driver/session/languages/python_call.h"
 #include "roles/driver/tables/files/remote.h"
 
 #define FILE_BYTES_MAX ((uint64_t)16 << 20) /* of a file that goes with a plan */

@@ -1,5 +1,6 @@
 /* Building the adjacency's blocks, and rounds over them in which only changed values move. */
 #include "algorithms.h"
+#include "roles/driver/compiler/logical.h"
 
 #define BLOCK_EDGES_KEY "spark.sparkc.graph.minBlockEdges"
 #define BLOCK_EDGES_MIN 2097152.0

@@ -1,5 +1,6 @@
 /* groupBy(), rollup(), cube(), groupingSets(), pivot() and unpivot(). */
 #include "roles/common/conf/flag.h"
+#include "roles/driver/compiler/logical.h"
 #include "step.h"
 #include "java/java.h"
 

@@ -1,5 +1,6 @@
 /* DataFrame.observe. The rows pass through unchanged; the metrics are an aggregation of the same input, which the
  * service runs after each action. Both read the rows that the action holds (cache/action.h). */
+#include "roles/driver/compiler/logical.h"
 #include "step.h"
 
 struct check {

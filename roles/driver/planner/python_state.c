@@ -1,5 +1,5 @@
-/* applyInPandasWithState and transformWithState, as roles/common/plan/python_state.h describes them. */
-#include "roles/common/plan/python_state.h"
+/* applyInPandasWithState and transformWithState, as roles/common/plan/state/python_state.h describes them. */
+#include "roles/common/plan/state/python_state.h"
 
 #include "roles/common/column/collation.h"
 #include "roles/common/column/json.h"

@@ -1,5 +1,6 @@
 /* Operations that choose, order and distribute rows, and keep the columns. */
 #include "roles/common/functions/math/jvm_random.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/streaming/query.h"
 #include "step.h"
 #include "java/java.h"

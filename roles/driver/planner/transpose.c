@@ -1,4 +1,5 @@
 /* transpose(): its columns depend on the rows, so it runs when it is planned. */
+#include "roles/driver/compiler/logical.h"
 #include "step.h"
 
 #define MAX_VALUES_KEY "spark.sql.transposeMaxValues"

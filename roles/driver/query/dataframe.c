@@ -1,6 +1,7 @@
 /* Running a DataFrame, and keeping it as a view. */
 #include "query.h"
 #include "roles/driver/cache/cache.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/objects.h"
 
 static struct sc_error *collect(struct sc_session *s, const struct sc_dataframe *df, struct sc_result *r) {

@@ -13,6 +13,7 @@
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/pinning/pinning.h"
 #include "roles/common/plan/write_label.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/objects.h"
 #include "roles/driver/tables/provider.h"
 #include "target.h"

@@ -4,6 +4,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/driver/cache/file_index.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/uses.h"
 
 struct sc_error *sc_session_check_options(const struct sc_session *s, const char *format, bool infers,

@@ -2,6 +2,7 @@
 
 #include "base/buf_arena.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/provider.h"
 
 struct table_files {

@@ -4,8 +4,8 @@
  *
  * The table has a fixed size and forgets what was used least recently, so the end of a query needs no notice. */
 #include "base/map.h"
-#include "roles/common/plan/python_state.h"
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/python_state.h"
+#include "roles/common/plan/state/stateful.h"
 #include "state.h"
 
 enum { SETS = 2048, WAYS = 8 };

@@ -1,4 +1,5 @@
 /* EXECUTE IMMEDIATE: a text that is known only now, with arguments for its parameters. */
+#include "roles/driver/session/variables.h"
 #include "scripting.h"
 
 /* The text to run; .n_args values become parameters. */

@@ -4,6 +4,7 @@
  * An error looks for a handler outwards from where it happened. A handler runs in its own block's frame, whose handlers do not count
  * meanwhile; after an EXIT handler the block is left, after a CONTINUE handler the statement behind the one that failed is next.
  * The script answers with the rows of its last query. */
+#include "roles/driver/session/variables.h"
 #include "scripting.h"
 #include "base/names/name.h"
 #include "roles/common/expr/eval/program.h"

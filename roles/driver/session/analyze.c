@@ -1,4 +1,5 @@
 /* Analysis, which is repeated until the analyzer has all facts; and the columns of an analyzed plan. */
+#include "analyze.h"
 #include "dispatcher.h"
 #include "base/names/name.h"
 #include "roles/driver/compiler/subplan.h"

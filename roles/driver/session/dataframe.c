@@ -1,5 +1,7 @@
 #include "dataframe.h"
 
+#include "analyze.h"
+#include "roles/driver/compiler/logical.h"
 #include "run.h"
 
 static void release(struct sc_shared *s) {

@@ -12,6 +12,7 @@
 #include "roles/driver/app/events.h"
 #include "roles/common/value/string/redactor.h"
 #include "roles/driver/app/redaction.h"
+#include "roles/driver/compiler/logical.h"
 
 #define INTERNAL_OPTIONS "fs.sparkc."
 

@@ -1,4 +1,6 @@
 /* Results: a query's batches from its cursor, a command's rows made into batches. */
+#include "analyze.h"
+#include "roles/driver/compiler/logical.h"
 #include "run.h"
 
 #include "roles/common/expr/eval/program.h"

@@ -141,42 +141,6 @@ struct sc_error *sc_run_row(struct sc_run *x, const struct sc_str *cells);
 /* Instead of both: rows of any types, which are borrowed. No job runs, so a statement that has committed can give them. */
 struct sc_error *sc_run_result(struct sc_run *x, struct sc_schema schema, const struct sc_value *const *rows, size_t n);
 
-/* ---- variables.c ---- */
-void sc_var_scope_clear(struct sc_var_scope *s);
-struct sc_error *sc_vars_of(struct sc_arena *a, const struct sc_var_scope *s, const struct sc_vars **ret);
-/* A new variable with a value of type `from`; type NULL: the value's. */
-struct sc_error *sc_var_add(struct sc_run *x, struct sc_var_scope *s, struct sc_str name, const struct sc_type *from, const struct sc_value *v,
-                            const struct sc_type *type, struct sc_str default_text);
-/* Values for the variables named, converted to their types; all are found before the first one changes. */
-struct sc_error *sc_vars_assign(struct sc_run *x, const struct sc_ast_name *names, uint32_t n, const struct sc_schema *from, const struct sc_value *v);
-struct sc_error *sc_vars_targets(struct sc_run *x, const struct sc_ast_name *names, uint32_t n, struct sc_variable **ret);
-
-/* The only row of a query for `wanted` variables; nulls when it has none. ASSIGNMENT_ARITY_MISMATCH before it runs, ROW_SUBQUERY_TOO_MANY_ROWS. */
-struct sc_error *sc_run_one_row(struct sc_run *x, const struct sc_ast_statement *s, uint32_t wanted, const struct sc_schema **ret_schema, struct sc_value **ret);
-/* A row of n expressions. */
-struct sc_error *sc_run_values(struct sc_run *x, const struct sc_ast_expr *const *e, uint32_t n, const struct sc_schema **ret_schema, struct sc_value **ret);
-struct sc_error *sc_run_declare(struct sc_run *x, const struct sc_ast_statement *s);
-struct sc_error *sc_run_assign(struct sc_run *x, const struct sc_ast_statement *s);
-struct sc_error *sc_run_drop_variable(struct sc_run *x, const struct sc_ast_statement *s);
-bool sc_ast_has_query(const struct sc_ast_expr *e);
-
-/* ---- analyze.c ---- */
-/* Analyses a query, asking the catalog as often as the analyzer needs. */
-struct sc_error *sc_run_analyze(struct sc_run *x, const struct sc_ast_query *q, const struct sc_logical **ret);
-/* The same for a relation that is to be kept (sc_analyze_relation). */
-struct sc_error *sc_run_analyze_relation(struct sc_run *x, const struct sc_ast_rel *r, struct sc_analysis *ret);
-/* The same for an INSERT, whose rows become those of the table. */
-struct sc_error *sc_run_analyze_insert(struct sc_run *x, const struct sc_ast_statement *s, const struct sc_target *to, const struct sc_logical **ret);
-/* The table's column that column i of a plan is: its comment, and its type where that is char(n) or varchar(n), which queries see as a
- * string. Both as column i has them when it is none. */
-struct sc_str sc_run_comment(const struct sc_logical *plan, uint32_t i);
-const struct sc_type *sc_run_declared_type(const struct sc_logical *plan, uint32_t i);
-/* The columns of the view t, as its query gives them; `given`: names and comments that were said for them, or NULL. */
-struct sc_error *sc_run_view_columns(struct sc_run *x, const struct sc_ast_column *given, const struct sc_logical *plan, struct sc_error_place at,
-                                     struct sc_table *t);
-/* SELECT * FROM t, analysed. */
-struct sc_error *sc_run_analyze_whole(struct sc_run *x, const struct sc_table *t, const struct sc_logical **ret);
-
 /* ---- settings.c ---- */
 /* The session's settings as views and functions keep them (compile.h, sc_routine). */
 struct sc_error *sc_run_settings(struct sc_run *x, struct sc_str *ret);

@@ -10,6 +10,7 @@
 #include "roles/common/conf/security/uses.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/conf/time_zone.h"
+#include "variables.h"
 
 /* The system's zone by name, for spark.sql.session.timeZone without a value: all executors have to use the same one. */
 static struct sc_error *set_time_zone(struct sc_session *s) {

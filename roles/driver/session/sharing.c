@@ -1,6 +1,7 @@
 #include "sharing.h"
 
 #include "run.h"
+#include "variables.h"
 
 bool sc_session_can_yield(const struct sc_session *s) {
     return !s->exclusive;

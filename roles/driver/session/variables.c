@@ -3,6 +3,7 @@
 #include "base/names/name.h"
 #include "roles/common/expr/cast.h"
 #include "roles/common/expr/eval/program.h"
+#include "variables.h"
 
 /* ---- scopes ---- */
 

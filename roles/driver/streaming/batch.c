@@ -16,6 +16,7 @@
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/query/query.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/generated.h"
 #include "roles/driver/tables/objects.h"
 

@@ -1,6 +1,7 @@
 /* DataStreamReader: a DataFrame whose leaf is a streaming source. */
 #include "private.h"
 #include "roles/driver/compiler/subplan.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/files/remote.h"
 #include "roles/driver/tables/files/stream/sink_log.h"

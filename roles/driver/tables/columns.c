@@ -3,6 +3,7 @@
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/format.h"
 #include "columns.h"
+#include "roles/driver/session/variables.h"
 
 #define MAX_BUCKETS 100000u
 

@@ -1,5 +1,7 @@
 #include "generated.h"
 
+#include "roles/driver/compiler/logical.h"
+
 static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
     const struct sc_generator *g = (const void *)request->relation->relation.rel->provider_state.p;
     (void)x;

@@ -170,10 +170,10 @@ struct sc_provider {
     enum sc_error_class not_empty; /* of SC_FAULT_NOT_EMPTY */
 
     /* ---- each of the rest is optional by itself ---- */
-    /* May other tables use the files of t, so that DROP must leave them? A table that is damaged shares none. */
+    /* May other tables use the files of t, so that DROP must leave them? A table that is corrupt shares none. */
     struct sc_error *(*shares_files)(struct sc_run *x, const struct sc_table *t, bool *ret);
     /* Adds to *ret, as keys, the sc_partition_file_key of each file without deleted rows of the table in the directory
-     * of t, which `plain` reads as files. *ret_is_known is false if its metadata is damaged or of a kind that cannot be
+     * of t, which `plain` reads as files. *ret_is_known is false if its metadata is corrupt or of a kind that cannot be
      * read, or says nothing of `plain`. */
     struct sc_error *(*whole_files)(struct sc_run *x, const struct sc_table *t, const struct sc_table *plain,
                                     struct sc_map *ret, bool *ret_is_known);

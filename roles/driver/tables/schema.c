@@ -3,6 +3,8 @@
 #include "provider.h"
 
 #include "base/names/name.h"
+#include "roles/driver/compiler/logical.h"
+#include "roles/driver/session/analyze.h"
 
 /* The columns of a view that follows its tables are what its query gives now; when it gives none any more, what it had.
  */

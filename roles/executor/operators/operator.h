@@ -26,6 +26,7 @@
 #include "roles/common/expr/properties.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/common/plan/plan.h"
 #include "roles/executor/memory/memory.h"
 #include "roles/executor/task/task.h"
 

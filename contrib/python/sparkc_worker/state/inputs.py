@@ -1,4 +1,4 @@
-"""The groups of a job's sorted input (roles/common/plan/python_state.h), each with its stored entries."""
+"""The groups of a job's sorted input (roles/common/plan/state/python_state.h), each with its stored entries."""
 
 from __future__ import annotations
 

@@ -4,7 +4,7 @@
 #ifndef SC_FORMATS_NAMESAKES_H
 #define SC_FORMATS_NAMESAKES_H
 
-#include "roles/common/plan/plan.h"
+#include "roles/common/plan/scan.h"
 #include "roles/common/serde/detected.h"
 
 /* Gives the scan SC_ASCII_CASE_ONLY if `table`, all of its table's columns, has such names at any depth. */

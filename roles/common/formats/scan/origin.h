@@ -4,7 +4,7 @@
 #define SC_FORMATS_ORIGIN_H
 
 #include "roles/common/column/vector.h"
-#include "roles/common/plan/plan.h"
+#include "roles/common/plan/scan.h"
 
 #define SC_ORIGIN_COLUMN SC_STR("_metadata")
 

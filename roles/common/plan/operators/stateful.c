@@ -1,9 +1,9 @@
 /* Stateful: an operator of a streaming query. */
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
 
 #include "roles/common/functions/aggregate/aggregate.h"
 #include "roles/common/plan/methods.h"
-#include "roles/common/plan/stream_join.h"
+#include "roles/common/plan/state/stream_join.h"
 
 #define REPORT_MAGIC "\0state\0\1" /* no pickle begins so */
 #define REPORT_MAGIC_BYTES (sizeof REPORT_MAGIC - 1)

@@ -1,5 +1,5 @@
 /* What a stateful operator has in addition if it joins two streams. */
-#include "roles/common/plan/stream_join.h"
+#include "roles/common/plan/state/stream_join.h"
 
 #include "roles/common/plan/methods.h"
 

@@ -5,7 +5,7 @@
 #ifndef SC_PLAN_JDBC_H
 #define SC_PLAN_JDBC_H
 
-#include "roles/common/plan/plan.h"
+#include "roles/common/plan/scan.h"
 
 #define SC_JDBC_FORMAT "jdbc"
 #define SC_JDBC_PREDICATE \

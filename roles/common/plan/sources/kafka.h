@@ -5,7 +5,7 @@
 #ifndef SC_PLAN_KAFKA_H
 #define SC_PLAN_KAFKA_H
 
-#include "roles/common/plan/plan.h"
+#include "roles/common/plan/scan.h"
 
 #define SC_KAFKA_FORMAT "kafka"
 

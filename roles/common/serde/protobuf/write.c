@@ -57,7 +57,7 @@ static uint32_t find(const struct sc_type *t, struct sc_str name) {
 }
 
 static struct sc_error *plan_message(struct planner *p, const struct sc_pb_message *m, const struct sc_type *t, struct sc_pb_out *o) {
-    struct sc_pb_out *of;
+    struct sc_pb_out *of = NULL;
     uint32_t n = 0;
     if (t->id != SC_T_STRUCT) return unlike(p, SC_F("%.*s requires a struct", (int)SC_MIN(m->name.n, (size_t)100), m->name.p));
     SC_TRY(room(p, m->n, &of));
@@ -104,7 +104,7 @@ static struct sc_error *plan_one(struct planner *p, const struct sc_pb_field *f,
 
 static struct sc_error *plan_value(struct planner *p, const struct sc_pb_field *f, const struct sc_type *t, struct sc_pb_out *o) {
     bool map = f->repeated && f->message && f->message->entry;
-    struct sc_pb_out *of;
+    struct sc_pb_out *of = NULL;
     if (!f->repeated || t->id == SC_T_VOID) return plan_one(p, f, t, o);
     o->field = f;
     if (t->id != (map ? SC_T_MAP : SC_T_ARRAY)) return unlike(p, SC_F("the field %.*s requires a value of type %s", (int)SC_MIN(f->name.n, (size_t)100), f->name.p, map ? "map" : "array"));

@@ -1,6 +1,7 @@
 /* ALTER, COMMENT ON and MSCK REPAIR: a table changes by a new description of it in the place of the old one. */
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/tables/objects.h"
 

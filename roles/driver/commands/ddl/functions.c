@@ -1,10 +1,13 @@
 /* CREATE FUNCTION and DROP FUNCTION. */
 #include "base/names/name.h"
 #include "roles/common/conf/catalogs.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/common/expr/function.h"
-#include "roles/driver/session/java.h"
+#include "roles/driver/session/analyze.h"
+#include "roles/driver/session/languages/java.h"
+#include "roles/driver/session/variables.h"
 #include "roles/driver/tables/objects.h"
 
 /* The type of a parameter or a result as the function has it; NULL: none was said. */

@@ -7,6 +7,7 @@
 #include "roles/driver/compiler/builtins.h"
 #include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/python.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/session/dispatcher.h"
 
 #define VIEWS_MAX 128U  /* the latest are remembered */

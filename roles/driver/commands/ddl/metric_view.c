@@ -2,6 +2,7 @@
  * is, it tells the columns and what is wrong with them; the analyzer takes it apart where the view is read (analyzer/metrics.c). */
 #include "metric_text.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/session/analyze.h"
 
 static void put(struct sc_buf *b, const char *s) { sc_put_bytes(b, s, strlen(s)); }
 

@@ -7,6 +7,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 #include "roles/driver/cache/cache.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/tables/objects.h"

@@ -3,6 +3,7 @@
 #include "roles/common/storage/parallel.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/tables/snapshot/select.h"
 #include "roles/driver/tables/objects.h"

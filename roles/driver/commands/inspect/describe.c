@@ -7,6 +7,8 @@
 #include "roles/driver/catalog/external/external.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/common/column/collation.h"
+#include "roles/driver/compiler/logical.h"
+#include "roles/driver/session/analyze.h"
 
 static const char *const table_info[] = {"col_name", "data_type", "~comment", NULL};
 static const char *const name_info[] = {"info_name", "info_value", NULL};

@@ -4,6 +4,7 @@
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/statement_kinds.h"
 #include "roles/driver/query/query.h"
+#include "roles/driver/session/analyze.h"
 
 #define SUBJECT_BYTES_MAX 1000u
 

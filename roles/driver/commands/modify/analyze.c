@@ -1,6 +1,7 @@
 /* Each kind of clause is analyzed over the join that has its rows, and so sees exactly the columns that it may use. */
 #include "modify.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/session/analyze.h"
 
 struct sc_error *sc_modify_resolve_column(struct sc_modify *m, struct sc_ast_name name, const struct sc_expr **ret) {
     const sc_sql column = &(struct sc_ast_expr){.kind = SC_A_COLUMN, .depth = 1, .name = name, .at = name.at};

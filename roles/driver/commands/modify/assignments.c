@@ -1,6 +1,7 @@
 #include "modify.h"
 
 #include "base/names/name.h"
+#include "roles/driver/session/analyze.h"
 
 #define QUALIFIERS_MAX 3u /* catalog, schema and table */
 #define TEXT(text) SC_F(SC_STR_FMT, SC_STR_ARG(text))

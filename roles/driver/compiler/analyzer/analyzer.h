@@ -13,6 +13,7 @@
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/compiler/analyzer/expression/label.h"
 #include "roles/driver/compiler/compile.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/compiler/parser/ast.h"
 
 struct sc_zone;

@@ -11,6 +11,7 @@
 #include "roles/common/expr/function.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/driver/compiler/compile.h"
+#include "roles/driver/compiler/logical.h"
 
 struct sc_opt {
     struct sc_arena *a;

@@ -14,7 +14,7 @@
 #ifndef SC_PARSER_AST_H
 #define SC_PARSER_AST_H
 
-#include "roles/common/plan/plan.h"
+#include "roles/common/plan/specs.h"
 
 #define SC_AST_DEPTH_MAX 1000u
 

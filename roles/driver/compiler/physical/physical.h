@@ -8,6 +8,7 @@
 
 #include "base/hash_index.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/common/plan/plan.h"
 #include "roles/driver/compiler/choices.h"
 #include "roles/driver/compiler/optimizer/stats.h"
 #include "stages.h"

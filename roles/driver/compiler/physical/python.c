@@ -7,8 +7,8 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/java.h"
 #include "roles/common/plan/sources/connector.h"
-#include "roles/common/plan/python_state.h"
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/python_state.h"
+#include "roles/common/plan/state/stateful.h"
 #include "roles/driver/compiler/barrier.h"
 
 #define BATCH_BYTES_MAX ((int64_t)64 << 20) /* whatever the setting allows: several batches are in memory at once */

@@ -1,5 +1,5 @@
 /* The operators of streaming queries. Their expressions refer to their input by position already. */
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
 
 #include "physical.h"
 

@@ -6,6 +6,7 @@
 #include "private.h"
 #include "roles/common/formats/scan/origin.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/common/plan/morsels.h"
 #include "roles/driver/compiler/analyzer/relation/origin.h"
 
 #define VALUE_BYTES 8.0

@@ -2,6 +2,7 @@
  * repartitioning up through row-by-row operators. Across any other, rows carry their position and are sorted by it. */
 #include "private.h"
 #include "roles/common/plan/dataset.h"
+#include "roles/common/plan/morsels.h"
 #include "roles/driver/compiler/shuffle.h"
 
 #define UNKNOWN_COUNT 1024u /* partitions beyond a guess join the last one, in their order */

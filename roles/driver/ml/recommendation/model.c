@@ -1,6 +1,7 @@
 /* ALSModel: the driver keeps the factors, and predictions are an expression that is bound to them. */
 
 #include "als.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/ml/core/persist.h"
 
 #define COLUMNS "id INT, features ARRAY<FLOAT>"

@@ -2,7 +2,7 @@
 #include "roles/common/column/json.h"
 #include "roles/common/plan/record.h"
 #include "roles/driver/planner/step.h"
-#include "roles/driver/session/java.h"
+#include "roles/driver/session/languages/java.h"
 
 /* Ends the record, which gets the session's JARs. */
 static struct sc_error *describe(struct sc_df_planner *p, const char *name, const char *work, struct sc_buf *record,

@@ -7,7 +7,11 @@
 #define SC_SCHEDULER_RELOCATION_H
 
 #include "base/vec.h"
-#include "roles/driver/scheduler/scheduler.h"
+#include "base/clock.h"
+#include "roles/common/plan/dataset.h"
+
+struct sc_conf;
+struct sc_sched; /* ../scheduler.h */
 
 struct sc_shard_ids {
     struct sc_shard_id *v;

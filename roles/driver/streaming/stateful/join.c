@@ -2,7 +2,7 @@
  * evicted where and when Spark does so, since that decides in which batch an outer join returns a row. */
 #include "join.h"
 
-#include "roles/common/plan/stream_join.h"
+#include "roles/common/plan/state/stream_join.h"
 
 struct side {
     const struct sc_logical *plan; /* with only the columns that are stored */

@@ -3,7 +3,7 @@
 #define SC_STREAMING_STATEFUL_PRIVATE_H
 
 #include "roles/common/plan/explain.h"
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
 #include "roles/driver/app/side_data.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/run.h"

@@ -1,9 +1,9 @@
-/* Private to the directory: applyInPandasWithState and transformWithState (roles/common/plan/python_state.h). */
+/* Private to the directory: applyInPandasWithState and transformWithState (roles/common/plan/state/python_state.h). */
 #ifndef SC_STREAMING_STATEFUL_PYTHON_H
 #define SC_STREAMING_STATEFUL_PYTHON_H
 
 #include "build.h"
-#include "roles/common/plan/python_state.h"
+#include "roles/common/plan/state/python_state.h"
 
 static inline enum sc_python_state_api sc_st_python_api(const struct sc_logical *n) {
     return n->op == SC_L_PYTHON_MAP ? sc_python_state_api(n->python_map.record) : SC_PYTHON_STATELESS;

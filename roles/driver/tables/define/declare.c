@@ -5,6 +5,8 @@
 #include "roles/common/formats/names.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
+#include "roles/driver/compiler/logical.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/files/serde.h"

@@ -7,6 +7,7 @@
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
 #include "define.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/objects.h"
 #include "roles/driver/tables/uses.h"
 

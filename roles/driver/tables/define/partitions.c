@@ -7,6 +7,8 @@
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
 #include "define.h"
+#include "roles/driver/compiler/logical.h"
+#include "roles/driver/session/analyze.h"
 
 /* With `as_text`, a value is read as its text would be: 3.5, true and a timestamp are no INT. */
 static struct sc_error *value_text(struct sc_run *x, const struct sc_ast_expr *value, const struct sc_type *type,

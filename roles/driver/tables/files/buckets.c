@@ -3,6 +3,7 @@
 #include "files.h"
 
 #include "roles/common/conf/flag.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/session/run.h"
 
 enum { BUCKET_DIGITS = 5 };

@@ -12,6 +12,7 @@
 #include "roles/common/formats/format.h"
 #include "roles/common/formats/options/options.h"
 #include "hive_avro.h"
+#include "roles/driver/compiler/logical.h"
 #include "serde.h"
 #include "files.h"
 

@@ -7,7 +7,7 @@
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/proto/artifacts.h"
 #include "roles/driver/cache/materialize.h"
-#include "roles/driver/session/java.h"
+#include "roles/driver/session/languages/java.h"
 
 #define WAIT_MS 20       /* how soon a cancelled token is seen */
 #define IDLE_LINKS_MAX 8 /* of a session */

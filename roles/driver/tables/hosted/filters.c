@@ -1,6 +1,7 @@
 /* Predicates as the Filter classes of pyspark.sql.datasource and of Spark: a column or nested field against constants.
  * Only Spark has And and Or. */
 #include "hosted.h"
+#include "roles/driver/compiler/logical.h"
 
 static const struct {
     const char *name;

@@ -2,7 +2,8 @@
 #include "hosted.h"
 
 #include "roles/common/formats/options/options.h"
-#include "roles/driver/session/python_call.h"
+#include "roles/driver/compiler/logical.h"
+#include "roles/driver/session/languages/python_call.h"
 #include "roles/driver/session/run.h"
 
 struct sc_error *sc_source_define(struct sc_run *x, struct sc_str name, const struct sc_option *options, uint32_t n,

@@ -1,6 +1,7 @@
 /* What a connector of version 2 requires of the rows that it writes. */
 #include "hosted.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/session/analyze.h"
 
 struct sc_error *sc_connector_match_table(struct sc_run *x, struct sc_str reply, const struct sc_logical **rows) {
     const struct sc_ast_rel body = {SC_R_PLAN, .depth = 1, .plan = *rows};

@@ -3,6 +3,7 @@
  * ends. A batch is then read as any other scan. */
 #include "hosted.h"
 #include "roles/common/column/json.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/tables/source.h"
 
 #define POLL_MS 200 /* each look for new rows is a job */

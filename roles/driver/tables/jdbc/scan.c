@@ -4,6 +4,7 @@
 #include "roles/common/conf/security/redact.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/payload.h"
+#include "roles/driver/compiler/logical.h"
 
 #define SHOWN_BYTES 4000
 

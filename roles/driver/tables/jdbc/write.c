@@ -5,6 +5,8 @@
 #include "net/database/encoding.h"
 #include "net/store/trial/trial.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/driver/compiler/logical.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/diverted/diverted.h"
 
 struct jdbc_write {

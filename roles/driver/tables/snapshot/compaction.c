@@ -1,6 +1,7 @@
 #include "compaction.h"
 
 #include "base/uuid.h"
+#include "roles/driver/compiler/logical.h"
 #include "row_change.h"
 
 struct sc_error *sc_data_files_group(struct sc_arena *a, struct sc_map *groups, struct sc_str key,

@@ -2,6 +2,7 @@
 
 #include "roles/common/expr/eval/program.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/session/analyze.h"
 
 /* *ret NULL: the value is more than an expression, such as an aggregate. */
 static struct sc_error *analyze(struct sc_run *x, sc_sql value, const struct sc_expr **ret) {

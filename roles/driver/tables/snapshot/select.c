@@ -1,5 +1,6 @@
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/compiler/subplan.h"
+#include "roles/driver/session/analyze.h"
 #include "select.h"
 
 static struct sc_ast_expr *new_node(struct sc_arena *a, enum sc_ast_expr_kind kind, struct sc_str name,

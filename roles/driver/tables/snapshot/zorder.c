@@ -2,6 +2,7 @@
  * quantiles of the places cut a bin into files. Each bin has its own, since columns often follow the partitions. */
 #include "compaction.h"
 #include "roles/common/expr/eval/program.h"
+#include "roles/driver/compiler/logical.h"
 
 #define RANK_BITS_MAX 8u
 #define QUANTILES_MAX 16384u /* of one column in all bins, unless those have only one bit each: the plan holds them */

@@ -1,7 +1,7 @@
 #include "store.h"
 
 #include "net/loop/loop.h"
-#include "roles/common/plan/python_state.h"
+#include "roles/common/plan/state/python_state.h"
 #include "roles/executor/operators/state/node.h"
 #include "roles/executor/state/store.h"
 

@@ -1,5 +1,5 @@
-/* The state partition of a Python job (roles/common/plan/python_state.h), which its worker uses through frames of the
- * kind SC_PYTHON_STATE. One thread at a time.
+/* The state partition of a Python job (roles/common/plan/state/python_state.h), which its worker uses through frames of
+ * the kind SC_PYTHON_STATE. One thread at a time.
  *
  * Such a frame is a sequence of items: a byte that says what to do, u32 lengths of a key and a value, an i64 time, the
  * key and the value. One with SC_STORE_GET or SC_STORE_TAKE_EXPIRED is answered by one with the entries. An answer
@@ -7,7 +7,7 @@
 #ifndef SC_EXECUTOR_OPERATORS_PYTHON_STORE_H
 #define SC_EXECUTOR_OPERATORS_PYTHON_STORE_H
 
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
 #include "roles/executor/operators/operator.h"
 #include "roles/executor/python/worker.h"
 

@@ -3,7 +3,7 @@
  * An entry's key is the side as a byte, the join keys, and a varint that numbers the rows with those keys from 0
  * without gaps. Its value is a byte that tells whether the row has had a match, and then the row. */
 #include "roles/common/expr/eval/program.h"
-#include "roles/common/plan/stream_join.h"
+#include "roles/common/plan/state/stream_join.h"
 #include "state.h"
 
 #define OUTPUT_BYTES ((size_t)4 << 20) /* of stored rows, after which a batch of results ends */

@@ -1,8 +1,8 @@
-/* The operators of streaming queries (roles/common/plan/stateful.h). */
+/* The operators of streaming queries (roles/common/plan/state/stateful.h). */
 #ifndef SC_EXECUTOR_OPERATORS_STATE_NODE_H
 #define SC_EXECUTOR_OPERATORS_STATE_NODE_H
 
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
 #include "roles/executor/operators/operator.h"
 
 sc_node_new sc_stateful_node_new;

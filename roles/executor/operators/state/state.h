@@ -6,7 +6,7 @@
 #include "net/loop/loop.h"
 #include "node.h"
 #include "roles/common/column/build.h"
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
 #include "roles/executor/state/store.h"
 
 struct sc_state_groups; /* aggregate.c */

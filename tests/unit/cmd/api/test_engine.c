@@ -14,6 +14,7 @@
 
 #include "base/rand.h"
 #include "cmd/api/engine.h"
+#include "roles/common/plan/plan.h"
 #include "tests/support/wait.h"
 
 static void ok(struct sc_error *e) {

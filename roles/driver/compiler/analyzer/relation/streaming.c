@@ -2,7 +2,7 @@
 #include <jansson.h>
 
 #include "relation.h"
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 
 static struct sc_error *mark_event_time(struct sc_arena *a, int64_t delay_ms, struct sc_attr *column) {

@@ -2,8 +2,9 @@
  * Partitions.java). A task or a batch that runs again passes its rows again. */
 #include "roles/common/column/json.h"
 #include "roles/common/plan/record.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/compiler/python.h"
-#include "roles/driver/session/java.h"
+#include "roles/driver/session/languages/java.h"
 #include "roles/driver/tables/sink.h"
 #include "streaming.h"
 

@@ -1,6 +1,7 @@
 #include "optimize.h"
 
 #include "roles/common/value/text.h"
+#include "roles/driver/session/variables.h"
 #include "roles/driver/tables/delta/labels.h"
 #include "roles/driver/tables/delta/write/expressions.h"
 #include "roles/driver/tables/delta/write/replace.h"

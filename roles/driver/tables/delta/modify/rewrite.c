@@ -1,4 +1,5 @@
 #include "modify.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/tables/delta/changes.h"
 #include "roles/driver/tables/delta/write/replace.h"
 

@@ -1,6 +1,7 @@
 #include "definition.h"
 #include "expressions.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
+#include "roles/driver/session/variables.h"
 
 struct sc_error *sc_delta_parse(const struct sc_delta_transaction *t, struct sc_str text, sc_sql *ret) {
     struct sc_error *e = sc_parse_check(t->a, &t->x->s->conf, text);

@@ -5,6 +5,7 @@
 #include "replace.h"
 #include "roles/common/conf/flag.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/snapshot/constants.h"
 #include "rows.h"
 

@@ -6,6 +6,8 @@
 #include "replace.h"
 #include "roles/driver/compiler/analyzer/analyzer.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/session/analyze.h"
+#include "roles/driver/session/variables.h"
 #include "rows.h"
 
 #define TABLE_ALIAS SC_STR("__sparkc_table")

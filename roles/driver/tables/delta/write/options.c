@@ -5,6 +5,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/session/variables.h"
 #include "roles/driver/tables/snapshot/constants.h"
 
 #define OVERWRITE_MODE "spark.sql.sources.partitionOverwriteMode"

@@ -4,6 +4,7 @@
 #include "inspection.h"
 #include "roles/common/formats/inference/files.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/query/query.h"
 
 #define JOB_BYTES_MIN ((uint64_t)4 << 20) /* the driver reads fewer in the time that a job takes to start */

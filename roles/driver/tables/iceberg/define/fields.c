@@ -3,6 +3,7 @@
 
 #include "private.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/session/variables.h"
 #include "roles/driver/tables/columns.h"
 
 #define FIELD_ID_MAX (INT32_MAX / 2) /* the highest IDs are those of metadata columns */

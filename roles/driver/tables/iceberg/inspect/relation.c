@@ -1,6 +1,7 @@
 #include "private.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/formats/options/options.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/tables/iceberg/read_options.h"
 
 #define ASSUMED_ROWS 1000 /* at least; no rule may take the relation for empty */

@@ -6,6 +6,7 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
 #include "roles/driver/query/query.h"
+#include "roles/driver/session/variables.h"
 #include "roles/driver/tables/objects.h"
 
 static const struct procedure {

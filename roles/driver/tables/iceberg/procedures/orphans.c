@@ -4,6 +4,7 @@
 #include "garbage.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/catalog/places.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/tables/iceberg/catalog/metadata_file.h"
 #include "roles/driver/tables/snapshot/walk.h"
 

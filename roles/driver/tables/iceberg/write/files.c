@@ -8,6 +8,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/common/formats/snapshot/data_file.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/tables/files/write.h"
 #include "roles/driver/tables/snapshot/checks.h"

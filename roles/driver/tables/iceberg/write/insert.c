@@ -3,6 +3,7 @@
 #include "roles/common/conf/storage.h"
 #include "roles/common/value/text.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/iceberg/define/define.h"
 #include "roles/driver/tables/snapshot/constants.h"
 #include "roles/driver/tables/snapshot/widening.h"

@@ -9,7 +9,8 @@
 #include "roles/common/native/bound.h"
 #include "roles/common/plan/code.h"
 #include "roles/common/plan/explain.h"
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/stateful.h"
+#include "roles/driver/compiler/logical.h"
 #include "tests/support/plans.h"
 #include "tests/support/sql_catalog.h"
 

@@ -9,6 +9,7 @@
 
 #include <malloc.h>
 
+#include "roles/common/plan/plan.h"
 #include "roles/driver/app/core.h"
 #include "roles/driver/cluster/standalone/backend.h"
 

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "roles/common/plan/plan.h"
 #include "roles/common/plan/record.h"
 #include "roles/common/proto/messages.h"
 #include "roles/driver/scheduler/scheduler.h"

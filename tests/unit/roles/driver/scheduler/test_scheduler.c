@@ -8,8 +8,8 @@
 
 #include <stdlib.h>
 
-#include "roles/common/plan/python_state.h"
-#include "roles/common/plan/stateful.h"
+#include "roles/common/plan/state/python_state.h"
+#include "roles/common/plan/state/stateful.h"
 #include "roles/common/proto/messages.h"
 #include "roles/driver/scheduler/state.h"
 

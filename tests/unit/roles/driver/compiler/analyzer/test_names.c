@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "roles/driver/compiler/logical.h"
 #include "tests/support/sql_catalog.h"
 
 static int setup(void **state) {

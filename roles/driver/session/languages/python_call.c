@@ -3,7 +3,8 @@
 #include "roles/common/plan/record.h"
 
 #include "roles/driver/compiler/python.h"
-#include "run.h"
+#include "roles/driver/session/run.h"
+#include "roles/driver/session/variables.h"
 
 struct sc_error *sc_run_python_call(struct sc_run *x, struct sc_str name, struct sc_str function_record,
                                     struct sc_str *ret) {

@@ -17,7 +17,7 @@
 #ifndef SC_PLAN_PYTHON_STATE_H
 #define SC_PLAN_PYTHON_STATE_H
 
-#include "record.h"
+#include "roles/common/plan/record.h"
 
 enum sc_python_state_api { SC_PYTHON_STATELESS, SC_PYTHON_GROUP_STATE, SC_PYTHON_PROCESSOR };
 enum sc_python_clock { SC_PYTHON_NO_CLOCK, SC_PYTHON_PROCESSING_TIME, SC_PYTHON_EVENT_TIME }; /* of timers */

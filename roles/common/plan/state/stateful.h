@@ -8,7 +8,8 @@
 #define SC_PLAN_STATEFUL_H
 
 #include "base/buf.h"
-#include "plan.h"
+#include "roles/common/plan/query.h"
+#include "roles/common/plan/specs.h"
 
 #define SC_STATE_PARTITIONS_MAX 4096u
 #define SC_WATERMARK_DELAY_KEY "spark.watermarkDelayMs" /* in the metadata of an event time */

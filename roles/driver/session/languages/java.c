@@ -10,7 +10,7 @@
 #include "roles/common/storage/path.h"
 #include "roles/common/storage/storage.h"
 #include "roles/driver/app/side_data.h"
-#include "run.h"
+#include "roles/driver/session/run.h"
 
 struct sharing {
     struct sc_arena mem;

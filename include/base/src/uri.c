@@ -96,3 +96,24 @@ size_t sc_uri_decode(char *to, struct sc_str text, bool is_form) {
     to[n] = 0;
     return n;
 }
+
+struct sc_str sc_uri_root(struct sc_str path) {
+    size_t end = 0;
+    while (end < path.n && path.p[end] != ':' && path.p[end] != '/')
+        end++;
+    if (!end || !sc_str_starts(sc_str_sub(path, end, path.n), SC_STR("://")))
+        return SC_STR("");
+    for (end += 3; end < path.n && path.p[end] != '/';)
+        end++;
+    return sc_str_sub(path, 0, end);
+}
+
+bool sc_uri_is_http(struct sc_str path) {
+    return (path.n > 7 && sc_str_ieqc(sc_str_sub(path, 0, 7), "http://")) ||
+           (path.n > 8 && sc_str_ieqc(sc_str_sub(path, 0, 8), "https://"));
+}
+
+struct sc_str sc_uri_without_query(struct sc_str path) {
+    const char *query = sc_uri_is_http(path) ? memchr(path.p, '?', path.n) : NULL;
+    return query ? sc_str_sub(path, 0, (size_t)(query - path.p)) : path;
+}

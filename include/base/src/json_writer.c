@@ -105,3 +105,26 @@ void sc_json_splice(struct sc_buf *out, const struct sc_buf *items) {
     begin_value(out, NULL);
     sc_put_bytes(out, items->p, items->n);
 }
+
+void sc_put_json(struct sc_buf *b, struct sc_str s) {
+    sc_put_u8(b, '"');
+    for (size_t n; s.n; s = sc_str_sub(s, SC_MAX(n, (size_t)1), s.n)) {
+        unsigned char c = (unsigned char)s.p[0];
+        n = sc_utf8_char(s);
+        if (n != 1)
+            sc_put_bytes(b, n ? s.p : "\xef\xbf\xbd", n ? n : 3);
+        else if (c == '"' || c == '\\')
+            sc_put_fmt(b, "\\%c", c);
+        else if (c < 0x20 || c == 0x7f)
+            sc_put_fmt(b, "\\u%04x", c);
+        else
+            sc_put_u8(b, c);
+    }
+    sc_put_u8(b, '"');
+}
+
+void sc_put_json_field(struct sc_buf *b, const char *name, const char *text) {
+    sc_put_fmt(b, "\"%s\" : ", name);
+    sc_put_json(b, sc_str_c(text));
+    sc_put_fmt(b, ", ");
+}
