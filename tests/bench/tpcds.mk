@@ -1,6 +1,5 @@
 # TPC-DS: its tables, and the check of its answers. `make bench SUITE=tpcds` is in bench.mk.
-SHARED ?= ../shared
-TPCDS_QUERIES ?= $(or $(wildcard $(SHARED)/spark/tpcds),$(BUILD)/spark-files/tpcds)
+TPCDS_QUERIES ?= $(BUILD)/spark-files/tpcds
 export TPCDS_QUERIES
 
 # tests/sql/golden.mk downloads the queries.

@@ -16,7 +16,6 @@ LOAD_THE_LIBRARY = {"tests/peers/test_arrow_export.py", "tests/peers/test_capi.p
 LOAD_THE_LIBRARY |= {
     "tests/sql/test_clauses.py",
     "tests/sql/test_ignored_settings.py",
-    "tests/sql/test_partitions.py",
     "tests/python/test_values.py",
 }
 
@@ -27,7 +26,7 @@ def matching(*patterns):
 
 def everything():
     """Those of `make test`."""
-    return matching("tests/unit/**/test_*.c", "tests/sim/test_*.c", "tests/*/test_*.py")
+    return matching("tests/unit/**/test_*.c", "tests/sim/test_*.c", "tests/*/test_*.py", "tests/sql/logic/*.test")
 
 
 def named(word, programs):
@@ -53,6 +52,8 @@ def without_network(command):
 def command(name, build):
     if name.endswith(".c"):
         return [build / Path(name).with_suffix("")]
+    if name.endswith(".test"):
+        return [sys.executable, ROOT / "tests/sql/logic/run.py", ROOT / name]
     if name.startswith("tests/python/"):
         return [build / "connect-venv/bin/python", "-m", "pytest", "-q", "-p", "no:cacheprovider", ROOT / name]
     if name.startswith("tests/external/"):

@@ -1,11 +1,9 @@
 # Spark's golden files against the whole engine.
 GOLDEN_BIN := $(BUILD)/tests/sql/golden
 TEST_NEEDS += $(GOLDEN_BIN)
-SHARED ?= ../shared
 SPARK_GOLDEN := $(BUILD)/spark-files
 DIR    ?= $(SPARK_GOLDEN)
 TEST_NEEDS += $(SPARK_GOLDEN)/ready
-export SC_SHARED := $(abspath $(SHARED))
 GOLDEN_FAILURES := tests/sql/expected-failures.txt
 
 $(GOLDEN_BIN): $(BUILD)/obj/tests/sql/golden.o | test-library

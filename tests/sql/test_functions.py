@@ -10,7 +10,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/bench"))
 import bench_functions
 
-NAMES = Path(os.environ.get("SC_SHARED", ROOT.parent / "shared")) / "spark/functions.txt"
+NAMES = ROOT / "tests/sql/spark-functions.txt"
 SPARKC = Path(os.environ.get("SC_BUILD", "build")) / "sparkc"
 REFUSED = {"python_worker_logs"}  # there are no Python workers
 
@@ -18,10 +18,7 @@ listed = set(subprocess.run([SPARKC, "sql", "-S", "-e", "SHOW FUNCTIONS"], captu
 calls = bench_functions.calls()
 wrong = {"every function has a call": listed - set(calls),
          "every call runs": {name for name, ns in bench_functions.measure(SPARKC, calls, 100) if isinstance(ns, str)} ^ REFUSED}
-if NAMES.exists():
-    wrong["spark's functions are listed"] = set(NAMES.read_text().split()) - listed
-else:
-    print(f"skip spark's functions are listed: {NAMES} is missing")
+wrong["spark's functions are listed"] = set(NAMES.read_text().split()) - listed
 for name, names in wrong.items():
     print(f"not ok {name}: {' '.join(sorted(names))}" if names else f"ok {name}")
 sys.exit(any(wrong.values()))

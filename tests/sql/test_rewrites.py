@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """The optimizations of generated and analysts' SQL change no result: each query returns the rows that it does without
-them, on two threads and on two executors. Its plan shows that the optimization applies. SC_SEED picks other queries."""
+them, on two threads and on two executors. SC_SEED picks other queries.
+
+A query comes with a text that its plan must have, or with None if no plan shows what it tests. Each optimization must
+change some plan, or have a case in logic/optimizations.test that does not end without it."""
 
 import os
 import random
@@ -237,7 +240,7 @@ def other_joins():
     tests += ["nvl(b.s, a.s) = a.s AND nvl(b.t, a.t) = a.t", "if(b.id = 0, false, a.id div b.id = b.y)"]
     for test in tests:
         pairs = f"mixed a {rng.choice(['', 'LEFT', 'FULL'])} JOIN (SELECT * FROM mixed WHERE id < 150) b ON {test}"
-        yield test, "HashJoin" * ("NULL" in test), f"SELECT count(*), sum(hash(a.id, b.id)) FROM {pairs}"
+        yield test, "HashJoin" if "NULL" in test else None, f"SELECT count(*), sum(hash(a.id, b.id)) FROM {pairs}"
 
 
 def element_joins():
@@ -248,7 +251,7 @@ def element_joins():
             ids = f"{left[-1]}.id" if kind in ("SEMI", "ANTI") else "l.id, m.id"
             on = "array_contains(words, s) AND l.id < m.id"
             query = f"SELECT count(*), sum(hash({ids})) FROM {left} {kind} JOIN {right} ON {on}"
-            yield f"{kind} JOIN", "Generate" * is_rewritten, query
+            yield f"{kind} JOIN", "Generate" if is_rewritten else None, query
     for pattern, shown, where in (("[ ,]", "Generate", "id < 99"), ("(", "NestedLoop", "id * id = 7")):
         words = f"(SELECT s AS word FROM mixed WHERE {where})"
         yield (
@@ -383,7 +386,7 @@ def main(directory):
         options = ("--master", master, "--conf", f"spark.sql.optimizer.excludedRules={excluded}")
         return run(script, *options).split("#\n")[:-1]
 
-    failed = False
+    failed, every_query = False, []
     for kind in (
         lookups,
         overlapping_conditions,
@@ -403,6 +406,7 @@ def main(directory):
     ):
         cases = list(kind())
         queries = [query for _, _, query in cases]
+        every_query += queries
         expected = results(queries, "local[2]", NAMES)
         problems = []
         for master in (usual_master(2), "local-cluster[2,1,512]"):
@@ -413,7 +417,12 @@ def main(directory):
             problems += [f"{name} lacks {shown}: {plan}"] * (shown not in plan)
         print(f"not ok {kind.__name__}: seed {SEED}" if problems else f"ok {kind.__name__}", *problems[:3], sep="\n  ")
         failed |= bool(problems)
-    return failed
+    explained = [f"EXPLAIN {query}" for query in every_query]
+    plans, at_size = results(explained, "local[2]"), Path(__file__).with_name("logic").joinpath("optimizations.test")
+    unseen = [name for name in NAMES.split(",") if f"case {name}\n" not in at_size.read_text()]
+    idle = [name for name in unseen if results(explained, "local[2]", name) == plans]
+    print(f"not ok no plan depends on {idle}" if idle else "ok each optimization applies")
+    return failed or bool(idle)
 
 
 with tempfile.TemporaryDirectory() as scratch:
