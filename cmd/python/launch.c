@@ -27,6 +27,10 @@ static struct sc_error *unpack(struct launch *l) {
         if (!sc_str_starts(sc_str_c(python_files[i].path), SC_STR("sparkc_check/")))
             SC_TRY(sc_user_program_write(&l->base, python_files[i].path, python_files[i].text,
                                          strlen(python_files[i].text)));
+    for (size_t i = 0; i < SC_COUNTOF(python_bytecode);
+         i++) /* compiling would take a sixth of a short program's time */
+        SC_TRY(
+            sc_user_program_write(&l->base, python_bytecode[i].path, python_bytecode[i].bytes, python_bytecode[i].n));
     return sc_user_program_write_settings(&l->base);
 }
 

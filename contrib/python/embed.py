@@ -1,16 +1,33 @@
 #!/usr/bin/env python3
 """Prints the C header through which the binary carries Python or Java files, as DIRECTORY_files.
 
-usage: embed.py DIRECTORY FILE...
+usage: embed.py [--compile] DIRECTORY FILE...
+
+With --compile they are the bytecode of Python files instead, as DIRECTORY_bytecode. Other versions of Python ignore it.
 """
 
+import importlib.util
+import marshal
 import sys
 from pathlib import Path
+
+UNCHECKED_HASH = (1).to_bytes(4, "little")  # the flags of PEP 552
 
 
 def literal(line: bytes) -> str:
     # A question mark could start a trigraph.
     return '"' + "".join(chr(b) if 32 <= b < 127 and b not in b'"\\?' else f"\\{b:03o}" for b in line) + '"'
+
+
+def print_bytecode(directory: str, *files: str) -> None:
+    print(f"static const struct {{ const char *path, *bytes; size_t n; }} {Path(directory).name}_bytecode[] = {{")
+    for file in map(Path, files):
+        path, source = file.relative_to(directory), file.read_bytes()
+        header = importlib.util.MAGIC_NUMBER + UNCHECKED_HASH + importlib.util.source_hash(source)
+        data = header + marshal.dumps(compile(source, path, "exec", dont_inherit=True, optimize=0))
+        cached = path.parent / "__pycache__" / f"{path.stem}.{sys.implementation.cache_tag}.pyc"
+        print(f'    {{"{cached}", {literal(data)}, {len(data)}}},')
+    print("};")
 
 
 def main(directory: str, *files: str) -> None:
@@ -25,4 +42,7 @@ def main(directory: str, *files: str) -> None:
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    if sys.argv[1] == "--compile":
+        print_bytecode(*sys.argv[2:])
+    else:
+        main(*sys.argv[1:])

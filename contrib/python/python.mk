@@ -6,6 +6,7 @@ $(BUILD)/gen/python_files.h: contrib/python/embed.py $(PYTHON_FILES)
 	@mkdir -p $(@D)
 	$(call say,GEN,$@)
 	$(Q)python3 $< contrib/python $(PYTHON_FILES) >$@
+	$(Q)python3 $< --compile contrib/python $(filter-out contrib/python/sparkc_check/%,$(PYTHON_FILES)) >>$@
 
 PYTHON_WORKER_FILES := $(call python_packages,sparkc_shared sparkc_worker)
 
