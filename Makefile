@@ -161,7 +161,7 @@ UNIT     := $(sort $(shell find tests/unit tests/sim -name 'test_*.c' 2>/dev/nul
 UNIT_BIN := $(UNIT:%.c=$(BUILD)/%)
 TEST_LIB := $(sort $(shell find tests/support tests/sim -name '*.c' ! -name 'test_*.c' 2>/dev/null))
 TEST_OBJ := $(TEST_LIB:%.c=$(BUILD)/obj/%.o)
-RUN_TESTS = python3 tests/run.py --build $(BUILD)$(if $(FAIL_FAST), --fail-fast)
+RUN_TESTS = python3 tests/run.py --build $(BUILD)$(if $(FAIL_FAST), --fail-fast)$(if $(FULL), --full)
 
 # Test programs share one library that exports every symbol. They need no new link when only the library changes.
 TEST_SO      := $(BUILD)/tests/libsparkc-test.so
@@ -199,7 +199,7 @@ unit: tests-built ## the unit tests and simulations only
 	$(RUN_TESTS) $(if $(SHARD),--shard $(SHARD)) unit
 
 test: DEPS += $(DEPS_TEST)
-test: deps ## the tests that CI runs; CHECKED=1 [SAN=address,undefined] [SLOTS=64]: those of the engine, on the checked build; DISTRIBUTED=seed: with forced distribution
+test: deps ## the tests that CI runs; FULL=1: with all the slow ones; CHECKED=1 [SAN=address,undefined] [SLOTS=64]: those of the engine, on the checked build; DISTRIBUTED=seed: with forced distribution
 	@$(MAKE) --no-print-directory all tests-built $(TEST_NEEDS)
 	$(RUN_TESTS) $(if $(SHARD),--shard $(SHARD)) $(or $(ONLY),$(if $(DISTRIBUTED),$(DISTRIBUTED_TESTS)),$(if $(CHECKED),$(ENGINE_TESTS)))
 

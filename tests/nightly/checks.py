@@ -39,6 +39,7 @@ def names_of(pattern):
 def all_checks(seed):
     """The random ones use the seed, so that each night tries other inputs."""
     yield from sharded("checked", 4, "test", "CHECKED=1")
+    yield from sharded("full", 6, "test", "FULL=1")
     yield from sharded("checked-64-slots", 4, "test", "CHECKED=1", "SLOTS=64")
     yield from sharded("checked-asan", 8, "test", "CHECKED=1", "SAN=address,undefined")
     yield from sharded("tsan", 3, "tsan")

@@ -3,7 +3,7 @@ import importlib, os, subprocess, sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S  # noqa: E402
+from harness import WAIT_S, sample  # noqa: E402
 
 BUILD = Path(os.environ.get("SC_BUILD", "build"))
 

@@ -2,7 +2,7 @@
 """What makes use of order, against DuckDB: range, as-of and merge joins, aggregates over tables stored by their key, filters that joins hand to scans, sorts."""
 import os, random, re, subprocess, sys, tempfile
 
-from peers import BUILD, WAIT_S, need
+from peers import BUILD, WAIT_S, need, sample
 
 (duckdb,) = need("uses of order", "duckdb")
 
@@ -36,7 +36,7 @@ def tell(name, wrong):
 
 def agree(name, queries, *options):
     """Each query is a text, or ours and DuckDB's."""
-    for q in queries:
+    for q in sample(queries, 4):
         ours, theirs = (q, q) if isinstance(q, str) else q
         got, want = ask(ours, *options), "".join("\t".join("NULL" if v is None else str(v) for v in row) + "\n" for row in duckdb.sql(theirs).fetchall())
         if got != want:

@@ -7,7 +7,7 @@ long to go on, instead of a fixed number of rounds; SC_CLUSTER=1: every seed run
 import datetime, decimal, itertools, math, os, random, re, subprocess, sys, tempfile, threading, time
 from pathlib import Path
 
-from peers import BUILD, WAIT_S, need
+from peers import BUILD, WAIT_S, need, sample
 
 duckdb, _ = need("random queries", "duckdb", "pyarrow")
 
@@ -223,7 +223,7 @@ def main():
     try:
         cluster.wait_for_workers(2)
         asked, compared, failed, why = one_round(SEED, cluster if on_cluster(SEED) else None, True)
-        for seed in itertools.count(SEED + 1) if SECONDS else range(SEED + 1, SEED + ROUNDS):
+        for seed in itertools.count(SEED + 1) if SECONDS else sample(range(SEED + 1, SEED + ROUNDS), 4):
             if time.monotonic() > end: break
             more = one_round(seed, cluster if on_cluster(seed) else None, False)
             asked, compared, failed = asked + more[0], compared + more[1], failed + more[2]

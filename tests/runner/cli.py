@@ -10,7 +10,7 @@ import sys
 
 from support.harness import IS_CHECKED, IS_SANITIZED, cache_directory
 
-from . import programs
+from . import forked, programs
 from .run import RUN_DEADLINE_S, Run, on_stop_signals
 from .schedule import Admission, Times
 from .supervisor import ROOT, Limits, Supervisor
@@ -29,6 +29,7 @@ def parse_arguments():
     add("words", nargs="*", metavar="WORD", help=f"{programs.named.__doc__} Without any, all programs run.")
     add("--build", default="build", type=lambda path: (ROOT / path).resolve(), metavar="DIRECTORY")
     add("--fail-fast", action="store_true", help="stop at the first program that fails")
+    add("--full", action="store_true", help="all of each program, as when it is named, and not a sample of slow tests")
     add("--jobs", type=int, default=os.environ.get("SC_TEST_JOBS") or 0, help="programs at once (SC_TEST_JOBS)")
     add("--shard", type=shard, default=slice(None), metavar="K/N", help="run every Nth program, from the Kth on")
     add("--no-network", action="store_true", help="give each program a network namespace with only loopback")
@@ -52,13 +53,20 @@ def main():
     cache = cache_directory(args.build)
     variables = {"SC_BUILD": str(args.build), "SC_ROOT": str(ROOT), "SC_CACHE": str(cache), "SC_TEST": "1"}
     variables |= {"CMOCKA_MESSAGE_OUTPUT": "stdout", "PYTHONUNBUFFERED": "1"}
-    wrap = programs.without_network if args.no_network else list
+    wrap = programs.without_network if args.no_network else lambda command: command
     if args.command:
         return not run_command(wrap(args.command), variables)
     names = (programs.select(args.words) if args.words else programs.everything())[args.shard]
-    times = Times(cache / ("test-times-checked.json" if IS_CHECKED or IS_SANITIZED else "test-times.json"))
+    is_sample = not (args.words or args.full)
+    kind = "-checked" if IS_CHECKED or IS_SANITIZED else "" if is_sample else "-full"
+    times = Times(cache / f"test-times{kind}.json")
     if args.times:
         return print(times.table(names))
+    if any(map(programs.is_pytest, names)):
+        if args.no_network:
+            sys.exit("--no-network does not apply to the modules of tests/python")
+        forked.preload(args.build / "connect-venv/bin/python")
+    variables["SC_TEST_SAMPLE"] = "1" if is_sample else ""
 
     def start(name):
         own = programs.unstressed(name) | programs.preloads(name)

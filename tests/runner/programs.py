@@ -3,6 +3,7 @@
 A program is named by its source file, relative to the root of the tree.
 """
 
+import functools
 import os
 import re
 import subprocess
@@ -10,6 +11,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
+from . import forked
 from .supervisor import ROOT
 
 LOAD_THE_LIBRARY = {"tests/peers/test_arrow_export.py", "tests/peers/test_capi.py"}
@@ -49,16 +51,22 @@ def without_network(command):
     return ["unshare", *user, "--net", "sh", "-c", script, "sh", *command]
 
 
+def is_pytest(name):
+    return name.startswith("tests/python/")
+
+
 def command(name, build):
+    """As supervisor.start takes it."""
+    python = Path(sys.executable).resolve()  # without the packages of pytest's environment
     if name.endswith(".c"):
         return [build / Path(name).with_suffix("")]
     if name.endswith(".test"):
-        return [sys.executable, ROOT / "tests/sql/logic/run.py", ROOT / name]
-    if name.startswith("tests/python/"):
-        return [build / "connect-venv/bin/python", "-m", "pytest", "-q", "-p", "no:cacheprovider", ROOT / name]
+        return [python, ROOT / "tests/sql/logic/run.py", ROOT / name]
+    if is_pytest(name):
+        return functools.partial(forked.run_pytest, ["-q", "-p", "no:cacheprovider", str(ROOT / name)])
     if name.startswith("tests/external/"):
         return [build / "spark-venv/bin/python", ROOT / name]
-    return [sys.executable, ROOT / name]
+    return [python, ROOT / name]
 
 
 def unstressed(name):

@@ -27,6 +27,7 @@ MIB = 1 << 20
 # A user's usual limits, whatever those of the machine that runs the tests.
 SOFT_DESCRIPTORS = 1024
 STACK_BYTES = 8 * MIB
+started = []  # a Popen that is freed may reap its process
 
 
 @dataclass
@@ -157,24 +158,34 @@ def sanitizer_reports(directory):
     return [line for text in reports.values() for line in text.splitlines()[:REPORT_LINES]]
 
 
+def start(command, env, limits, log):
+    """Returns the process ID. A command is a list of words, or a function of the environment that does not return."""
+    if not callable(command):
+        streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
+        options = {"start_new_session": True, "preexec_fn": lambda: prepare_program(limits)}
+        started.append(subprocess.Popen(command, cwd=ROOT, env=env, **streams, **options))
+        return started[-1].pid
+    if pid := os.fork():
+        return pid
+    for target, source in enumerate([os.open(os.devnull, os.O_RDONLY), log.fileno(), log.fileno()]):
+        os.dup2(source, target)
+    os.setsid()
+    os.chdir(ROOT)
+    prepare_program(limits)
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # these two as in a new Python
+    signal.signal(signal.SIGPIPE, signal.SIG_IGN)
+    return command(env)
+
+
 def supervise(command, variables, limits, captures):
     with tempfile.TemporaryDirectory(prefix="sc-") as directory, tempfile.TemporaryFile() as log:
         os.chmod(directory, 0o1777)  # as /tmp is: some tests start processes as another user
         env = environment(tempfile.mkdtemp(prefix="state-", dir=directory)) | {"TMPDIR": directory} | variables
         env |= sanitizer_options(directory)
-        streams = {"stdin": subprocess.DEVNULL} | ({"stdout": log, "stderr": log} if captures else {})
         watch = Watch(limits, directory, log)
         result = watch.result
         try:
-            program = subprocess.Popen(
-                command,
-                cwd=ROOT,
-                env=env,
-                start_new_session=True,
-                preexec_fn=lambda: prepare_program(limits),
-                **streams,
-            )
-            watch.follow(program.pid)
+            watch.follow(start(command, env, limits, log if captures else None))
         except OSError as error:
             result.problems.append(f"it cannot be run: {error}")
         finally:
@@ -203,6 +214,7 @@ class Supervisor:
 
     def main(self, runner, sender, *arguments):
         self.receiver.close()
+        os.register_at_fork(after_in_child=sender.close)
         os.setsid()
         descendants.prctl(descendants.PR_SET_CHILD_SUBREAPER, 1)
         descendants.prctl(descendants.PR_SET_PDEATHSIG, signal.SIGTERM)

@@ -507,6 +507,7 @@ static uint64_t number(const char *name, uint64_t otherwise) {
 }
 
 bool sim_seeds(uint64_t n, const char *(*run)(uint64_t seed)) {
+    if (number("SC_TEST_SAMPLE", 0) && (n > 100 || n < 10)) n = (n + 3) / 4; /* the others need each seed to meet every fault */
     uint64_t only = number("SC_SIM_SEED", 0), last = only ? only : number("SC_SIM_SEEDS", n);
     if (__sanitizer_set_death_callback)
         __sanitizer_set_death_callback(blame);

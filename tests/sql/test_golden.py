@@ -18,9 +18,10 @@ def run(name, failures, directory, seed):
     """With a seed, under forced distribution."""
     if seed:
         name, failures = f"{name} on three executors", failures + "\n" + (ROOT / "tests/sql/unordered.txt").read_text()
+    files = ["[gjw]*"] if seed and directory == SHARED and os.environ.get("SC_TEST_SAMPLE") else []  # groups, joins, windows
     with tempfile.NamedTemporaryFile("w") as listed:
         print(failures, file=listed, flush=True)
-        p = subprocess.run([GOLDEN, "-x", listed.name, directory], capture_output=True, text=True, env=os.environ | {"SC_TEST_DISTRIBUTED": seed})
+        p = subprocess.run([GOLDEN, "-x", listed.name, directory, *files], capture_output=True, text=True, env=os.environ | {"SC_TEST_DISTRIBUTED": seed})
     lines = p.stdout.splitlines()
     for line in [x for x in lines if x.startswith("regression")][:40] + p.stderr.splitlines()[:20]:
         print(line)

@@ -19,6 +19,8 @@ IS_SANITIZED = bool(os.environ.get("SC_TEST_SANITIZERS"))
 SLOTS = int(os.environ.get("SC_TEST_SLOTS") or 2)
 # What make's DISTRIBUTED selects: the seed of forced distribution, or 0.
 DISTRIBUTION_SEED = int(os.environ.get("SC_TEST_DISTRIBUTED") or 0)
+# Of its slow tests, `make test` runs only a sample. FULL=1 runs all, and so does naming a program.
+IS_SAMPLE = bool(os.environ.get("SC_TEST_SAMPLE"))
 SEED_SETTING = "spark.sparkc.testing.distributionSeed"
 THREE_EXECUTORS = "local-cluster[3,2,1024]"
 
@@ -76,10 +78,15 @@ def until(what, check, interval_s=0.02):
     return result
 
 
+def sample(items, one_in):
+    """All of them, or in `make test` one in so many."""
+    return list(items)[:: one_in if IS_SAMPLE else 1]
+
+
 def seeds(count):
-    """Of a random test: from SC_SEED on, `count` of them, or as many as begin within SC_SECONDS."""
+    """Of a random test: from SC_SEED on, a sample of `count`, or as many as begin within SC_SECONDS."""
     first = int(os.environ.get("SC_SEED", "0"))
     if "SC_SECONDS" not in os.environ:
-        return range(first, first + count)
+        return sample(range(first, first + count), 4)
     end = time.monotonic() + float(os.environ["SC_SECONDS"])
     return itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(first))
