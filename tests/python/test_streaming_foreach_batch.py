@@ -62,37 +62,23 @@ def test_the_function_has_the_views_and_settings_of_the_start(sandbox):
     assert run(sandbox, program) == ["red [0] ['aa']", "green ['a'] ['bb']", "blue [0, 1] ['a', 'b']", "True"]
 
 
-def test_the_outer_session_finds_the_view_of_the_calling_function(sandbox):
+def test_the_views_of_a_function_are_its_own(sandbox):
     program = """
-        all_ready, seen = threading.Barrier(3), {"north": [], "south": []}
+        both_ready, seen = threading.Barrier(2), {"north": [], "south": []}
 
         def loader(shop):
             def load(batch, _):
-                batch.createTempView("changes")
-                batch.createOrReplaceTempView(f"latest_{shop}")
-                all_ready.wait()
-                for session in batch.sparkSession, spark:
-                    seen[shop] += values(session.sql("SELECT * FROM changes")) + values(session.table("changes"))
-                all_ready.wait()
-                spark.sql("DROP VIEW changes") if shop == "north" else spark.catalog.dropTempView("changes")
+                batch.createOrReplaceTempView("changes")
+                both_ready.wait()
+                seen[shop] += [*values(batch.sparkSession.table("changes")), spark.catalog.tableExists("changes")]
             return load
 
-        queries = [start(lines(shop, f"{shop}0", f"{shop}1"), loader(shop)) for shop in seen]
-        for _ in range(2):
-            all_ready.wait()
-            print(condition(lambda: spark.table("changes").count()), values(spark.table("latest_north")))
-            all_ready.wait()
-        for query in queries:
+        for query in [start(lines(shop, f"{shop}0", f"{shop}1"), loader(shop)) for shop in seen]:
             query.awaitTermination()
-        print(all(rows == [f"{shop}0"] * 4 + [f"{shop}1"] * 4 for shop, rows in seen.items()))
-        print(values(spark.table("latest_south")), spark.catalog.tableExists("changes"))
+        print(*seen["north"], *seen["south"])
+        print(condition(lambda: spark.table("changes").count()))
     """
-    assert run(sandbox, program) == [
-        "INVALID_ARGUMENT ['north0']",
-        "INVALID_ARGUMENT ['north1']",
-        "True",
-        "['south1'] False",
-    ]
+    assert run(sandbox, program) == ["north0 False north1 False south0 False south1 False", "TABLE_OR_VIEW_NOT_FOUND"]
 
 
 def test_a_restart_replaces_the_active_run_and_sessions_are_released(sandbox):

@@ -274,7 +274,6 @@ struct sc_error *sc_catalog_find(struct sc_catalog *c, const struct sc_scope *s,
     if (!e) *ret = t;
     while (!t && ours && sc_path_next(&searched, &schema))
         SC_TRY(sc_warehouse_check_missing(&c->warehouse, schema, name));
-    if (!t && !information && n == 1 && s->temporary && s->borrowed.find) return s->borrowed.find(s->borrowed.arg, name, hold, ret);
     return !t && information ? sc_information_view(c, s, hold, name, ret) : e;
 }
 

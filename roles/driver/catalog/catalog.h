@@ -213,18 +213,9 @@ struct sc_error *sc_catalog_tables(struct sc_catalog *c, struct sc_arena *a, str
 struct sc_txn;
 
 /* Whose names: a session's. */
-/* Temporary views of other sessions, for the names that mean nothing else. Zeroed, there are none. */
-struct sc_borrowed_views {
-    /* *ret NULL: there is none. Held by `hold`. */
-    struct sc_error *(*find)(void *arg, struct sc_str name, struct sc_hold *hold, const struct sc_table **ret);
-    bool (*remove)(void *arg, struct sc_str name); /* false: there is none */
-    void *arg;
-};
-
 struct sc_scope {
     const struct sc_table_set *temporary;
     const struct sc_table_set *path_options; /* may be NULL; path_options.h */
-    struct sc_borrowed_views borrowed; /* only with `temporary` */
     struct sc_str schema;            /* the current one */
     struct sc_str path;              /* where names without a schema are looked up: sc_path_next. Empty: in the current one */
     const struct sc_conf *conf;

@@ -74,5 +74,5 @@ struct sc_error *sc_session_create_view(struct sc_session *s, struct sc_datafram
 
 bool sc_session_drop_view(struct sc_session *s, struct sc_str name) {
     sc_session_uncache_view(s, sc_table_set_get(&s->temporary, name), NULL);
-    return sc_session_remove_view(s, name);
+    return sc_table_set_remove(&s->temporary, name);
 }

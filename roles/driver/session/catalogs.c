@@ -163,7 +163,6 @@ static struct sc_error *find_named(struct sc_run *x, struct sc_str current, stru
 static struct sc_error *search_path(struct sc_run *x, const struct sc_scope *scope, struct sc_str path,
                                     const struct sc_str *name, const struct sc_table **ret) {
     struct sc_scope one = *scope;
-    one.borrowed = (struct sc_borrowed_views){0};
     one.path = SC_STR(SC_PATH_PART);
     SC_TRY(sc_catalog_find(x->s->env.catalog, &one, &x->r->hold, name, 1, ret));
     while (!*ret && sc_path_next(&path, &one.path))

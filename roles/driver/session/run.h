@@ -35,7 +35,6 @@ struct sc_session {
     struct sc_conf conf; /* SET */
     struct sc_table_set temporary;
     struct sc_table_set path_options; /* catalog/path_options.h */
-    struct sc_borrowed_views borrowed;
     struct sc_function_set functions; /* temporary ones */
     struct sc_str schema; /* current, or a marked namespace (plan/table_names.h); malloc'ed */
     bool has_chosen_catalog; /* spark.sql.defaultCatalog no longer counts */
@@ -124,9 +123,6 @@ struct sc_error *sc_run_committing(struct sc_run *x, const struct sc_ast_stateme
 
 /* ---- current.c ---- */
 struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s);
-
-/* ---- sharing.c ---- */
-bool sc_session_remove_view(struct sc_session *s, struct sc_str name); /* its own, or else a borrowed one */
 
 /* ---- text.c ---- */
 /* Puts the values of ${variables} into a statement, as Spark does before it parses. Copies to the arena only what changes. */

@@ -73,7 +73,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
                                     .schema = schema, .user = s->env.user, .warner = s->env.warner};
     x->reader = (struct sc_reader_env){.storage = storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
                                       .warner = s->env.warner};
-    x->scope = (struct sc_scope){.temporary = &s->temporary, .path_options = &s->path_options, .borrowed = s->borrowed, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn, .find = find};
+    x->scope = (struct sc_scope){.temporary = &s->temporary, .path_options = &s->path_options, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn, .find = find};
     x->txn = (struct sc_txn){.catalog = s->env.catalog, .a = a,
                             .locker = {storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
     s->dispatcher->begin(x);

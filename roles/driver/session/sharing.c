@@ -7,19 +7,6 @@ bool sc_session_can_yield(const struct sc_session *s) {
     return !s->exclusive;
 }
 
-const struct sc_table_set *sc_session_views(const struct sc_session *s) {
-    return &s->temporary;
-}
-
-void sc_session_borrow_views(struct sc_session *s, struct sc_borrowed_views from) {
-    s->borrowed = from;
-}
-
-bool sc_session_remove_view(struct sc_session *s, struct sc_str name) {
-    return sc_table_set_remove(&s->temporary, name) ||
-           (s->borrowed.remove && s->borrowed.remove(s->borrowed.arg, name));
-}
-
 static struct sc_error *copy_settings(const struct sc_conf *from, struct sc_conf *to) {
     for (uint32_t i = 0; i < from->values.n; i++) {
         const struct sc_map_entry *entry = &from->values.entries[i];

@@ -14,9 +14,6 @@ bool sc_session_can_yield(const struct sc_session *s);
  */
 struct sc_error *sc_session_copy_state(const struct sc_session *from, struct sc_session *to);
 
-const struct sc_table_set *sc_session_views(const struct sc_session *s); /* its own temporary ones */
-void sc_session_borrow_views(struct sc_session *s, struct sc_borrowed_views from);
-
 /* ---- settings.c ---- */
 
 /* As SET and RESET, except that every key is a setting: none is a variable or the path. */

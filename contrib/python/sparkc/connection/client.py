@@ -46,8 +46,6 @@ class Owner(Protocol):
 
     def tags(self, call_site: str) -> list[str]: ...
 
-    def batch_run_id(self) -> str | None: ...
-
     def pin_commands(self) -> None: ...
 
 
@@ -178,21 +176,12 @@ class Client(stock.SparkConnectClient):  # type: ignore[misc, name-defined]
         request.tags.extend(self.application.tags(call_site.describe()))
         if not request.operation_id:  # Ctrl-C interrupts by it
             request.operation_id = str(uuid.uuid4())
-        return self._name_caller(request)
+        return request
 
     def to_table_as_iterator(self, plan: Any, *args: Any, **kwargs: Any) -> Any:
         """toLocalIterator() holds one batch at a time, however large the result is."""
         plan.root.common.source_info = ITERATED
         return super().to_table_as_iterator(plan, *args, **kwargs)
-
-    def _analyze_plan_request_with_metadata(self, *args: Any, **kwargs: Any) -> Any:
-        return self._name_caller(super()._analyze_plan_request_with_metadata(*args, **kwargs))
-
-    def _name_caller(self, request: Any) -> Any:
-        """A foreachBatch function that looks for a view in the outer session is to find that of its own query."""
-        if run_id := self.application.batch_run_id():
-            request.client_type = f"sparkc:batch:{run_id}"
-        return request
 
     def _verify_response_integrity(self, response: Any) -> None:
         """PySpark shows every response to this method first."""

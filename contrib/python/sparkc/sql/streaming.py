@@ -76,8 +76,7 @@ def _call(function: BatchFunction, session: Any, batch: dict[str, Any]) -> dict[
 
 
 def _process_batches(function: BatchFunction, session: Any, query: Any) -> None:
-    thread = session.client.application.thread
-    thread.properties["sql.streaming.queryId"], thread.batch_run_id = query.id, query.runId
+    session.client.application.thread.properties["sql.streaming.queryId"] = query.id
     outcome: dict[str, Any] = {}
     while True:
         command = proto.Command()

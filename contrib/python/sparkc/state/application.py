@@ -82,7 +82,6 @@ class _ThreadState(threading.local):
     def __init__(self) -> None:
         self.session: Any = None  # the active one
         self.properties: dict[str, str] = {}
-        self.batch_run_id: str | None = None  # of the query whose foreachBatch function the thread runs
 
 
 def _without_facts(options: Mapping[str, str]) -> dict[str, str]:
@@ -250,9 +249,6 @@ class Application:
         if self.thread.properties:
             tags.append("sparkc-all-" + json.dumps(self.thread.properties, default=str).encode().hex())
         return tags + [property_tag(key, properties[key]) for key in TAGGED_PROPERTIES if key in properties]
-
-    def batch_run_id(self) -> str | None:
-        return self.thread.batch_run_id
 
     def pin_commands(self) -> None:
         self.pinned_commands.update(self.commands.values())

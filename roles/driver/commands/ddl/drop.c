@@ -43,7 +43,7 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_ast_sta
 static struct sc_error *drop_table(struct sc_run *x, const struct sc_table *t, bool purge) {
     struct sc_namespace ns;
     if (!t->schema.n) {
-        sc_session_remove_view(x->s, t->name);
+        sc_table_set_remove(&x->s->temporary, t->name);
         return NULL;
     }
     if (t->temporary)

@@ -75,7 +75,6 @@ struct sc_session_streams {
     struct sc_listener_bus *bus; /* NULL: the client has no listeners */
     /* The query whose function of foreachBatch has this session as its own; NULL: there is none, or it has ended. */
     struct sc_stream_context *batches_of;
-    struct sc_table_set left_views; /* that the functions of its ended queries have created */
 };
 
 struct sc_connect_session {
@@ -357,13 +356,6 @@ struct sc_error *sc_streams_next_batch(struct sc_request *r, const Connect__Any 
 /* Stops the queries that were started with the tag, or with NULL all, and adds their run IDs to the response, which
  * has room for every active one. Requires the mutex. */
 struct sc_error *sc_streams_interrupt(struct sc_request *r, const char *tag, Connect__InterruptResponse *to);
-/* With the lock of a foreachBatch function's session: after a change, and before a plan. Others are left alone. */
-void sc_streams_lend_views(struct sc_connect_session *s);
-void sc_streams_drop_views(struct sc_request *r);
-/* The sc_borrowed_views of the session that has started the queries. */
-struct sc_error *sc_streams_find_view(void *session, struct sc_str name, struct sc_hold *hold,
-                                      const struct sc_table **ret);
-bool sc_streams_remove_view(void *session, struct sc_str name);
 /* These two require the mutex, and do nothing or return NULL unless `s` is a foreachBatch function's session. */
 void sc_streams_put_batch(const struct sc_connect_session *s, struct sc_buf *python_record);
 const struct sc_connect_session *sc_streams_starter(const struct sc_connect_session *s);

@@ -56,7 +56,6 @@ struct sc_error *sc_request_plan(struct sc_request *r) {
     if (r->planner.session)
         return NULL;
     SC_TRY(sc_python_state_refresh(r->session));
-    sc_streams_drop_views(r);
     r->planner = (struct sc_df_planner){.session = r->session->sql,
                                         .cache = r->session->plans,
                                         .cancel = r->cancel,
@@ -72,7 +71,6 @@ struct sc_error *sc_request_plan(struct sc_request *r) {
 void sc_request_changed_session(struct sc_request *r) {
     sc_plan_cache_invalidate(r->session->plans);
     r->changes_seen = ++r->session->changes;
-    sc_streams_lend_views(r->session);
 }
 
 /* ---- the session's runner ---- */

@@ -88,7 +88,6 @@ static struct sc_error *add_batch(struct sc_stream_sink *s, struct sc_run *x, in
 static void close_sink(struct sc_stream_sink *s) {
     struct batch_sink *sink = (struct batch_sink *)s;
     struct sc_connect *server = sink->context->session->server;
-    sc_batch_views_end(sink->context);
     pthread_mutex_lock(&server->mutex);
     sink->context->batch_session = NULL;
     if (sink->fork)
@@ -128,14 +127,9 @@ struct sc_error *sc_foreach_batch_sink(struct sc_stream_context *c, const Connec
 
 /* As in Spark, the copy of a stateful query has adaptive execution off. No client uses it yet. */
 static struct sc_error *fork_session(struct sc_request *r, const struct sc_session_query *q, struct batch_sink *sink) {
-    if (sink->fork_id)
-        sc_session_borrow_views(r->session->sql,
-                                (struct sc_borrowed_views){sc_streams_find_view, sc_streams_remove_view, r->session});
     SC_TRY(sc_request_fork_session(r, sink->fork_id, &sink->fork));
     q->context->batch_session = sink->fork;
     sink->fork->streams.batches_of = q->context;
-    if (sink->fork_id)
-        SC_TRY(sc_batch_views_begin(q->context));
     if (!sc_stream_is_stateful(q->query))
         return NULL;
     return sc_session_set(sink->fork->sql, SC_STR("spark.sql.adaptive.enabled"), SC_STR("false"));

@@ -186,6 +186,5 @@ void sc_streams_free(struct sc_connect_session *s) {
     unref_all(all);
     sc_error_free(s->streams.failure);
     sc_buf_free(&s->streams.updates);
-    sc_table_set_free(&s->streams.left_views);
     pthread_cond_destroy(&s->streams.changed);
 }

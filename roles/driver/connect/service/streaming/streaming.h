@@ -20,14 +20,6 @@ struct sc_batch_offer {
     struct sc_error *failure;
 };
 
-/* The temporary views of a foreachBatch function's own session. Under the server's mutex. */
-struct sc_batch_views {
-    bool are_lent;               /* to the session that has started the query */
-    struct sc_hold inherited;    /* from that session */
-    struct sc_table_set created; /* copies of the others */
-    struct sc_table_set dropped; /* by that session, and still to be removed from the function's */
-};
-
 /* What a query borrows: the owner of its specification. Counted. */
 struct sc_stream_context {
     struct sc_shared shared;
@@ -42,7 +34,6 @@ struct sc_stream_context {
     /* Where the function of foreachBatch gets its batches: `session`, or a copy of it. Others than the sink only
      * compare it. */
     struct sc_connect_session *batch_session;
-    struct sc_batch_views views;
     struct sc_update_collector collector; /* the query's thread's, once that runs; no `cancel`: it is not in use */
 };
 
@@ -103,11 +94,6 @@ struct sc_error *sc_foreach_batch_sink(struct sc_stream_context *c, const Connec
 /* Between the creation and the start of a query that has such a sink, with the session's lock, which it may
  * release: has a stock client's function loaded, and gives it its session. */
 struct sc_error *sc_foreach_batch_launch(struct sc_request *r, const struct sc_session_query *q);
-
-/* ---- batch_views.c ---- */
-
-struct sc_error *sc_batch_views_begin(struct sc_stream_context *c); /* before a client uses its batch_session */
-void sc_batch_views_end(struct sc_stream_context *c);               /* without the mutex; also without a begin */
 
 /* ---- batch_process.c: the process that runs a stock client's function of foreachBatch ---- */
 
