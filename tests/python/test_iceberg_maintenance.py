@@ -61,12 +61,11 @@ def test_a_live_file_under_another_prefix_is_no_orphan(call, tmp_path):
     age(tmp_path)
     schemes, authorities = "equal_schemes => map('x, hdfs', 'file')", "equal_authorities => map('old', '')"
     strict = "prefix_mismatch_mode => 'ERROR'"
-    for arguments in [strict], [strict, schemes], [strict, authorities]:
+    for arguments in [], [strict], [schemes], [authorities]:
         with pytest.raises(PySparkException, match="prefix_mismatch_mode"):
             call("remove_orphan_files", *arguments)
     for arguments in (
-        [],
-        [strict, schemes, authorities],
+        [schemes, authorities],
         ["prefix_mismatch_mode => 'IGNORE'"],
         ["prefix_mismatch_mode => 'DELETE'"],
     ):

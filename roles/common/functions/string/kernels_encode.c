@@ -122,7 +122,7 @@ static struct sc_error *unbase32(struct sc_call *c, uint32_t i, struct sc_buf *b
 }
 SC_TEXTS(k_unbase32, unbase32)
 
-/* Whitespace after the padding, or a whole group of padding. to_binary accepts them, since 0.3.0 did. */
+/* Whitespace after the padding, or a whole group of padding. */
 static bool has_excess_tail(struct sc_str s) {
     const char *pad = s.n ? memchr(s.p, '=', s.n) : NULL;
     return pad && (s.p + s.n - pad > 2 || s.p[s.n - 1] != '=');
@@ -135,7 +135,7 @@ static struct sc_error *to_binary(struct sc_call *c, uint32_t i, struct sc_buf *
     if (hexadecimal)
         ok = read_hex(s, b);
     else if (sc_str_ieqc(format, "base64"))
-        ok = read_base64(s, true, b) && (c->e->fn == SC_F_TO_BINARY || !has_excess_tail(s));
+        ok = read_base64(s, true, b) && !has_excess_tail(s);
     else if ((ok = sc_str_ieqc(format, "utf-8") || sc_str_ieqc(format, "utf8")))
         sc_utf8_repair(b, s);
     if (ok) return NULL;
@@ -210,7 +210,7 @@ static struct sc_str cut(struct sc_str *s, const char *at_any) { /* up to the fi
     return part;
 }
 
-/* Beyond ASCII. Java refuses them; where that is an error they are accepted, as in 0.3.0. */
+/* Beyond ASCII. Java refuses them in a URI. */
 static bool has_separator_or_control(struct sc_str s) {
     for (size_t k = 0; k < s.n; k++) {
         struct sc_str rest = sc_str_sub(s, k, s.n);
@@ -298,7 +298,7 @@ static struct sc_error *parse_url(struct sc_call *c, uint32_t i, struct sc_buf *
     struct sc_str s = sc_arg_str(c, 0, i), part = sc_arg_str(c, 1, i), r = {0};
     struct uri u;
     const bool has_stray_key = c->n_args > 2 && !sc_str_eqc(part, "QUERY"), raises = c->raises && c->e->fn == SC_F_PARSE_URL;
-    if (has_stray_key || !read_uri(s, &u) || (!raises && has_separator_or_control(s))) {
+    if (has_stray_key || !read_uri(s, &u) || has_separator_or_control(s)) {
         if (raises && !has_stray_key) return SC_CALL_FAIL(c, i, SC_ERR(INVALID_URL, {"url", SC_F(SC_STR_FMT, SC_STR_ARG(s))}));
         sc_call_null(c, i);
         return NULL;

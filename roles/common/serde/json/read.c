@@ -182,7 +182,7 @@ static enum got put_real(struct sc_build *to, const struct json_token *t) {
 }
 
 static enum got put_base64(struct ctx *x, struct sc_build *to, struct sc_str s) {
-    if (s.n % 4 && x->r->options->forms.mode != SC_FAILFAST) return FAIL; /* Spark requires the padding, which 0.3.0 did not */
+    if (s.n % 4) return FAIL; /* Spark requires the padding */
     while (s.n && s.p[s.n - 1] == '=') s.n--;
     char *out = sc_arena_alloc(x->r->heap, s.n);
     size_t n;

@@ -16,8 +16,7 @@ struct sc_error *sc_xml_options_read(const struct sc_forms_env *env, const struc
     SC_TRY(sc_forms_read(env, o, n, &ret->forms));
     ret->prefer_date = true;
     if ((x = sc_option_find(o, n, "preferDate"))) SC_TRY(sc_option_bool(x, &ret->prefer_date));
-    /* With FAILFAST, 0.3.0 read such records where Spark fails. */
-    ret->has_strict_dates = ret->prefer_date && !ret->forms.date && !ret->forms.fallback && ret->forms.mode != SC_FAILFAST;
+    ret->has_strict_dates = ret->prefer_date && !ret->forms.date && !ret->forms.fallback;
     for (size_t i = 0; i < SC_COUNTOF(texts); i++)
         if ((x = sc_option_find(o, n, texts[i].key))) *texts[i].to = x->value;
     ret->has_null_value = sc_option_find(o, n, "nullValue") != NULL;

@@ -74,7 +74,7 @@ static struct sc_error *check_sole_table(const struct search *s) {
 static struct sc_error *read_mode(struct search *s) {
     static const char *const names[MISMATCH_MODES] = {"ERROR", "IGNORE", "DELETE"};
     const struct sc_value *mode = sc_iceberg_argument(s->c, "prefix_mismatch_mode");
-    s->mode = mode->null ? MISMATCH_DELETE : MISMATCH_ERROR; /* which warns. Spark's default would fail jobs that run */
+    s->mode = MISMATCH_ERROR;
     while (!mode->null && s->mode < MISMATCH_MODES && !sc_str_ieqc(mode->s, names[s->mode]))
         s->mode++;
     return s->mode < MISMATCH_MODES ? NULL
