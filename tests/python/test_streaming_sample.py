@@ -1,7 +1,7 @@
 """Checkpoints with state of format version 1 stay readable (docs/compatibility.md).
 
-A sample is what two calls of `advance`, `advance_join` or `advance_percentiles` left. Neither it nor its query may
-change; a new format gets its own.
+A sample is what two calls of `advance`, `advance_join`, `advance_percentiles` or `advance_means` left. Neither it
+nor its query may change; a new format gets its own.
 """
 
 import json
@@ -100,3 +100,25 @@ def test_percentiles_continue_from_their_samples(spark, tmp_path, sample):
     checkpoint = shutil.copytree(ROOT / "tests/compat" / sample, tmp_path / "checkpoint")
     expected = percentiles(spark.range(3 * PERCENTILE_ROWS).toDF("value"))
     assert advance_percentiles(spark, checkpoint) == sorted(expected.collect())
+
+
+MEANS = """regr_avgx(y, decimal(value)); avg(CASE WHEN y IS NOT NULL THEN value END);
+    round(regr_avgy(y, value) FILTER (WHERE value > 4), 6); round(regr_avgx(y, string(value)), 6)"""
+
+
+def means(numbers):
+    rows = numbers.selectExpr("value", "nullif(value % 5, 0) * 2D y")
+    return rows.groupBy(F.expr("value % 2")).agg(*map(F.expr, MEANS.split(";")))
+
+
+def advance_means(spark, checkpoint):
+    numbers = spark.readStream.format("rate-micro-batch").option("rowsPerBatch", ROWS).load()
+    writer = means(numbers).writeStream.format("memory").queryName("means").outputMode("complete")
+    writer.trigger(once=True).start(checkpointLocation=str(checkpoint)).awaitTermination()
+    return sorted(spark.table("means").collect())
+
+
+def test_regr_avgx_continues_from_the_moments_of_its_sample(spark, tmp_path):
+    checkpoint = shutil.copytree(ROOT / "tests/compat/checkpoint-moments", tmp_path / "checkpoint")
+    for n_batches in 3, 4:
+        assert advance_means(spark, checkpoint) == sorted(means(spark.range(n_batches * ROWS).toDF("value")).collect())

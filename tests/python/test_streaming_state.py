@@ -199,9 +199,9 @@ def test_a_sum_continues_after_its_input_is_widened(feed):
     assert feed.resume(totals(F.col("t") * 2**32 + 1), [("a", 2), ("a", 30)]) == [(2**33 + 2, 2**32 + 1)]
 
 
-def test_regr_avgx_keeps_the_type_of_earlier_checkpoints(feed):
+def test_regr_avgx_of_decimals_is_a_decimal(feed):
     means = feed.rows.groupBy("k").agg(F.regr_avgx("t", F.col("t").cast("decimal(9,2)")).alias("mean")).select("mean")
-    assert means.dtypes == [("mean", "double")]
+    assert means.dtypes == [("mean", "decimal(13,6)")]
     assert feed.run(means, "complete", [("a", 1)], [("a", 2)])[-1] == [(1.5,)]
 
 

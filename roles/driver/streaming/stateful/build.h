@@ -73,6 +73,11 @@ struct sc_error *sc_st_add_operator(struct rewrite *r, const struct sc_logical *
                                     struct input in, const struct sc_logical **ret);
 bool sc_st_compares_as_bytes(const struct sc_type *t);
 
+/* regression.c, with s->keeps_moments: gives an aggregate the calls that the checkpoint has the state of, and then the
+ * plan that was made of it the columns of the original, `like`. */
+struct sc_error *sc_st_use_moments(struct rewrite *r, const struct sc_logical **aggregate);
+struct sc_error *sc_st_cast_moments(struct rewrite *r, const struct sc_logical *like, const struct sc_logical **plan);
+
 /* pushdown.c */
 struct sc_error *sc_st_push_filters(struct sc_opt *o, const struct sc_logical **plan);
 

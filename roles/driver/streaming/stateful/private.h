@@ -32,6 +32,7 @@ struct sc_stateful {
     uint32_t n_partitions, versions_kept;
     bool takes_latest;         /* of several watermarks */
     bool keeps_unused_columns; /* of joins and aggregations, as the checkpoints of release 0.2.0 do */
+    bool keeps_moments;        /* for regr_avgx and regr_avgy, as those up to 0.4.0 do */
     bool has_run_batch;
     /* By their numbers: inputs come first. */
     SC_VEC(struct sc_stateful_operator) operators;

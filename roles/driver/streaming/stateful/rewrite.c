@@ -132,6 +132,14 @@ static struct sc_error *aggregate(struct rewrite *r, const struct sc_logical *n,
     return sc_st_add_operator(r, n, op, in, ret);
 }
 
+static struct sc_error *aggregate_with_moments(struct rewrite *r, const struct sc_logical *n,
+                                               const struct sc_logical **ret) {
+    const struct sc_logical *stored = n;
+    SC_TRY(sc_st_use_moments(r, &stored));
+    SC_TRY(aggregate(r, stored, ret));
+    return sc_st_cast_moments(r, n, ret);
+}
+
 /* ---- dropDuplicates, limits and watermarks ---- */
 
 static struct sc_error *keys_of(struct rewrite *r, const struct sc_logical *n, struct sc_attr **ret) {
@@ -285,7 +293,7 @@ static struct sc_error *visit(struct rewrite *r, const struct sc_logical **plan,
     case SC_L_AGGREGATE:
         r->n_aggregates += !is_per_batch;
         if (!is_per_batch)
-            SC_TRY(aggregate(r, n, plan));
+            SC_TRY((r->s->keeps_moments ? aggregate_with_moments : aggregate)(r, n, plan));
         return sc_st_restore(r, whole, plan);
     case SC_L_DEDUPLICATE:
         return narrowed(r, n, &needed, plan);

@@ -45,16 +45,18 @@ static struct sc_error *describe(struct sc_stateful *s, struct sc_run *x, struct
     return sc_stateful_reconcile(s, x);
 }
 
-/* The types of the stored columns tell which of the two layouts the state has. */
-static struct sc_error *describe_either(struct sc_stateful *s, struct sc_run *x, struct sc_opt *o,
-                                        const struct sc_logical *plan) {
+/* The types of the stored columns tell which layout the state has. They are tried from the newest to the oldest. */
+static struct sc_error *describe_any(struct sc_stateful *s, struct sc_run *x, struct sc_opt *o,
+                                     const struct sc_logical *plan) {
+    bool *const older[] = {&s->keeps_moments, &s->keeps_unused_columns};
     struct sc_error *e = describe(s, x, o, plan);
-    if (!e || e->cls != SC_E_STATE_VALUE_SCHEMA)
-        return e;
-    s->keeps_unused_columns = true;
-    struct sc_error *second = describe(s, x, o, plan);
-    sc_error_free(second ? second : e);
-    return second ? e : NULL;
+    for (size_t i = 0; i < SC_COUNTOF(older) && e && e->cls == SC_E_STATE_VALUE_SCHEMA; i++) {
+        *older[i] = true;
+        struct sc_error *again = describe(s, x, o, plan);
+        sc_error_free(again ? again : e);
+        e = again ? e : NULL;
+    }
+    return e;
 }
 
 static struct sc_error *start(struct sc_stateful *s, struct sc_run *x) {
@@ -63,7 +65,7 @@ static struct sc_error *start(struct sc_stateful *s, struct sc_run *x) {
     SC_TRY(read_settings(s, &x->s->conf));
     SC_TRY(expand(x, &o, &plan));
     SC_TRY(sc_stateful_check(x, &o, plan, s->spec.mode));
-    SC_TRY(describe_either(s, x, &o, plan));
+    SC_TRY(describe_any(s, x, &o, plan));
     for (size_t i = 0; i < s->operators.n; i++) {
         struct sc_stateful_operator *op = &s->operators.v[i];
         op->n_partitions = op->has_keys ? s->n_partitions : 1;

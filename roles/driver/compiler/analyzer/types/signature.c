@@ -6,7 +6,6 @@
 #include "roles/common/expr/signature.h"
 #include "roles/common/value/text.h"
 #include "roles/common/sketch/tuple.h"
-#include "roles/driver/compiler/subplan.h"
 
 static const struct sc_type *of_string(void) { return sc_type_of(SC_T_STRING); }
 
@@ -218,18 +217,20 @@ static struct sc_error *average_of_pairs(struct sc_call *c) {
     for (uint32_t i = 0; i < 2; i++) SC_TRY(sc_an_want(c, i, SC_WANT_NUMERIC, NULL));
     SC_TRY(sc_an_apply(c, SC_F_IS_NOT_NULL, &c->args[!own], 1, &is_paired));
     const struct sc_expr *args[] = {is_paired.e, c->args[own].e};
-    SC_TRY_ALLOC(c->args[0].e = sc_expr_case(an->a, args[1]->type, args, 2));
+    struct sc_expr *paired = sc_expr_case(an->a, args[1]->type, args, 2);
+    SC_TRY_ALLOC(c->args[0].e = paired);
+    paired->name = sc_str_c(sc_fn_info(c->fn)->name); /* for streaming/stateful/regression.c */
     c->fn = SC_F_AVG;
     c->n = 1;
     return sc_an_typing(c);
 }
 
-/* A stream keeps the state that its checkpoint has, and DISTINCT is of pairs. */
+/* DISTINCT is of pairs. */
 static bool is_average_of_pairs(const struct sc_call *c) {
     if ((c->fn != SC_F_REGR_AVGX && c->fn != SC_F_REGR_AVGY) || c->ast->distinct) return false;
     for (uint32_t i = 0; i < 2; i++)
         if (!sc_co_implicit(&c->f->an->types, c->args[i].e->type, SC_WANT_NUMERIC, NULL)) return false;
-    return !c->f->from || !c->f->from->plan || !sc_reads_stream(c->f->from->plan);
+    return true;
 }
 
 struct sc_error *sc_an_by_signature(struct sc_call *c) {
