@@ -170,7 +170,7 @@ static bool read_proc(struct target *t, uint64_t *ret_resident_bytes) {
 
 static void summarize(const struct sc_meter *m, struct target *t, uint64_t resident_bytes, struct sc_usage *u) {
     const __u64 *v = t->counters.v;
-    *u = (struct sc_usage){.resident_bytes = resident_bytes, .is_detailed = true};
+    *u = (struct sc_usage){.resident_bytes = resident_bytes};
     if (t->by_ebpf) read_ebpf(m, t, u);
     for (enum sc_usage_counter i = 0; t->page && i < SC_U_COUNT; i++)
         if (!t->by_ebpf || !(m->from_ebpf >> i & 1)) raise_to(t, i, shared(&t->page->totals.v[i]));

@@ -24,8 +24,6 @@ void sc_usage_collect(struct sc_snapshot *s, enum sc_metric first, const struct 
     sc_snapshot_add(s, ROW(RESIDENT), (double)u->resident_bytes, labels);
     sc_snapshot_add(s, ROW(READ), (double)u->read_bytes, labels);
     sc_snapshot_add(s, ROW(WRITTEN), (double)u->written_bytes, labels);
-    if (!u->is_detailed)
-        return;
     for (uint32_t i = u->from_ebpf ? SC_USAGE_OTHER : SC_USAGE_DISK; i < SC_USAGE_CAUSES; i++)
         add_with_label(s, ROW(OFF_CPU), (double)u->off_cpu_us[i] / 1e6, labels, causes[i]);
     if (u->has_disk_latencies)

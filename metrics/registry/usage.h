@@ -15,7 +15,6 @@ struct sc_usage { /* from its start on */
     uint64_t resident_bytes, read_bytes, written_bytes; /* of storage devices */
     bool from_ebpf; /* else `waits` is empty, and cpu_us knows of those it started only once they have ended */
 
-    bool is_detailed; /* what follows is known: not so from a worker of 0.1.0 */
     bool has_disk_latencies;
     uint64_t off_cpu_us[SC_USAGE_CAUSES]; /* "other" only from eBPF */
     uint64_t disk_latencies[SC_BUCKETS], disk_request_us; /* as `waits`, and their sum */

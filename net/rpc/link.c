@@ -87,11 +87,10 @@ static bool on_hello(struct link *l, uint32_t type, const unsigned char *p, size
     struct sc_rpc_hello h;
     if (type != SC_RPC_HELLO || !sc_rpc_get_hello(p, n, &h))
         return refuse(l, "invalid RPC handshake", SC_ERR(PROTOCOL, {"peer", l->peer}, {"reason", "the first message is not a valid RPC handshake"}));
-    if (h.version + 1 < l->own.version || h.version > l->own.version + 1) {
+    if (h.version != l->own.version) {
         const char *reason = SC_F("protocol version %u is incompatible with version %u", h.version, l->own.version);
         return refuse(l, reason, SC_ERR(PEER_REFUSED, {"peer", l->peer}, {"reason", reason}));
     }
-    h.version = SC_MIN(h.version, l->own.version);
     snprintf(h.key_id, sizeof h.key_id, "%s", sc_stream_key_id(l->stream));
     sc_rpc_session_allow(l->session, SC_RPC_MESSAGE_MAX + 5); /* with its type */
     l->events = l->owner.opened(l->owner.arg, l, &h);

@@ -22,7 +22,7 @@ struct sc_rpc_hello {
     char role[16];      /* "master", "worker", "driver", "executor", "client" */
     char name[256];
     char instance[33];  /* 128 random bits in hex, new at each process start */
-    uint32_t version;   /* of the protocol; ours: 0 is SC_RPC_VERSION; in `opened`: the one that both speak */
+    uint32_t version;   /* of the protocol; both sides must have the same. Ours: 0 is SC_RPC_VERSION */
     uint32_t gossip_port;
     char key_id[SC_KEY_ID_CHARS]; /* in `opened`: the key that the peer has proved to know (sc_key_id) */
 };

@@ -262,7 +262,7 @@ static void take_job_end(struct sc_executor *x, const Sc__JobEnded *m) {
 
 /* It comes before any task. */
 static struct sc_error *take_registration(struct sc_executor *x, const Sc__ExecutorRegistered *m) {
-    SC_TRY(sc_release_check(sc_release_of(m->release), SC_VERSION, "this executor"));
+    SC_TRY(sc_release_check(m->release, SC_VERSION, "this executor"));
     x->decommission_ms = m->decommission_ms;
     if (!m->io_key.len) return NULL;
     if (m->io_key.len != SC_CIPHER_KEY_BYTES || x->o.shuffle.cipher) return protocol("the key for local files is not valid");

@@ -12,11 +12,6 @@ struct past_executor {
     char host[256], reason[512];
 };
 
-/* NULL if it serves none. */
-static const Sc__Address *log_server_of(const struct worker *w) {
-    return w && strcmp(w->release, sc_release_of("")) != 0 ? &w->web : NULL;
-}
-
 static void put_links(struct sc_buf *b, const Sc__Address *server, const char *id, int64_t executor_id) {
     char out[SC_LOG_URL_CHARS], err[SC_LOG_URL_CHARS];
     sc_page_logs(b, server ? sc_log_url(server, id, executor_id, "stdout", out) : NULL,
@@ -24,7 +19,7 @@ static void put_links(struct sc_buf *b, const Sc__Address *server, const char *i
 }
 
 void put_log_links(struct sc_buf *b, const struct worker *w, const char *id, int64_t executor_id) {
-    put_links(b, log_server_of(w), id, executor_id);
+    put_links(b, w ? &w->web : NULL, id, executor_id);
 }
 
 /* ---- executors that have ended ---- */
@@ -45,8 +40,7 @@ void remember_executor(struct app *a, const struct executor *e, Sc__ExecutorStat
     if (!x)
         return;
     *x = (struct past_executor){.next = a->past, .id = e->id, .status = status};
-    if (log_server_of(e->worker))
-        x->log_server = e->worker->web;
+    x->log_server = e->worker->web;
     x->log_server.host = x->host;
     snprintf(x->host, sizeof x->host, "%s", x->log_server.port ? e->worker->web.host : e->worker->rpc.host);
     snprintf(x->reason, sizeof x->reason, "%s", reason);

@@ -191,10 +191,9 @@ static bool fill(struct sc_master *m, struct app *a, const Sc__RegisterApplicati
     }
     uint32_t cores_max = r->cores_max ? r->cores_max : m->o.default_cores;
     n.cores_max = cores_max ? cores_max : UINT32_MAX;
-    n.executors_max = r->executors_max || r->limits_executors ? r->executors_max : UINT32_MAX;
-    snprintf(n.release, sizeof n.release, "%s", sc_release_of(r->release));
+    n.executors_max = r->limits_executors ? r->executors_max : UINT32_MAX;
+    snprintf(n.release, sizeof n.release, "%s", r->release);
     snprintf(n.driver_id, sizeof n.driver_id, "%s", r->driver_id);
-    n.takes_shortage = r->takes_shortage;
     n.shortage[0] = 0;
     n.cores_each = r->per_executor->cores;
     n.memory_each = r->per_executor->memory;

@@ -97,8 +97,7 @@ void driver_send_kill(struct sc_master *m, const struct driver *d, const struct 
     Sc__KillDriver kill = SC__KILL_DRIVER__INIT;
     kill.epoch = m->epoch;
     kill.driver_id = (char *)(uintptr_t)d->s.id;
-    if (w->runs_drivers)
-        sc_outbox_send(&m->out, w->peer, SC_MSG_KillDriver, &kill.base);
+    sc_outbox_send(&m->out, w->peer, SC_MSG_KillDriver, &kill.base);
 }
 
 void driver_send_forget(struct sc_master *m, const struct driver *d, const struct worker *w, uint32_t attempt) {
@@ -106,8 +105,7 @@ void driver_send_forget(struct sc_master *m, const struct driver *d, const struc
     forget.epoch = m->epoch;
     forget.driver_id = (char *)(uintptr_t)d->s.id;
     forget.attempt = attempt;
-    if (w->runs_drivers)
-        sc_outbox_send(&m->out, w->peer, SC_MSG_ForgetDriver, &forget.base);
+    sc_outbox_send(&m->out, w->peer, SC_MSG_ForgetDriver, &forget.base);
 }
 
 void driver_forget_elsewhere(struct sc_master *m, const struct driver *d) {
@@ -166,8 +164,8 @@ void driver_kill(struct sc_master *m, struct driver *d) {
 /* ---- placement ---- */
 
 static bool has_capacity(const struct worker *w, const struct driver *d) {
-    return worker_takes_work(w) && w->runs_drivers && w->cores >= w->cores_used + d->s.cores &&
-           w->memory >= w->memory_used && w->memory - w->memory_used >= d->s.memory_bytes;
+    return worker_takes_work(w) && w->cores >= w->cores_used + d->s.cores && w->memory >= w->memory_used &&
+           w->memory - w->memory_used >= d->s.memory_bytes;
 }
 
 /* The one with the most free cores. That of the last attempt comes last, since it may be why the attempt failed. */

@@ -139,8 +139,7 @@ static bool fill(struct worker *w, const Sc__RegisterWorker *r) {
     n.instance = sc_arena_strdup(&n.mem, r->instance);
     n.cores = r->offered->cores;
     n.memory = r->offered->memory;
-    n.runs_drivers = r->runs_drivers;
-    snprintf(n.release, sizeof n.release, "%s", sc_release_of(r->release));
+    snprintf(n.release, sizeof n.release, "%s", r->release);
     n.decommissioning = r->decommissioning;
     bool ok = n.id && n.storage_id && n.instance && keep_address(&n.mem, r->rpc, &n.rpc) && keep_address(&n.mem, r->blocks, &n.blocks) &&
               keep_address(&n.mem, r->web, &n.web);

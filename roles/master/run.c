@@ -98,7 +98,7 @@ static void on_closed(void *arg, uint64_t peer, struct sc_error *why) {
     sc_master_closed(r->m, now(r), peer);
 }
 
-/* In the handshake, because drivers of 0.1.0 try the next master only when that fails. */
+/* In the handshake, so that no role sends anything before it tries the next master. */
 static void refuse_as_standby(struct role *r, struct sc_link *l, const struct sc_rpc_hello *peer) {
     struct sc_election *election = sc_election_of(r->election);
     const char *leader = sc_election_status(election).leader;

@@ -68,7 +68,6 @@ void report_shortages(struct sc_master *m) {
         memcpy(a->shortage, text, sizeof text);
         Sc__ApplicationWaiting message = SC__APPLICATION_WAITING__INIT;
         message.reason = a->shortage;
-        if (a->takes_shortage)
-            sc_outbox_send(&m->out, a->peer, SC_MSG_ApplicationWaiting, &message.base);
+        sc_outbox_send(&m->out, a->peer, SC_MSG_ApplicationWaiting, &message.base);
     }
 }

@@ -35,7 +35,7 @@ struct worker {
     enum sc_member_state state, gossip;
     sc_ms since; /* of the link's loss, or of death */
     sc_us heard;
-    bool runs_drivers, decommissioning;
+    bool decommissioning;
     const char *id, *storage_id, *instance;
     char release[SC_RELEASE_CHARS];
     Sc__Address rpc, blocks, web;
@@ -71,7 +71,6 @@ struct app {
     char id[64];
     char driver_id[64];            /* in cluster deploy mode; else empty */
     char shortage[SHORTAGE_CHARS]; /* shortage.c; empty: it does not wait for resources */
-    bool takes_shortage;           /* its driver knows the message */
     const char *name, *user;
     char release[SC_RELEASE_CHARS];
     sc_ms refuse_at; /* releases.c; 0: it is not to be */

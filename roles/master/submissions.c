@@ -9,9 +9,6 @@
 /* ---- what a driver is doing ---- */
 
 static const char *why_waiting(const struct sc_master *m, const struct driver *d, char *buf, size_t capacity) {
-    uint32_t too_old = 0;
-    for (const struct worker *w = m->workers; w; w = w->next)
-        too_old += !worker_gone(w) && !w->runs_drivers;
     if (!d->bundle.n)
         return d->stored_bundle.number ? "waiting for the application's files from the recovery store"
                                        : "waiting for a worker that has the application's files";
@@ -22,9 +19,8 @@ static const char *why_waiting(const struct sc_master *m, const struct driver *d
     if (m->drivers_placed >= m->o.max_drivers)
         return sc_fmt_into(buf, capacity, "waiting for another driver to end (spark.deploy.maxDrivers is %" PRIu32 ")",
                            m->o.max_drivers);
-    return sc_fmt_into(buf, capacity, "waiting for a worker with %" PRIu32 " free core%s and %" PRIu64 " MiB%s",
-                       d->s.cores, d->s.cores == 1 ? "" : "s", d->s.memory_bytes >> 20,
-                       too_old ? "; workers of release 0.1.0 cannot run drivers" : "");
+    return sc_fmt_into(buf, capacity, "waiting for a worker with %" PRIu32 " free core%s and %" PRIu64 " MiB",
+                       d->s.cores, d->s.cores == 1 ? "" : "s", d->s.memory_bytes >> 20);
 }
 
 struct sc_submission driver_describe(const struct sc_master *m, const struct driver *d) {
@@ -74,18 +70,11 @@ static struct sc_error *cannot_accept(const char *reason) {
 
 static struct sc_error *check_capacity(const struct sc_master *m, size_t bundle_bytes) {
     const size_t max_bytes = m->o.bundles_max_bytes ? m->o.bundles_max_bytes : BUNDLES_MAX_BYTES;
-    size_t active = 0, capable = 0, alive = 0;
+    size_t active = 0;
     for (const struct driver *d = m->drivers; d; d = d->next) {
         active += !sc_submission_is_over(&d->s);
         bundle_bytes += d->bundle.n;
     }
-    for (const struct worker *w = m->workers; w; w = w->next) {
-        alive += !worker_gone(w);
-        capable += !worker_gone(w) && w->runs_drivers;
-    }
-    if (alive && !capable)
-        return cannot_accept("its workers are of release 0.1.0, which has no cluster deploy mode; upgrade them, or "
-                             "use --deploy-mode client");
     if (active >= ACTIVE_DRIVERS_MAX)
         return cannot_accept(SC_F("it has %u drivers already; wait for some to end", ACTIVE_DRIVERS_MAX));
     if (bundle_bytes > max_bytes)

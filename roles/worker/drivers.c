@@ -47,7 +47,7 @@ static void report(struct sc_worker *w, const struct sc_submission *s) {
     struct sc_submission_message info;
     Sc__DriverUpdate update = SC__DRIVER_UPDATE__INIT;
     update.driver = sc_submission_to_proto(s, &info);
-    if (sc_worker_master_runs_drivers(w)) /* else the next registration has it */
+    if (sc_worker_has_master(w))
         sc_outbox_send(&w->out, w->master_peer, SC_MSG_DriverUpdate, &update.base);
 }
 
@@ -200,7 +200,7 @@ static bool is_heartbeating(const struct sc_worker *w) {
     const struct driver *d = w->drivers;
     while (d && !wants_lease(d))
         d = d->next;
-    return d && w->link == REGISTERED && sc_worker_master_runs_drivers(w);
+    return d && w->link == REGISTERED;
 }
 
 void sc_worker_drivers_settle(struct sc_worker *w) {

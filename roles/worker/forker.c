@@ -259,6 +259,6 @@ int sc_forker_bury(struct sc_forker *f, pid_t pid, struct rusage *ret_used) {
     *ret_used = (struct rusage){0};
     if (!f->path) return bury_here(f, pid, ret_used);
     if (!sc_service_ask(f->service, &q, NULL, 0, &r, NULL, 0)) return -SIGKILL; /* what a lost service leaves, the kernel kills */
-    memcpy(ret_used, r.used, sizeof *ret_used);
+    *ret_used = r.used;
     return r.result;
 }

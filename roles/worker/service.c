@@ -200,9 +200,7 @@ static bool assign(struct service *s, const struct sc_service_request *q) {
 }
 
 static void bury(struct service *s, pid_t pid, struct sc_service_reply *r) {
-    struct rusage used = {0};
-    r->result = s->forker ? sc_forker_bury(s->forker, pid, &used) : -ESRCH;
-    memcpy(r->used, &used, sizeof used);
+    r->result = s->forker ? sc_forker_bury(s->forker, pid, &r->used) : -ESRCH;
 }
 
 /* False: no answer is due, or possible. */

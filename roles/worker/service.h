@@ -27,7 +27,7 @@ struct sc_service_reply { /* to all but SIGNAL and RELEASE */
     uint32_t n_cpus, up; /* METER */
     union {
         char why[200];
-        unsigned char used[sizeof(struct rusage)]; /* BURY; as bytes, so that the layout stays that of 0.1.0 */
+        struct rusage used; /* BURY */
     };
 };
 

@@ -52,7 +52,6 @@ struct sc_worker {
     struct app *apps;
     struct driver *drivers; /* drivers.h; newest first */
     sc_ms heartbeat_at;
-    bool master_is_older;   /* it does not know the messages about drivers and decommissioning */
     bool decommissioning, drained, stopping, left, stopped;
     sc_ms drain_deadline, stop_deadline;
 };
@@ -64,9 +63,9 @@ bool sc_worker_fence(struct sc_worker *w, uint64_t epoch);
 const char *sc_worker_refusal(const struct sc_worker *w, uint32_t cores, uint64_t memory);
 const char *sc_worker_describe_exit(int code, const struct sc_error *why, const char *last_error, char *buf, size_t cap);
 
-/* While it registers this is a guess: an older master closes the link, and the next registration says the same. */
-static inline bool sc_worker_master_runs_drivers(const struct sc_worker *w) {
-    return w->link == REGISTERING || (w->link == REGISTERED && !w->master_is_older);
+/* Otherwise a message to the master can be left out: the next registration says the same. */
+static inline bool sc_worker_has_master(const struct sc_worker *w) {
+    return w->link == REGISTERING || w->link == REGISTERED;
 }
 
 #endif

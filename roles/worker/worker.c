@@ -256,7 +256,7 @@ const char *sc_worker_describe_exit(int code, const struct sc_error *why, const 
 static void announce_decommissioning(struct sc_worker *w) {
     Sc__WorkerDecommissioning d = SC__WORKER_DECOMMISSIONING__INIT;
     d.worker_id = (char *)(uintptr_t)w->o.worker_id;
-    if (sc_worker_master_runs_drivers(w)) sc_outbox_send(&w->out, w->master_peer, SC_MSG_WorkerDecommissioning, &d.base);
+    if (sc_worker_has_master(w)) sc_outbox_send(&w->out, w->master_peer, SC_MSG_WorkerDecommissioning, &d.base);
 }
 
 static bool is_needed(const struct sc_worker *w) {
@@ -304,7 +304,6 @@ static void on_registered(struct sc_worker *w, const Sc__WorkerRegistered *r) {
     w->link = REGISTERED;
     w->link_deadline = SC_NEVER;
     w->tries = 0;
-    w->master_is_older = !r->runs_drivers;
     w->heartbeat_at = w->now.ms;
 }
 

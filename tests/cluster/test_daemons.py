@@ -161,8 +161,7 @@ def two_masters_do_not_lead_with_the_same_folder():
     standby.end()
     m.end(signal.SIGKILL)
     m = master(env=opts)
-    m.says("elected leader")
-    assert (TMP / "recovery" / "epoch").read_text() == "2\n"
+    m.says("elected leader with epoch 2")
     m.end()
 
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Standby masters on a recovery directory. tests/sim/test_election.c has the timing, and check_ha.py ZooKeeper."""
 
-import fcntl
 import shutil
 import signal
 import subprocess
@@ -39,6 +38,7 @@ def a_standby_takes_over_from_a_killed_and_a_paused_leader(scratch):
     first = await_leader(masters)
     standby = next(m for m in masters if m is not first)
     assert page(standby)["status"] == "STANDBY" and "STANDBY" in page(standby, "/") and not metric(standby, "leader")
+    assert "it is a standby master" in scratch.run("members", "--master", standby.address).stderr
     c.url = "spark://" + ",".join(m.address.removeprefix("spark://") for m in reversed(masters))
     c.add_worker()
     queued = c.submit("--driver-cores", "3", "--conf", "spark.my.password=hunter2", c.write("q.sql", "SELECT 6 * 7;"))
@@ -78,26 +78,6 @@ def a_standby_takes_over_from_a_killed_and_a_paused_leader(scratch):
     assert c.output(queued) == "42\n"
 
 
-def it_never_leads_beside_a_master_of_0_1_0(scratch):
-    """That master holds an exclusive lock on `leader`, and exits if it cannot get it."""
-    directory = scratch.directory / "recovery"
-    directory.mkdir()
-    (directory / "epoch").write_text("41\n")
-    with (directory / "leader").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        master = scratch.daemon("master", conf=CONF)
-        master.wait_for("a master of an earlier release leads")
-        assert page(master)["status"] == "STANDBY"
-        assert "it is a standby master" in scratch.run("members", "--master", master.address).stderr
-    master.wait_for("elected leader with epoch 42")
-    with (directory / "leader").open("w") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            return
-    raise AssertionError("a master of 0.1.0 could start")
-
-
 def restore_sample(scratch):
     shutil.copytree(SAMPLE / "directory", scratch.directory / "recovery")
     shutil.copy(SAMPLE / "cluster.key", scratch.directory)
@@ -133,7 +113,6 @@ def a_master_without_the_key_discards_nothing(scratch):
 sys.exit(
     run_tests(
         a_standby_takes_over_from_a_killed_and_a_paused_leader,
-        it_never_leads_beside_a_master_of_0_1_0,
         the_stored_sample_opens,
         a_master_without_the_key_discards_nothing,
     )

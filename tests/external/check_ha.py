@@ -17,7 +17,6 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from deployment import Cluster, page
-from first_release import released_binary, run_with
 from harness import WAIT_S, until
 from processes import run_tests
 from test_rest import REST, Api
@@ -288,29 +287,6 @@ def submission_api(scratch):
     assert Api(c).call(f"status/{killed}")["driverState"] == "KILLED"
 
 
-def first_release(scratch):
-    """Its master hands over to a new one and cannot come back; its waiting application and its worker follow."""
-    old = run_with(released_binary())
-    addresses = [("--host", HERE, "--port", port) for port in (7077, 7078, 7079)]
-    first = scratch.daemon("master", *addresses[0], conf=FILESYSTEM, **old)
-    masters = [scratch.daemon("master", *address, conf=FILESYSTEM) for address in addresses[1:]]
-    url = f"spark://{HERE}:7077,{HERE}:7079,{HERE}:7078"
-    query = ("--conf", f"spark.driver.host={HERE}", "-e", "SELECT count(*) FROM range(7)")
-    sql = scratch.start("sql", "-S", "--master", url, *query, stdout=subprocess.PIPE, **old)
-    until("the application", lambda: page(first)["activeapps"])
-    assert [page(m)["status"] for m in masters] == ["STANDBY"] * 2
-    for epoch in (2, 3):
-        first.process.kill()
-        (first,) = until("the application", lambda: [m for m in masters if page(m)["activeapps"]])
-        first.wait_for(f"elected leader with epoch {epoch}")
-        masters.remove(first)
-    options = " ".join(f"-D{key}={value}" for key, value in FILESYSTEM.items())
-    refused = scratch.run("master", *addresses[0], env={"SPARK_MASTER_OPTS": options}, **old)
-    assert refused.returncode == 1 and "another master" in refused.stderr, refused
-    scratch.daemon("worker", "--host", HERE, "--work-dir", "work", "--memory", "2g", url, **old)
-    assert sql.communicate(timeout=WAIT_S)[0] == b"7\n"
-
-
 def main():
     os.environ["PATH"] += ":/usr/sbin:/sbin"
     if sys.argv[1:2] != ["--isolated"]:
@@ -318,7 +294,7 @@ def main():
     sh("ip link set lo up && ip link add name bridge0 address 02:00:00:00:00:01 type bridge")
     sh(f"ip address add {HERE}/24 dev bridge0 && ip link set bridge0 up")
     machines.extend(Machine(host) for host in MASTERS)
-    cases = (filesystem, zookeeper, zookeeper_loses_its_data, ensemble, submission_api, first_release)
+    cases = (filesystem, zookeeper, zookeeper_loses_its_data, ensemble, submission_api)
     return run_tests(*(case for case in cases if case.__name__ in sys.argv[2:] or not sys.argv[2:]))
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Cluster deploy mode on the standalone master: Python drivers, faults, and daemons of release 0.1.0.
+"""Cluster deploy mode on the standalone master: Python drivers and faults.
 
 usage: check_standalone.py [CASE ...]
 """
@@ -14,7 +14,6 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/support"))
 from deployment import WAIT, Cluster, page
-from first_release import released_binary, run_with
 from harness import WAIT_S, until
 from ports import reserved_port
 from processes import run_tests
@@ -207,22 +206,6 @@ def a_drivers_page_has_a_token_of_its_own(scratch):
     assert status(c.master.web) == "200" and status(c.master.web, "--driver") != "200"
 
 
-def daemons_of_the_first_release(scratch):
-    older = run_with(released_binary())
-    c = Cluster(scratch, workers=0, conf={"spark.decommission.enabled": "true"})
-    script = c.write("a.sql", "SELECT count(*) FROM range(9);")
-    c.add_worker(**older)
-    assert "workers are of release 0.1.0" in c.deploy(script).stderr
-
-    c.url = scratch.daemon("master", **older).address
-    worker = c.add_worker()
-    for result in c.deploy(script), c.run("--status", "driver-20250131120000-0007"):
-        assert result.returncode == 1 and "it is of release 0.1.0" in result.stderr, result
-    assert c.run("--executor-memory", "256m", script).stdout == "9\n"
-    worker.process.terminate()
-    assert worker.process.wait(WAIT_S) == 0 and "connection closed" not in worker.log()
-
-
 CASES = [
     python_driver_with_files_and_settings,
     kill_reaches_a_driver_that_ignores_sigterm_and_its_daemons,
@@ -234,7 +217,6 @@ CASES = [
     decommissioning_keeps_cached_rows_and_answers,
     shared_object_runs_and_its_directory_expires,
     a_drivers_page_has_a_token_of_its_own,
-    daemons_of_the_first_release,
 ]
 
 if __name__ == "__main__":

@@ -1,55 +1,29 @@
 #!/usr/bin/env python3
-"""A rolling upgrade from releases 0.1.0 and 0.4.0, with their own binaries.
+"""A rolling upgrade from the previous release, with its own binary.
 
 usage: check_upgrade.py [CASE ...]
 """
 
 import os
 import shutil
-import subprocess
 import sys
+from itertools import product
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from deployment import Cluster, Session, executors_of, page
-from first_release import ROOT, released_binary, run_with
+from deployment import WAIT, Cluster, Session, executors_of, page
 from harness import WAIT_S, until
 from ports import reserved_port
+from previous_release import RELEASE, ROOT, released_binary, run_with
 from processes import SPARKC, run_tests
 
-OLD, NEW = "0.1.0", (ROOT / "VERSION").read_text().strip()
+OLD, NEW = RELEASE, (ROOT / "VERSION").read_text().strip()
 SHUFFLE = "SELECT count(*) FROM (SELECT id % 1000 FROM range(0, 100000, 1, 8) GROUP BY 1);"
 SMALL = ("--executor-memory", "256m")
 
-# The `sparkc sql` of 0.1.0 reads all of a pipe before it runs a statement.
-ANSWER_LINES = r"""
-#include <sparkc.h>
-#include <stdio.h>
-int sparkc_application(sparkc_session *session, int argc, char **argv) {
-    for (char line[1024]; fgets(line, sizeof line, stdin); fflush(stdout)) {
-        struct ArrowArrayStream rows;
-        struct ArrowArray batch;
-        sparkc_error *error;
-        if (!sparkc_sql(session, line, &rows, &error) || rows.get_next(&rows, &batch))
-            return 1;
-        printf("%ld\n", *(const long *)batch.children[0]->buffers[1]);
-        batch.release(&batch);
-        rows.release(&rows);
-    }
-    return 0;
-}
-"""
 
-
-def older(release=OLD):
-    return run_with(released_binary(release))
-
-
-def old_session(c, release):
-    library = c.scratch.directory / "answer.so"
-    command = ["cc", "-shared", "-fPIC", f"-I{released_binary(release).parents[1]}/include", "-xc", "-o", library, "-"]
-    subprocess.run(command, input=ANSWER_LINES, text=True, check=True)
-    return Session(c.scratch, "--master", c.url, *SMALL, application=library, **older(release))
+def older():
+    return run_with(released_binary())
 
 
 def stop(daemon):
@@ -61,16 +35,16 @@ def releases(master, kind):
     return sorted(entry["release"] for entry in page(master)[kind] if entry["state"] in ("ALIVE", "RUNNING"))
 
 
-def assert_names_both(result, old=OLD):
-    assert result.returncode == 1 and f"release {old}" in result.stderr and f"release {NEW}" in result.stderr, result
+def assert_names_both(result):
+    assert result.returncode == 1 and f"release {OLD}" in result.stderr and f"release {NEW}" in result.stderr, result
 
 
 def query(c, **options):
     return c.scratch.run("sql", "-S", "--master", c.url, *SMALL, "-e", SHUFFLE, **options)
 
 
-def the_documented_steps_keep_an_old_application_running(scratch, release=OLD):
-    assert release != NEW
+def the_documented_steps_keep_an_old_application_running(scratch):
+    assert OLD != NEW
     c = Cluster(scratch, workers=0)
     stop(c.master)
     recovery = {
@@ -78,20 +52,20 @@ def the_documented_steps_keep_an_old_application_running(scratch, release=OLD):
         "spark.deploy.recoveryDirectory": scratch.directory / "state",
     }
     port = reserved_port()
-    c.master = scratch.daemon("master", "--port", port, conf=recovery, **older(release))
+    c.master = scratch.daemon("master", "--port", port, conf=recovery, **older())
     c.url = c.master.address
-    first, second = (c.add_worker(**older(release)) for _ in range(2))
-    old = old_session(c, release)
+    first, second = (c.add_worker(**older()) for _ in range(2))
+    old = Session(scratch, "--master", c.url, *SMALL, **older())
     assert old.ask(SHUFFLE) == "1000", old.log()
     executors = executors_of(first) + executors_of(second)
 
     stop(c.master)
     assert old.ask(SHUFFLE) == "1000", old.log()
     c.master = scratch.daemon("master", "--port", port, conf=recovery)
-    until("the old workers", lambda: releases(c.master, "workers") == [release, release])
-    until("the old application", lambda: releases(c.master, "activeapps") == [release])
+    until("the old workers", lambda: releases(c.master, "workers") == [OLD, OLD])
+    until("the old application", lambda: releases(c.master, "activeapps") == [OLD])
     assert old.ask(SHUFFLE) == "1000" and executors_of(first) + executors_of(second) == executors
-    assert_names_both(query(c), release)
+    assert_names_both(query(c))
 
     stop(first)
     first = c.add_worker()
@@ -100,29 +74,38 @@ def the_documented_steps_keep_an_old_application_running(scratch, release=OLD):
     assert new.ask(SHUFFLE) == "1000" and len(executors_of(first)) == 1, new.log()
     old.finish()
     until("the old application's end", lambda: releases(c.master, "activeapps") == [NEW])
-    assert query(c, **older(release)).stdout == "1000\n"
+    assert query(c, **older()).stdout == "1000\n"
     assert new.ask(SHUFFLE) == "1000"
     until("an idle old worker", lambda: not executors_of(second))
 
     stop(second)
     c.add_worker()
-    assert_names_both(query(c, **older(release)), release)
+    assert_names_both(query(c, **older()))
     assert new.ask(SHUFFLE) == "1000", new.log()
 
 
-def the_same_steps_upgrade_the_previous_release(scratch):
-    the_documented_steps_keep_an_old_application_running(scratch, "0.4.0")
+def drivers_are_deployed_across_releases(scratch):
+    """The master, the worker and `sparkc submit` are each of either release."""
+    c = Cluster(scratch, workers=0)
+    script = c.write("a.sql", "SELECT count(*) FROM range(9);")
+    for master, worker, client in product((older(), {}), repeat=3):
+        stop(c.master)
+        c.master = scratch.daemon("master", **master)
+        c.url = c.master.address
+        daemon = c.add_worker(**worker)
+        result = scratch.run("submit", "--master", c.url, "--deploy-mode", "cluster", *WAIT, *SMALL, script, **client)
+        assert result.returncode == 0, result
+        stop(daemon)
 
 
-def under_an_old_master_driver_and_executor_refuse_each_other(scratch):
+def an_old_master_keeps_the_releases_apart(scratch):
     c = Cluster(scratch, workers=0)
     c.url = scratch.daemon("master", **older()).address
     worker = c.add_worker(**older())
     assert_names_both(query(c))
     stop(worker)
-    worker = c.add_worker()
-    assert query(c, **older()).returncode == 1
-    worker.wait_for(f"driver is of release {OLD}, but this executor is of release {NEW}")
+    c.add_worker()
+    assert_names_both(query(c, **older()))
 
 
 def a_worker_whose_files_were_replaced_starts_no_executor_for_old_drivers(scratch):
@@ -145,8 +128,8 @@ def a_worker_whose_files_were_replaced_starts_no_executor_for_old_drivers(scratc
 
 CASES = [
     the_documented_steps_keep_an_old_application_running,
-    the_same_steps_upgrade_the_previous_release,
-    under_an_old_master_driver_and_executor_refuse_each_other,
+    drivers_are_deployed_across_releases,
+    an_old_master_keeps_the_releases_apart,
     a_worker_whose_files_were_replaced_starts_no_executor_for_old_drivers,
 ]
 

@@ -18,9 +18,9 @@ import servers
 import spark_thrift_server
 import unity_server
 import yarn_cluster
-from first_release import released_binary
 from kubernetes import node, spark_operator
 from mesos import cluster
+from previous_release import released_binary
 from processes import Skip
 from projects.suites import SUITES
 
@@ -48,7 +48,6 @@ INSTALLERS = {
     "delta_turns": [servers.delta_class_path, servers.delta_pyspark],
     "delta_writes": [servers.delta_class_path, servers.delta_pyspark, servers.minio_program],
     "gcs": [servers.fake_gcs_program],
-    "ha": [released_binary],
     "hdfs": [servers.hadoop_jars],
     "iceberg": [
         databases.driver_jars,
@@ -76,12 +75,11 @@ INSTALLERS = {
     "pyspark35": [check_versions.python_with_spark_3],
     "s3": [servers.minio_program],
     "settings": [servers.delta_class_path, servers.delta_pyspark],
-    "standalone": [released_binary],
     "streaming_examples": [kafka_broker.broker_jars],
     "thriftserver": [spark_thrift_server.install],
     "migration": [servers.delta_class_path, servers.delta_pyspark],
     "unity": [unity_server.jars, servers.delta_class_path, servers.delta_pyspark],
-    "upgrade": [released_binary, lambda: released_binary("0.4.0")],
+    "upgrade": [released_binary],
     "versions": [check_versions.install],
     "wheel": [check_wheel.auditwheel],
     "writers": [servers.delta_class_path, servers.delta_pyspark, servers.iceberg_class_path, servers.iceberg_pyspark],

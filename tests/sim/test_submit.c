@@ -500,24 +500,6 @@ static const char *limits(uint64_t seed) {
     return end(t);
 }
 
-static const char *older_worker(uint64_t seed) {
-    struct stage *t = begin(seed, 0, 0);
-    Sc__RegisterWorker r = SC__REGISTER_WORKER__INIT;
-    Sc__Resources offered = SC__RESOURCES__INIT;
-    Sc__Address rpc = SC__ADDRESS__INIT;
-    struct submitted *d = submit(t, false, 0, 0);
-    offered.cores = CORES;
-    offered.memory = 16 * GB;
-    r.worker_id = rpc.host = (char *)"old";
-    r.offered = &offered;
-    r.rpc = &rpc;
-    sc_master_message(t->c.master.m, now(t), APPLICATION, SC_MSG_RegisterWorker, &r.base);
-    EXPECT(t, sc_master_count(t->c.master.m).workers_alive == 1 && !sc_master_count(t->c.master.m).drivers_running);
-    EXPECT(t, strstr(ask(t, d, false).reason, "0.1.0"));
-    EXPECT(t, !strcmp(submit_bytes(t, false, 1, &r, 1).reason, "CLUSTER_MANAGER_ERROR"));
-    return end(t);
-}
-
 /* ---- executors ---- */
 
 static void tell_master(struct stage *t, uint32_t type, const ProtobufCMessage *m) {
@@ -669,7 +651,6 @@ static void drivers_and_bundles_are_bounded(void **state) { /* it moves 200 MiB,
     if (why)
         fail_msg("%s", why);
 }
-SIMULATE(an_older_worker_gets_no_driver, 1, older_worker)
 SIMULATE(a_decommissioning_worker_is_replaced_and_stops_when_not_needed, 30, decommissioning)
 SIMULATE(a_decommissioning_worker_lets_its_driver_finish, 10, decommissioning_waits_for_drivers)
 SIMULATE(released_executors_are_not_failures, 10, scaling)
@@ -686,7 +667,6 @@ int main(void) {
         cmocka_unit_test(restarts_back_off_until_killed),
         cmocka_unit_test(a_stopped_or_restarted_worker_needs_no_lease_to_pass),
         cmocka_unit_test(drivers_and_bundles_are_bounded),
-        cmocka_unit_test(an_older_worker_gets_no_driver),
         cmocka_unit_test(a_decommissioning_worker_is_replaced_and_stops_when_not_needed),
         cmocka_unit_test(a_decommissioning_worker_lets_its_driver_finish),
         cmocka_unit_test(released_executors_are_not_failures),

@@ -38,16 +38,14 @@ def executors_of(worker):
 
 
 class Session:
-    """A `sparkc sql` that stays open, or an `application` that answers lines likewise."""
+    """A `sparkc sql` that stays open."""
 
-    def __init__(self, scratch, *arguments, conf=None, application=None, **options):
+    def __init__(self, scratch, *arguments, conf=None, **options):
         settings = [f"--conf={key}={value}" for key, value in (conf or {}).items()]
         self.log_path = scratch.directory / f"sql-{len(scratch.processes)}.log"
         with self.log_path.open("w") as log:
             pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log, "text": True}
-            words = (*arguments, *settings)
-            command = ("submit", *words, application) if application else ("sql", "-S", *words)
-            self.process = scratch.start(*command, **pipes, **options)
+            self.process = scratch.start("sql", "-S", *arguments, *settings, **pipes, **options)
 
     def ask(self, statements):
         """The first line of the answer; empty if the process has ended."""

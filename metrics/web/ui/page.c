@@ -201,11 +201,11 @@ void sc_page_usage(struct sc_buf *b, const struct sc_usage_track *u, uint32_t co
     sc_page_bar(b, cores ? cpus / cores : 0, "%.1f of %" PRIu32 " cores", cpus, cores);
     sc_page_number(b, "%.1f threads", waits);
     const double disk = sc_usage_speed(u, u->now.off_cpu_us[SC_USAGE_DISK], u->before.off_cpu_us[SC_USAGE_DISK]);
-    sc_page_number(b, "%s", u->now.is_detailed ? SC_F("%.1f threads", disk) : "–");
+    sc_page_number(b, "%.1f threads", disk);
     sc_page_bar(b, memory_bytes ? (double)u->now.resident_bytes / (double)memory_bytes : 0, "%s of %s", SC_BYTES_TEXT(u->now.resident_bytes),
                 SC_BYTES_TEXT(memory_bytes));
     sc_page_number(b, "%s", SC_BYTES_TEXT(u->now.read_bytes));
     sc_page_number(b, "%s", SC_BYTES_TEXT(u->now.written_bytes));
-    sc_page_number(b, "%s", u->now.is_detailed ? SC_BYTES_TEXT(u->now.received_bytes) : "–");
-    sc_page_number(b, "%s", u->now.is_detailed ? SC_BYTES_TEXT(u->now.sent_bytes) : "–");
+    sc_page_number(b, "%s", SC_BYTES_TEXT(u->now.received_bytes));
+    sc_page_number(b, "%s", SC_BYTES_TEXT(u->now.sent_bytes));
 }

@@ -12,7 +12,7 @@
 #include "base/transport.h"
 #include "roles/common/proto/control.pb-c.h"
 
-#define SC_PROTOCOL_VERSION 1u /* version N speaks N-1; in every link's hello */
+#define SC_PROTOCOL_VERSION 1u /* in every link's hello */
 
 enum sc_msg {
 #define SC_MSG(number, Name, prefix, max_bytes) SC_MSG_##Name = (number),

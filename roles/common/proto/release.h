@@ -9,11 +9,6 @@
 
 #define SC_RELEASE_CHARS 32
 
-/* Release 0.1.0 did not announce itself. */
-static inline const char *sc_release_of(const char *announced) {
-    return announced[0] ? announced : "0.1.0";
-}
-
 /* NULL if the releases are equal. `executor` says which one it is. */
 static inline struct sc_error *sc_release_check(const char *of_driver, const char *of_executor, const char *executor) {
     if (!strcmp(of_driver, of_executor))

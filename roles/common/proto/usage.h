@@ -11,7 +11,7 @@ static inline void sc_usage_to_proto(const struct sc_usage *u, Sc__ExecutorFigur
     f->read_bytes = u->read_bytes, f->write_bytes = u->written_bytes, f->from_ebpf = u->from_ebpf;
     f->n_runq_latency = u->from_ebpf ? SC_BUCKETS : 0;
     f->runq_latency = (uint64_t *)(uintptr_t)u->waits;
-    f->n_off_cpu_us = u->is_detailed ? SC_USAGE_CAUSES : 0;
+    f->n_off_cpu_us = SC_USAGE_CAUSES;
     f->off_cpu_us = (uint64_t *)(uintptr_t)u->off_cpu_us;
     f->n_disk_latency = u->has_disk_latencies ? SC_BUCKETS : 0;
     f->disk_latency = (uint64_t *)(uintptr_t)u->disk_latencies;
@@ -24,7 +24,7 @@ static inline void sc_usage_to_proto(const struct sc_usage *u, Sc__ExecutorFigur
 
 static inline void sc_usage_from_proto(const Sc__ExecutorFigures *f, struct sc_usage *ret) {
     *ret = (struct sc_usage){.cpu_us = f->cpu_us, .waited_us = f->waited_us, .resident_bytes = f->resident_bytes, .read_bytes = f->read_bytes,
-                             .written_bytes = f->write_bytes, .from_ebpf = f->from_ebpf, .is_detailed = f->n_off_cpu_us > 0,
+                             .written_bytes = f->write_bytes, .from_ebpf = f->from_ebpf,
                              .has_disk_latencies = f->n_disk_latency > 0, .disk_request_us = f->disk_request_us, .sent_bytes = f->sent_bytes,
                              .received_bytes = f->received_bytes, .retransmits = f->retransmits, .major_faults = f->major_faults};
     for (size_t i = 0; i < f->n_runq_latency; i++) ret->waits[SC_MIN(i, SC_BUCKETS - 1)] += f->runq_latency[i];

@@ -81,7 +81,7 @@ void sc_roster_register(struct sc_roster *r, uint64_t peer, const Sc__RegisterEx
     }
     x->peer = peer;
     struct sc_error *mismatch =
-        sc_release_check(SC_VERSION, sc_release_of(m->release), SC_F("executor %" PRIu32 " on %.200s", x->id, m->host));
+        sc_release_check(SC_VERSION, m->release, SC_F("executor %" PRIu32 " on %.200s", x->id, m->host));
     if (mismatch) { /* its replacement would be the same */
         sc_roster_release(r, x, sc_error_param(mismatch, SC_STR("reason")));
         sc_roster_abort(r, mismatch);

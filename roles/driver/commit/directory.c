@@ -10,7 +10,7 @@
 #include "roles/common/storage/path.h"
 #include "uploads.h"
 
-/* Release 0.1.0 has no owner file, so only age tells that its writer is gone. */
+/* Where the owner file cannot be locked, as on a file system without locks, only age tells that a writer is gone. */
 #define OWNERLESS_MAX_AGE_S (7 * 24 * 3600)
 
 bool sc_directory_is_staging(const struct sc_file_info *entry) {

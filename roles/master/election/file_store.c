@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/magic.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -19,7 +18,7 @@
 struct file_store {
     struct sc_election_store store;
     uint64_t holder;
-    int old_lock, alive; /* -1: not open */
+    int alive; /* -1: not open */
     char directory[PATH_MAX - NAME_RESERVE], objects[PATH_MAX];
 };
 
@@ -107,28 +106,7 @@ static struct sc_error *visit_directory(const char *path, visit_entry visit, str
     return e;
 }
 
-/* ---- release 0.1.0 ---- */
-
-/* Its master locks `leader` exclusively. We share that lock, so it and we exclude each other. */
-static struct sc_error *exclude_old_master(struct file_store *f) {
-    const char *path = PATH_OF(f, "%s", "leader");
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return failed("lock", path);
-    if (flock(fd, LOCK_SH | LOCK_NB) != 0) {
-        struct sc_error *e = errno != EWOULDBLOCK
-                                 ? failed("lock", path)
-                                 : SC_ERR(IO, {"action", "lock"}, {"path", path},
-                                          {"reason", "a master of an earlier release leads; this one takes over when "
-                                                     "that one is stopped"});
-        close(fd);
-        return e;
-    }
-    if (f->old_lock >= 0)
-        close(f->old_lock);
-    f->old_lock = fd;
-    return NULL;
-}
+/* ---- the epoch that release 0.1.0 stored, which had no lease ---- */
 
 static bool parse_epoch(struct sc_buf *text, uint64_t *ret) {
     sc_put_u8(text, 0);
@@ -149,16 +127,6 @@ static struct sc_error *read_epoch(const struct file_store *f, uint64_t *ret) {
                    {"reason", "the file does not contain a valid epoch"});
     sc_buf_free(&text);
     return e;
-}
-
-/* The lease has the epoch that counts. This copy is for a return to 0.1.0, whose master also learns the epoch from its
- * workers, so a full disk need not prevent a takeover. */
-static void copy_epoch(const struct file_store *f, uint64_t epoch) {
-    const char *temporary = PATH_OF(f, "epoch.%" PRIx64, f->holder), *text = SC_F("%" PRIu64 "\n", epoch);
-    struct sc_error *e = write_file(temporary, text, strlen(text));
-    if (e || rename(temporary, PATH_OF(f, "%s", "epoch")) != 0)
-        unlink(temporary);
-    sc_error_free(e);
 }
 
 /* ---- whether the holder is alive ---- */
@@ -208,9 +176,7 @@ static struct sc_error *take_latest(const char *directory, const char *name, str
     return NULL;
 }
 
-static struct sc_error *read_lease(struct file_store *f, struct sc_store_request *q) {
-    if (f->old_lock < 0)
-        SC_TRY(exclude_old_master(f));
+static struct sc_error *read_lease(const struct file_store *f, struct sc_store_request *q) {
     q->lease = (struct sc_lease){0};
     SC_TRY(visit_directory(PATH_OF(f, "%s", "lease"), take_latest, q));
     q->holder_is_dead = is_dead(f, &q->lease);
@@ -233,27 +199,18 @@ static struct sc_error *create_lease(const struct file_store *f, const char *nam
     return e;
 }
 
-static struct sc_error *swap_lease(struct file_store *f, struct sc_store_request *q) {
+static struct sc_error *swap_lease(const struct file_store *f, struct sc_store_request *q) {
     char from[SC_LEASE_CHARS], to[SC_LEASE_CHARS];
-    const bool is_new_epoch = q->lease.epoch != q->expected.epoch;
     const char *directory = PATH_OF(f, "%s", "lease");
     sc_lease_format(&q->expected, from);
     sc_lease_format(&q->lease, to);
-    if (is_new_epoch) /* an NFS server drops the locks of a client that was cut off */
-        SC_TRY(exclude_old_master(f));
     if (!q->expected.sequence) {
         SC_TRY(create_lease(f, to, &q->is_conflict));
     } else if (rename(PATH_OF(f, "lease/%s", from), PATH_OF(f, "lease/%s", to)) != 0) {
         q->is_conflict = errno == ENOENT;
         return q->is_conflict ? NULL : failed("update the lease in", directory);
     }
-    if (q->is_conflict)
-        return NULL;
-    if (q->must_sync)
-        SC_TRY(sync_directory(directory));
-    if (is_new_epoch)
-        copy_epoch(f, q->lease.epoch);
-    return NULL;
+    return q->must_sync && !q->is_conflict ? sync_directory(directory) : NULL;
 }
 
 /* ---- objects ---- */
@@ -296,8 +253,6 @@ static struct sc_error *execute(struct sc_election_store *s, struct sc_store_req
 
 static void close_store(struct sc_election_store *s) {
     struct file_store *f = SC_CONTAINER_OF(s, struct file_store, store);
-    if (f->old_lock >= 0)
-        close(f->old_lock);
     if (f->alive >= 0)
         close(f->alive);
     free(f);
@@ -314,7 +269,7 @@ struct sc_error *sc_file_store_open(const char *directory, uint64_t holder, stru
     SC_TRY_ALLOC(f);
     f->store = (struct sc_election_store){.execute = execute, .close = close_store, .objects = f->objects};
     f->holder = holder;
-    f->old_lock = f->alive = -1;
+    f->alive = -1;
     snprintf(f->directory, sizeof f->directory, "%s", directory);
     snprintf(f->objects, sizeof f->objects, "%s/objects", directory);
     f->store.is_local = is_local_file_system(directory) && show_alive(f);

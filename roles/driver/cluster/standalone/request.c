@@ -7,7 +7,7 @@
 
 enum { RETRY_FOR_MS = 10000, RETRY_AFTER_MS = 200, ANSWER_MS = 120000, CANCEL_CHECK_MS = 100 };
 
-/* One connection. The master is first asked what it supports, since an older one just hangs up on a request. */
+/* One connection. */
 struct exchange {
     const struct sc_manager_context *context;
     uint32_t type;
@@ -49,19 +49,6 @@ static void on_lost(void *arg, struct sc_error *why) {
     sc_loop_stop(x->loop);
 }
 
-static void on_features(struct exchange *x, struct sc_link *l, const Sc__ClusterAnswer *answer) {
-    if (!answer->runs_drivers)
-        finish(x,
-               SC_ERR(MANAGER, {"manager", SC_F("The standalone master at %s", x->peer)}, {"action", "run drivers"},
-                      {"reason", "it is of release 0.1.0, which has no cluster deploy mode; upgrade it, or use "
-                                 "--deploy-mode client"}),
-               false);
-    else if (sc_msg_send(l, x->type, x->request))
-        x->sent = true;
-    else
-        finish(x, SC_ERR(PEER_LOST, {"peer", x->peer}, {"reason", "the request cannot be sent"}), true);
-}
-
 static struct sc_error *read_application(struct exchange *x, const Sc__ApplicationStatus *status) {
     if ((uint32_t)status->state > SC_SUBMISSION_KILLED)
         return SC_ERR(PROTOCOL, {"peer", x->peer}, {"reason", "the answer has no valid state"});
@@ -90,8 +77,6 @@ static void on_message(struct sc_link *l, uint32_t type, const void *bytes, size
     struct sc_error *e = sc_msg_decode(&a, type, bytes, n, x->peer, &message);
     if (e)
         finish(x, e, false);
-    else if (type == SC_MSG_ClusterAnswer && !x->sent)
-        on_features(x, l, (const Sc__ClusterAnswer *)message);
     else if (type == SC_MSG_DriverAnswer)
         on_answer(x, (const Sc__DriverAnswer *)message);
     sc_arena_free(&a);
@@ -106,16 +91,15 @@ static void on_closed(struct sc_link *l, struct sc_error *why) {
 static const struct sc_link_events *on_opened(void *arg, struct sc_link *l, const struct sc_rpc_hello *peer) {
     static const struct sc_link_events events = {on_message, on_closed};
     struct exchange *x = arg;
-    Sc__ClusterQuery query = SC__CLUSTER_QUERY__INIT;
-    query.features = true;
     l->user = x;
     if (strcmp(peer->role, "master") != 0) {
         on_lost(x, SC_ERR(PEER_REFUSED, {"peer", x->peer},
                           {"reason", SC_F("the peer's role is %s, not master", peer->role)}));
         return NULL;
     }
-    if (!sc_msg_send(l, SC_MSG_ClusterQuery, &query.base))
-        on_lost(x, sc_error_no_memory());
+    x->sent = sc_msg_send(l, x->type, x->request);
+    if (!x->sent)
+        on_lost(x, SC_ERR(PEER_LOST, {"peer", x->peer}, {"reason", "the request cannot be sent"}));
     return &events;
 }
 

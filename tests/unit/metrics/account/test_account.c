@@ -442,10 +442,9 @@ static uint32_t count_series(const Sc__ExecutorFigures *f) {
 }
 
 static void an_executor_has_at_most_eighty_series(void **state) {
-    const struct sc_usage all = {.from_ebpf = true, .is_detailed = true, .has_disk_latencies = true};
+    const struct sc_usage all = {.from_ebpf = true, .has_disk_latencies = true};
     Sc__ExecutorFigures f = SC__EXECUTOR_FIGURES__INIT;
     (void)state;
-    assert_int_equal(count_series(&f), 5); /* of a worker of 0.1.0, without invented zeros */
     sc_usage_to_proto(&all, &f);
     assert_in_range(count_series(&f), 2 * SC_BUCKETS, SERIES_MAX);
 }

@@ -263,26 +263,12 @@ static void an_unwelcome_role_is_refused(void **state) {
     assert_refused(&p, SC_E_PEER_REFUSED, SC_RPC_REFUSED_ROLE);
 }
 
-static void a_version_two_away_is_refused(void **state) {
+static void another_version_is_refused(void **state) {
     (void)state;
     struct pair p;
     pair_open(&p);
-    p.server_o.hello.version = 3;
+    p.server_o.hello.version = SC_RPC_VERSION + 1;
     assert_refused(&p, SC_E_PEER_REFUSED, SC_RPC_REFUSED_VERSION);
-}
-
-static void neighbouring_versions_speak_the_older(void **state) {
-    (void)state;
-    struct pair p;
-    pair_open(&p);
-    p.client_o.hello.version = 7;
-    p.server_o.hello.version = 8;
-    pair_listen(&p);
-    pair_connect(&p);
-    run_until(p.l, &p.c.opened, 1);
-    assert_int_equal(p.c.peer.version, 7);
-    assert_int_equal(p.s.peer.version, 7);
-    pair_close(&p);
 }
 
 static int dial(uint16_t port) {
@@ -539,8 +525,7 @@ int main(void) {
         cmocka_unit_test(another_key_is_refused),
         cmocka_unit_test(a_new_key_counts_for_new_links_only),
         cmocka_unit_test(an_unwelcome_role_is_refused),
-        cmocka_unit_test(a_version_two_away_is_refused),
-        cmocka_unit_test(neighbouring_versions_speak_the_older),
+        cmocka_unit_test(another_version_is_refused),
         cmocka_unit_test(garbage_and_silence_are_counted_and_harm_nobody),
         cmocka_unit_test(who_only_connects_keeps_nobody_out),
         cmocka_unit_test(what_cannot_be_reached_fails_with_the_reason),

@@ -204,7 +204,7 @@ static void executors_avoid_a_worker_whose_executors_wait(void **state) {
     uint32_t cores;
     add_worker(f, W1, 8, 8 * GB);
     add_worker(f, W2, 2, 8 * GB);
-    Sc__ExecutorFigures old = SC__EXECUTOR_FIGURES__INIT; /* only what 0.1.0 sends */
+    Sc__ExecutorFigures old = SC__EXECUTOR_FIGURES__INIT;
     old.app_id = (char *)(uintptr_t)add_app(f, D1, 1, 1, GB);
     assert_int_equal(launches(f, W1, &cores), 1);
     old.waited_us = UINT64_C(3600000000); /* the past does not count */
@@ -517,7 +517,7 @@ static void an_application_runs_only_on_workers_of_its_release(void **state) {
     struct a a;
     uint32_t cores;
     later(f, 10000);
-    add_worker(f, W1, 4, 8 * GB); /* these helpers announce no release, as 0.1.0 */
+    add_worker(f, W1, 4, 8 * GB); /* these helpers announce no release */
     worker(&w, W2, 4, 8 * GB)->release = (char *)"0.2.0";
     say(f, W2, SC_MSG_RegisterWorker, &w.r);
     add_app(f, D1, 0, 0, GB);

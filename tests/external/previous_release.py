@@ -1,4 +1,4 @@
-"""Earlier releases, each built from the history once and kept with the servers."""
+"""The previous release, built from the history once and kept with the servers."""
 
 import json
 import os
@@ -8,16 +8,16 @@ import sys
 from processes import Skip
 from servers import INSTALL_DEADLINE_S, ROOT, SERVERS
 
-SAMPLES = {"0.1.0": "v1", "0.4.0": "v4"}  # in tests/compat, which name their commits
+RELEASE, SAMPLE = "0.4.0", "v4"  # the sample in tests/compat names the commit
 
 
-def released_binary(release="0.1.0"):
-    directory = SERVERS / f"sparkc-{release}"
+def released_binary():
+    directory = SERVERS / f"sparkc-{RELEASE}"
     if not (directory / "build/sparkc").exists():
-        commit = json.loads((ROOT / f"tests/compat/{SAMPLES[release]}/expected.json").read_text())["commit"]
+        commit = json.loads((ROOT / f"tests/compat/{SAMPLE}/expected.json").read_text())["commit"]
         archive = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True, check=False)
         if archive.returncode:
-            raise Skip(f"the history does not have release {release}")
+            raise Skip(f"the history does not have release {RELEASE}")
         directory.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-xC", directory], input=archive.stdout, check=True)
         make = ["make", f"-j{os.cpu_count()}", "-sC", directory, "BUILD=build", "OPT=-O0"]
