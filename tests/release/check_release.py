@@ -96,7 +96,7 @@ class System:
 
     def check_c(self, flags):
         self.install("gcc libc6-dev pkg-config")
-        shutil.copy(ROOT / "tests/compat/v3/input/client.c", self.work)
+        shutil.copy(ROOT / "tests/compat/v4/input/client.c", self.work)
         assert self.run(f"gcc -o client client.c {flags} && SPARK_LOCAL_IP=127.0.0.1 ./client")
 
 

@@ -14,12 +14,10 @@ $(BUILD)/spark-files/ready: DEPS += maven
 $(BUILD)/spark-files/ready: tests/sql/spark_files.py tests/sql/spark-files.txt FORCE | $(if $(shell command -v mvn),,deps)
 	$(call cached,$$(cat $(filter-out FORCE,$^) | sha256sum),python3 $< "$$1")
 
-.PHONY: golden golden-update conformance
+.PHONY: golden golden-update
 golden: $(BIN)
 golden golden-update: $(filter $(BUILD)/spark-files/ready,$(DIR)/ready)
 golden: $(GOLDEN_BIN) ## Spark's golden files: passed, failed, regressions (DIR=directory like tests/sql/own, FILES='postgreSQL/*', SHOW=1: what differs)
 	$(Q)$(GOLDEN_BIN) $(if $(SHOW),-v) $(if $(filter $(SPARK_GOLDEN),$(DIR)),-x $(GOLDEN_FAILURES)) $(DIR) $(if $(FILES),'$(FILES)')
 golden-update: $(GOLDEN_BIN) ## writes the list of golden statements that fail; it may only shrink
 	$(Q)$(GOLDEN_BIN) -w $(GOLDEN_FAILURES) $(DIR)
-conformance: # an older name: FILE=part of a name
-	$(Q)$(MAKE) --no-print-directory golden $(if $(FILE),SHOW=1 FILES='*$(FILE)*')

@@ -163,9 +163,7 @@ pyspark.sql.classic.dataframe.DataFrame.__init__ eac145 cbb316
 pyspark.sql.classic.dataframe.DataFrame._collect_as_arrow
 pyspark.sql.classic.dataframe.DataFrame.columns f4ca89 44d567
 pyspark.sql.classic.dataframe.DataFrame.dtypes f4ca89 18b744
-pyspark.sql.classic.dataframe.DataFrame.rdd f4ca89 80f610
 pyspark.sql.classic.dataframe.DataFrame.schema f4ca89 39abfb
-pyspark.sql.classic.dataframe.DataFrame.toJSON f51e5e 1a12ea
 pyspark.sql.classic.dataframe.DataFrameNaFunctions.*
 pyspark.sql.classic.dataframe.DataFrameStatFunctions.*
 pyspark.sql.classic.window.WindowSpec.*

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import functools
 import os
 import sys
 import types
@@ -41,22 +40,7 @@ def _construct_as(cls: type, make: Any) -> None:
     replace(cls, "__init__", members.constructor(cls, make))
 
 
-def _keep_released_signatures(cls: type) -> None:
-    """tests/compat lists these two with the parameter names of 0.2.0."""
-    to_rdd, to_json = vars(cls)["rdd"], vars(cls)["toJSON"]
-
-    def toJSON(df: Any, use_unicode: bool = True) -> Any:
-        return to_json(df) if use_unicode else to_json(df, use_unicode)  # the stock Connect method takes none
-
-    toJSON.__doc__ = to_json.__doc__
-    cached = functools.cached_property(lambda df: to_rdd.__get__(df, cls))
-    cached.__set_name__(cls, "rdd")
-    replace(cls, "rdd", cached)
-    replace(cls, "toJSON", toJSON)
-
-
 def _dataframe(cls: type) -> None:
-    _keep_released_signatures(cls)
     _construct_as(cls, members.dataframe_of)
     replace(cls, "schema", members.ProgramsOwn(cls, "schema"))
     replace(cls, "_collect_as_arrow", members.collect_as_arrow)
