@@ -185,8 +185,6 @@ unsigned gate_check(const struct gate *g, const struct gate_request *r, const ch
 
 /* ---- tokens ---- */
 
-void sc_http_token(const unsigned char *cluster_key, char ret[SC_HTTP_TOKEN_CHARS]) { sc_http_token_for(cluster_key, SC_HTTP_PAGES, ret); }
-
 void sc_http_token_for(const unsigned char *cluster_key, const char *purpose, char ret[SC_HTTP_TOKEN_CHARS]) {
     unsigned char derived[SC_KEY_BYTES];
     sc_key_derive(cluster_key, purpose, derived);

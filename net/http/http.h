@@ -113,7 +113,6 @@ void sc_http_retry(struct sc_http_server *s);
 void sc_http_rekey(struct sc_http_server *s, const struct sc_keyring *keys);
 /* The token that a cluster key grants: 64 hexadecimal digits, from which the key cannot be recovered. */
 #define SC_HTTP_TOKEN_CHARS 65u
-void sc_http_token(const unsigned char *cluster_key, char ret[SC_HTTP_TOKEN_CHARS]);
 /* Tokens for different purposes are unrelated: one that reads pages cannot run applications. */
 #define SC_HTTP_PAGES "web"
 #define SC_HTTP_SUBMISSIONS "submit"

@@ -25,7 +25,6 @@ struct sc_stream {
 };
 
 const char *sc_stream_key_id(const struct sc_stream *s) { return sc_tls_key_id(s->tls); }
-const char *sc_stream_peer(const struct sc_stream *s) { return s->peer; }
 sc_ms sc_stream_heard_ms(const struct sc_stream *s) { return s->heard; }
 
 /* ---- the end ---- */

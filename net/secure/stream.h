@@ -35,7 +35,6 @@ void sc_stream_leave(struct sc_stream *s);
 void sc_stream_pause(struct sc_stream *s, bool paused); /* stops reading; at most 64 KiB more are received */
 
 const char *sc_stream_key_id(const struct sc_stream *s); /* which key the peer has proved to know */
-const char *sc_stream_peer(const struct sc_stream *s);
 sc_ms sc_stream_heard_ms(const struct sc_stream *s); /* when the last byte came */
 
 #endif

@@ -421,13 +421,6 @@ sc_ms sc_executor_decommission(struct sc_executor *x) {
 }
 
 struct sc_python_pool *sc_executor_workers(struct sc_executor *x) { return x->python; }
-uint32_t sc_executor_running(const struct sc_executor *x) {
-    struct sc_executor *w = (struct sc_executor *)(uintptr_t)x;
-    pthread_mutex_lock(&w->lock);
-    uint32_t n = w->n_running;
-    pthread_mutex_unlock(&w->lock);
-    return n;
-}
 
 static void free_tasks(struct task *t) {
     for (struct task *next; t; t = next) {

@@ -52,6 +52,5 @@ void sc_executor_heartbeat(struct sc_executor *x);
 sc_ms sc_executor_decommission(struct sc_executor *x);
 
 struct sc_python_pool *sc_executor_workers(struct sc_executor *x); /* python/pool.h; until sc_executor_free */
-uint32_t sc_executor_running(const struct sc_executor *x); /* tasks; any thread */
 
 #endif
