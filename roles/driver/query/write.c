@@ -26,7 +26,7 @@ struct sc_error *sc_provider_run_tasks(struct sc_run *x, const struct sc_provide
         e = cursor->next(cursor, &results);
         if (!e && results && w->files)
             count_written(w, results);
-        if (!e && results)
+        if (!e && results && provider->add_results)
             e = provider->add_results(x, w, results);
     } while (!e && results);
     cursor->close(cursor);
@@ -57,7 +57,8 @@ static struct sc_error *write_rows(struct sc_run *x, const struct sc_logical *pl
         const bool has_job = w->plan != NULL;
         if (!e && has_job && !o->is_auxiliary)
             record_job(x, provider, w);
-        e = e ? provider->abort(x, w, e) : provider->commit(x, w);
+        if (provider->commit)
+            e = e ? provider->abort(x, w, e) : provider->commit(x, w);
         if (!(provider->capabilities & SC_PROVIDER_DIRECTORY)) /* its tasks may have committed by themselves */
             sc_change_note_outcome(x, !has_job ? SC_NOT_COMMITTED : e ? SC_COMMIT_UNKNOWN : SC_COMMITTED);
     }

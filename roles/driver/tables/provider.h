@@ -146,7 +146,8 @@ struct sc_provider {
     struct sc_error *(*scan)(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply);
 
     /* ---- writing, for a provider that reads ---- */
-    /* Prepares to write `rows`. After success, either `commit` or `abort` is called, once. */
+    /* Prepares to write `rows`. After success, either `commit` or `abort` is called, once. A provider whose tasks
+     * commit by themselves leaves the three functions after this one NULL. */
     struct sc_error *(*begin_write)(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
                                     struct sc_table_write **ret);
     /* Takes a batch of the job's result: what the tasks report of their work. */

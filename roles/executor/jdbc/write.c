@@ -3,15 +3,14 @@
  * The scheduler runs such a task again only if it reports that none of its threads has got as far as committing. */
 #include "jdbc.h"
 #include "roles/common/serde/forms.h"
-#include "roles/executor/operators/frame.h"
+#include "roles/executor/operators/write/row_count.h"
 
 struct jdbc_write {
-    struct sc_node node; /* first */
+    struct sc_counted_write base; /* first */
     struct sc_jdbc_target target;
     struct sc_db_insert insert;
     uint8_t transaction;    /* as in SC_JDBC_INSERT */
     bool always_rolls_back; /* other databases have tables that ignore transactions, such as those of MyISAM */
-    atomic_int_least64_t rows;
 };
 
 struct write_state {
@@ -19,8 +18,6 @@ struct write_state {
     struct sc_arena mem, row_mem;
     struct sc_db *db; /* NULL before the first row */
     struct sc_db_value *row;
-    struct sc_frame frame; /* as a source */
-    bool has_row;
 };
 
 static struct sc_error *open_state(struct sc_node *node, struct sc_worker *w, void **ret) {
@@ -73,8 +70,8 @@ static bool get_value(struct write_state *s, const struct sc_vec *v, const struc
 }
 
 static void announce_commit(const struct jdbc_write *op) {
-    if (op->node.exec->spec->may_have_committed)
-        atomic_store(op->node.exec->spec->may_have_committed, true);
+    if (op->base.node.exec->spec->may_have_committed)
+        atomic_store(op->base.node.exec->spec->may_have_committed, true);
 }
 
 static struct sc_error *begin(struct write_state *s) {
@@ -88,7 +85,7 @@ static struct sc_error *begin(struct write_state *s) {
 
 static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flow *flow) {
     struct write_state *s = state;
-    const struct sc_schema *columns = &s->op->node.plan->children[0]->out;
+    const struct sc_schema *columns = &s->op->base.node.plan->children[0]->out;
     *flow = SC_NEED_INPUT;
     if (!s->db)
         SC_TRY(begin(s));
@@ -99,7 +96,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
                 return sc_error_no_memory();
         SC_TRY(s->db->backend->insert(s->db, s->row));
     }
-    atomic_fetch_add(&s->op->rows, sc_batch_count(in));
+    atomic_fetch_add(&s->op->base.rows, sc_batch_count(in));
     return NULL;
 }
 
@@ -108,7 +105,7 @@ static struct sc_error *commit(void *state) {
     if (!s->db)
         return NULL;
     SC_TRY(s->db->backend->end_insert(s->db));
-    SC_TRY(sc_cancel_check(&s->op->node.exec->cancel));
+    SC_TRY(sc_cancel_check(&s->op->base.node.exec->cancel));
     announce_commit(s->op);
     if (s->op->transaction)
         SC_TRY(s->db->backend->commit(s->db));
@@ -117,39 +114,9 @@ static struct sc_error *commit(void *state) {
     return NULL;
 }
 
-/* ---- the row with the count ---- */
-
-static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
-    (void)node;
-    *ret_morsels = 1;
-    return NULL;
-}
-
-static struct sc_error *morsel(void *state, uint64_t m) {
-    struct write_state *s = state;
-    (void)m;
-    s->has_row = true;
-    SC_TRY(sc_frame_init_schema(&s->frame, &s->mem, &s->op->node.plan->out, 1));
-    for (uint32_t c = 0; c < SC_WRITTEN_COLUMNS; c++) {
-        SC_TRY(sc_frame_flat(&s->frame, c, false));
-        memset(s->frame.b.cols[c].data, 0, sc_phys_size(s->frame.b.cols[c].phys));
-    }
-    *(int64_t *)s->frame.b.cols[SC_WRITTEN_ROWS].data = atomic_load(&s->op->rows);
-    s->frame.b.rows = 1;
-    return NULL;
-}
-
-static struct sc_error *next(void *state, struct sc_batch **ret) {
-    struct write_state *s = state;
-    *ret = s->has_row ? &s->frame.b : NULL;
-    s->has_row = false;
-    return NULL;
-}
-
 struct sc_error *sc_jdbc_write_new(struct sc_exec *x, const struct sc_plan *p, const bool *used,
                                    bool *const *child_used, struct sc_node **ret) {
     static const struct sc_sink_fns sink = {.open = open_state, .push = push, .combine = commit, .close = close_state};
-    static const struct sc_source_fns source = {start, open_state, morsel, next, close_state};
     const struct sc_option *insert = sc_option_find(p->write.options, p->write.n_options, SC_JDBC_INSERT);
     struct sc_reader r = insert ? sc_reader(insert->value.p, insert->value.n) : sc_reader(NULL, 0);
     struct jdbc_write *op = SC_NEW(&x->arena, struct jdbc_write);
@@ -162,11 +129,11 @@ struct sc_error *sc_jdbc_write_new(struct sc_exec *x, const struct sc_plan *p, c
     SC_TRY(sc_jdbc_check_types(&p->children[0]->out, op->insert.types, op->insert.n_columns));
     for (uint32_t c = 0; c < op->insert.n_columns; c++)
         child_used[0][c] = true;
-    op->node.sink = &sink;
-    op->node.source = &source;
+    op->base.node.sink = &sink;
+    op->base.node.source = &sc_row_count_source;
     /* Connections of several threads would mix up the rows that were sorted for this. */
-    op->node.one_thread = sc_plan_is_sorted(p->children[0]);
-    *ret = &op->node;
+    op->base.node.one_thread = sc_plan_is_sorted(p->children[0]);
+    *ret = &op->base.node;
     SC_TRY(sc_jdbc_decode_target(x, p->write.options, p->write.n_options, &op->target));
     op->always_rolls_back = op->target.address.backend == &sc_db_postgres;
     return NULL;

@@ -4,13 +4,12 @@
 #include "net/kafka/kafka.h"
 #include "net/store/store.h"
 #include "roles/common/serde/forms.h"
-#include "roles/executor/operators/frame.h"
+#include "roles/executor/operators/write/row_count.h"
 
 struct kafka_write {
-    struct sc_node node; /* first */
+    struct sc_counted_write base; /* first */
     struct sc_str settings;
     struct sc_kafka_pool *pool;
-    atomic_int_least64_t rows;
 };
 
 struct write_state {
@@ -18,8 +17,6 @@ struct write_state {
     struct sc_arena mem;
     struct sc_kafka_client *producer; /* NULL before the first row */
     SC_VEC(struct sc_kafka_header) headers;
-    struct sc_frame frame; /* as a source */
-    bool has_row;
 };
 
 static struct sc_error *open_state(struct sc_node *node, struct sc_worker *w, void **ret) {
@@ -80,7 +77,7 @@ static struct sc_error *send_row(struct write_state *s, const struct sc_vec *in,
         .headers = s->headers.v,
         .n_headers = s->headers.n,
     };
-    return sc_kafka_send(s->producer, topic, partition, &record, &s->op->node.exec->cancel);
+    return sc_kafka_send(s->producer, topic, partition, &record, &s->op->base.node.exec->cancel);
 }
 
 static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flow *flow) {
@@ -90,45 +87,16 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
         SC_TRY(sc_kafka_acquire(s->op->pool, s->op->settings, NULL, &s->producer));
     for (uint32_t i = 0; i < sc_batch_count(in); i++)
         SC_TRY(send_row(s, in->cols, sc_batch_row(in, i)));
-    atomic_fetch_add(&s->op->rows, sc_batch_count(in));
+    atomic_fetch_add(&s->op->base.rows, sc_batch_count(in));
     return NULL;
 }
 
 static struct sc_error *flush(void *state) {
     struct write_state *s = state;
     if (s->producer)
-        SC_TRY(sc_kafka_flush(s->producer, &s->op->node.exec->cancel));
+        SC_TRY(sc_kafka_flush(s->producer, &s->op->base.node.exec->cancel));
     sc_kafka_release(s->op->pool, s->producer);
     s->producer = NULL;
-    return NULL;
-}
-
-/* ---- the row with the count ---- */
-
-static struct sc_error *start(struct sc_node *node, uint64_t *ret_morsels) {
-    (void)node;
-    *ret_morsels = 1;
-    return NULL;
-}
-
-static struct sc_error *morsel(void *state, uint64_t m) {
-    struct write_state *s = state;
-    (void)m;
-    s->has_row = true;
-    SC_TRY(sc_frame_init_schema(&s->frame, &s->mem, &s->op->node.plan->out, 1));
-    for (uint32_t c = 0; c < SC_WRITTEN_COLUMNS; c++) {
-        SC_TRY(sc_frame_flat(&s->frame, c, false));
-        memset(s->frame.b.cols[c].data, 0, sc_phys_size(s->frame.b.cols[c].phys));
-    }
-    *(int64_t *)s->frame.b.cols[SC_WRITTEN_ROWS].data = atomic_load(&s->op->rows);
-    s->frame.b.rows = 1;
-    return NULL;
-}
-
-static struct sc_error *next(void *state, struct sc_batch **ret) {
-    struct write_state *s = state;
-    *ret = s->has_row ? &s->frame.b : NULL;
-    s->has_row = false;
     return NULL;
 }
 
@@ -145,7 +113,6 @@ static bool is_valid_input(const struct sc_schema *in) {
 struct sc_error *sc_kafka_write_new(struct sc_exec *x, const struct sc_plan *p, const bool *used,
                                     bool *const *child_used, struct sc_node **ret) {
     static const struct sc_sink_fns sink = {.open = open_state, .push = push, .combine = flush, .close = close_state};
-    static const struct sc_source_fns source = {start, open_state, morsel, next, close_state};
     const struct sc_option *settings = sc_option_find(p->write.options, p->write.n_options, SC_KAFKA_SETTINGS);
     struct kafka_write *op = SC_NEW(&x->arena, struct kafka_write);
     (void)used;
@@ -156,10 +123,10 @@ struct sc_error *sc_kafka_write_new(struct sc_exec *x, const struct sc_plan *p, 
         child_used[0][c] = true;
     op->settings = settings->value;
     op->pool = sc_stores_kafka_pool(x->spec->storage);
-    op->node.sink = &sink;
-    op->node.source = &source;
+    op->base.node.sink = &sink;
+    op->base.node.source = &sc_row_count_source;
     /* Producers of several threads would mix up the rows that were sorted for this. */
-    op->node.one_thread = sc_plan_is_sorted(p->children[0]);
-    *ret = &op->node;
+    op->base.node.one_thread = sc_plan_is_sorted(p->children[0]);
+    *ret = &op->base.node;
     return NULL;
 }

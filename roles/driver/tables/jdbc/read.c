@@ -133,27 +133,6 @@ struct sc_error *sc_jdbc_read_state(struct sc_arena *a, const struct sc_relation
     return NULL;
 }
 
-/* ---- the end of a write: its tasks have committed ---- */
-
-static struct sc_error *add_results(struct sc_run *x, struct sc_table_write *w, const struct sc_batch *results) {
-    (void)x;
-    (void)w;
-    (void)results;
-    return NULL;
-}
-
-static struct sc_error *commit(struct sc_run *x, struct sc_table_write *w) {
-    (void)x;
-    (void)w;
-    return NULL;
-}
-
-static struct sc_error *abort_write(struct sc_run *x, struct sc_table_write *w, struct sc_error *cause) {
-    (void)x;
-    (void)w;
-    return cause;
-}
-
 const struct sc_provider sc_provider_jdbc = {
     .object = {SC_OBJECT_JDBC_TABLE, "url", {"dbtable", "query"}},
     .name = SC_JDBC_FORMAT,
@@ -161,7 +140,4 @@ const struct sc_provider sc_provider_jdbc = {
     .open = open_table,
     .scan = sc_jdbc_plan_scan,
     .begin_write = sc_jdbc_begin_write,
-    .add_results = add_results,
-    .commit = commit,
-    .abort = abort_write,
 };

@@ -217,27 +217,6 @@ static struct sc_error *plan_scan(struct sc_run *x, const struct sc_scan_request
     return NULL;
 }
 
-/* ---- the end of a write: records are visible as soon as they are sent ---- */
-
-static struct sc_error *add_results(struct sc_run *x, struct sc_table_write *w, const struct sc_batch *results) {
-    (void)x;
-    (void)w;
-    (void)results;
-    return NULL;
-}
-
-static struct sc_error *commit(struct sc_run *x, struct sc_table_write *w) {
-    (void)x;
-    (void)w;
-    return NULL;
-}
-
-static struct sc_error *abort_write(struct sc_run *x, struct sc_table_write *w, struct sc_error *cause) {
-    (void)x;
-    (void)w;
-    return cause;
-}
-
 const struct sc_provider sc_provider_kafka = {
     .object = {SC_OBJECT_KAFKA_TOPIC, "kafka.bootstrap.servers", {"topic", "subscribe", "subscribePattern", "assign"}},
     .name = SC_KAFKA_FORMAT,
@@ -245,9 +224,6 @@ const struct sc_provider sc_provider_kafka = {
     .open = open_table,
     .scan = plan_scan,
     .begin_write = sc_kafka_begin_write,
-    .add_results = add_results,
-    .commit = commit,
-    .abort = abort_write,
     .source = &sc_kafka_source,
     .open_sink = sc_kafka_sink_open,
 };
