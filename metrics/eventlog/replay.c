@@ -1,6 +1,6 @@
 #include "replay.h"
 
-#include "base/json.h"
+#include "base/utf8.h"
 #include "decoder.h"
 
 enum {

@@ -1,7 +1,7 @@
 /* https://prometheus.io/docs/instrumenting/exposition_formats/ and https://prometheus.io/docs/specs/om/open_metrics_spec/ */
 #include <math.h>
 
-#include "base/json.h"
+#include "base/utf8.h"
 #include "metrics/prometheus/prometheus.h"
 
 /* A label's value or a help text: UTF-8, with \, newlines and (in values) quotes escaped. */

@@ -1,6 +1,6 @@
 #include "log_line.h"
 
-#include "base/json.h"
+#include "base/utf8.h"
 
 #define ESCAPED_MAX 16 /* characters that one UTF-8 sequence can become */
 

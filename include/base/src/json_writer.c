@@ -1,6 +1,7 @@
 #include "base/json_writer.h"
 
 #include "base/json.h"
+#include "base/utf8.h"
 
 /* Without printf: one answer may hold five million numbers. */
 static void begin_value(struct sc_buf *out, const char *name) {

@@ -2,8 +2,8 @@
 
 #include <time.h>
 
-#include "base/json.h"
 #include "base/uri.h"
+#include "base/utf8.h"
 
 static void put_characters(struct sc_buf *out, const char *text, size_t max_characters) {
     struct sc_str all = sc_str_c(text);

@@ -1,6 +1,6 @@
 #include "metrics/web/ui/page.h"
 
-#include "base/json.h"
+#include "base/utf8.h"
 #include "html.h"
 #include "web_assets.h"
 

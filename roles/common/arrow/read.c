@@ -4,7 +4,7 @@
 #include <lz4frame.h>
 #include <zstd.h>
 
-#include "roles/common/value/string/utf8.h"
+#include "base/utf8.h"
 
 #define DECOMPRESSED_BYTES_MAX ((uint64_t)1 << 30) /* of one record batch, and of all dictionaries together */
 #define VIEWED_BYTES_MAX ((uint64_t)1 << 32)       /* that the views of one message refer to */

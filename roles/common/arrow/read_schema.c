@@ -1,8 +1,8 @@
 /* Arrow fields to types. */
+#include "base/utf8.h"
 #include "read.h"
 #include "roles/common/column/json.h"
 #include "roles/common/value/geo.h"
-#include "roles/common/value/string/utf8.h"
 
 #define DEPTH_MAX 60 /* below the bound of serialized types */
 #define MILLIS_PER_DAY 86400000

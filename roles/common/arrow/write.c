@@ -1,8 +1,8 @@
 /* Vectors to Arrow buffers, which grow until the record batch is flushed and are then used again. */
 #include "write.h"
 
+#include "base/utf8.h"
 #include "roles/common/value/geo.h"
-#include "roles/common/value/string/utf8.h"
 
 struct sc_ipc_writer {
     struct sc_arena mem;

@@ -1,6 +1,6 @@
 #include "arrow.h"
 
-#include "base/json.h"
+#include "base/utf8.h"
 
 /* ---- schemas ---- */
 
@@ -184,32 +184,17 @@ static bool put_fixed(struct column *c, uint32_t from, uint32_t to) {
     return true;
 }
 
-static bool is_utf8(struct sc_str s) {
-    for (size_t i = 0, n; i < s.n; i += n) {
-        n = (unsigned char)s.p[i] < 0x80 ? 1 : sc_utf8_char(sc_str_sub(s, i, s.n));
-        if (!n)
-            return false;
-    }
-    return true;
-}
-
-/* A string cast from binary may hold any bytes, but Arrow's must be UTF-8: each other byte becomes U+FFFD. */
+/* A string cast from binary may hold any bytes, but Arrow's must be UTF-8. */
 static bool replace_invalid_utf8(struct sc_arena *a, struct sc_strv *view) {
     struct sc_str s = sc_strv_str(view);
-    if (is_utf8(s))
+    if (sc_utf8_is_valid(s))
         return true;
-    char *to = s.n <= INT32_MAX / 3 ? sc_arena_alloc(a, s.n * 3) : NULL;
-    size_t length = 0;
-    if (!to)
-        return false;
-    for (size_t i = 0; i < s.n;) {
-        size_t n = sc_utf8_char(sc_str_sub(s, i, s.n));
-        memcpy(to + length, n ? s.p + i : "\xef\xbf\xbd", n ? n : 3);
-        length += n ? n : 3;
-        i += n ? n : 1;
-    }
-    *view = sc_strv_make(to, (uint32_t)length);
-    return true;
+    struct sc_error *e = sc_utf8_repair_string(a, &s);
+    const bool is_repaired = !e && s.n <= INT32_MAX;
+    sc_error_free(e);
+    if (is_repaired)
+        *view = sc_strv_make(s.p, (uint32_t)s.n);
+    return is_repaired;
 }
 
 /* Views: short strings lie in them as in struct sc_strv; longer ones say where in the one data buffer they begin. */

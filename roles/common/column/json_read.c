@@ -1,4 +1,5 @@
 /* Reading what json.c writes. Texts come from files: depth is bounded, and what does not fit makes the whole text none. */
+#include "base/utf8.h"
 #include "json.h"
 
 #include "base/json.h"
@@ -32,16 +33,9 @@ static bool put_code(struct cursor *c, char *to, size_t *n) {
     unsigned char *high = *n >= 3 ? (unsigned char *)to + *n - 3 : NULL;
     if (v >= 0xdc00 && v < 0xe000 && high && high[0] == 0xed && (high[1] & 0xf0) == 0xa0) { /* a surrogate pair */
         v = 0x10000 + ((high[1] & 15u) << 16 | (high[2] & 63u) << 10 | (v & 0x3ff));
-        high[0] = (unsigned char)(0xf0 | v >> 18);
-        high[1] = (unsigned char)(0x80 | (v >> 12 & 63));
-        high[2] = (unsigned char)(0x80 | (v >> 6 & 63));
-    } else if (v >= 0x800) {
-        to[(*n)++] = (char)(0xe0 | v >> 12);
-        to[(*n)++] = (char)(0x80 | (v >> 6 & 63));
-    } else if (v >= 0x80) {
-        to[(*n)++] = (char)(0xc0 | v >> 6);
+        *n -= 3;
     }
-    to[(*n)++] = (char)(v >= 0x80 ? 0x80 | (v & 63) : v);
+    *n += sc_utf8_encode(to + *n, v);
     return true;
 }
 

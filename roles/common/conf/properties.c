@@ -1,4 +1,5 @@
 /* Java-properties text, as java.util.Properties.load describes it. */
+#include "base/utf8.h"
 #include "conf.h"
 
 struct cursor {
@@ -32,25 +33,6 @@ static bool hex4(const struct cursor *c, uint32_t *ret) {
     return true;
 }
 
-static void put_utf8(struct sc_buf *b, uint32_t u) {
-    if (u < 0x80) {
-        sc_put_u8(b, (uint8_t)u);
-        return;
-    }
-    if (u < 0x800) {
-        sc_put_u8(b, (uint8_t)(0xc0 | u >> 6));
-    } else {
-        if (u < 0x10000) {
-            sc_put_u8(b, (uint8_t)(0xe0 | u >> 12));
-        } else {
-            sc_put_u8(b, (uint8_t)(0xf0 | u >> 18));
-            sc_put_u8(b, (uint8_t)(0x80 | (u >> 12 & 0x3f)));
-        }
-        sc_put_u8(b, (uint8_t)(0x80 | (u >> 6 & 0x3f)));
-    }
-    sc_put_u8(b, (uint8_t)(0x80 | (u & 0x3f)));
-}
-
 /* The cursor stands behind "\u". Two halves of a surrogate pair make one character. False when it is malformed. */
 static bool unicode(struct cursor *c, struct sc_buf *to) {
     uint32_t u, low;
@@ -64,7 +46,7 @@ static bool unicode(struct cursor *c, struct sc_buf *to) {
     } else if (u >= 0xdc00 && u < 0xe000) {
         return false;
     }
-    put_utf8(to, u);
+    sc_utf8_put(to, u);
     return true;
 }
 

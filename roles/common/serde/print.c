@@ -3,9 +3,8 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "base/utf8.h"
 #include "roles/common/value/base64.h"
-#include "roles/common/value/string/chars.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/geo.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/value_text.h"
@@ -30,7 +29,7 @@ static struct sc_str text_of(const struct sc_vec *v, uint32_t row) { return sc_s
 
 /* Shown, a text is characters; cast to a string it keeps its bytes. */
 static void put_text(struct sc_buf *b, struct sc_str s, bool hive) {
-    if (hive) sc_put_valid(b, s);
+    if (hive) sc_utf8_repair(b, s);
     else sc_put_bytes(b, s.p, s.n);
 }
 

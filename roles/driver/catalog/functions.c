@@ -2,7 +2,7 @@
 #include "functions.h"
 
 #include "base/names/name.h"
-#include "roles/common/value/string/utf8.h"
+#include "base/utf8.h"
 
 static uint32_t place(const struct sc_function_set *s, struct sc_str schema, struct sc_str name, bool *found) {
     uint32_t lo = 0, hi = s->n;

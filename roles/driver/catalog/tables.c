@@ -1,10 +1,10 @@
 /* Tables as counted, immutable values, and sorted sets of them. */
 #include "base/error.h"
+#include "base/utf8.h"
 #include "catalog.h"
 #include "base/names/name.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/forms.h"
-#include "roles/common/value/string/utf8.h"
 
 void *sc_shared_new(size_t size, void (*release)(struct sc_shared *s)) {
     struct sc_arena a = {0};

@@ -1,5 +1,5 @@
 /* Literals. */
-#include "roles/common/value/string/utf8.h"
+#include "base/utf8.h"
 #include "step.h"
 
 #define KIND(name) CONNECT__EXPRESSION__LITERAL__LITERAL_TYPE_##name

@@ -3,9 +3,9 @@
 #include "unpack.h"
 
 #include "base/buf.h"
+#include "base/utf8.h"
 #include "base/vec.h"
 #include "roles/common/column/vector.h"
-#include "roles/common/value/string/utf8.h"
 
 #define NESTING_MAX 4096u
 #define STRUCTURE_BYTES_MAX ((size_t)512 << 20) /* that unpacking may take beyond the size of the message */

@@ -1,10 +1,10 @@
 #include "show.h"
 
+#include "base/utf8.h"
 #include "base/vec.h"
 #include "roles/common/column/json.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/datetime/zone.h"
-#include "roles/common/value/string/utf8.h"
 
 #define WIDTH_MIN ((size_t)3)
 #define CELL_BYTES_MAX ((size_t)1 << 30) /* of all cells together */

@@ -2,13 +2,13 @@
 
 #include <ctype.h>
 
+#include "base/utf8.h"
 #include "layout.h"
 #include "base/names/name.h"
 #include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/formats/scan/stages.h"
 #include "roles/common/serde/csv/index.h"
 #include "roles/common/value/numeral.h"
-#include "roles/common/value/string/utf8.h"
 
 #define NO_COLUMN UINT32_MAX
 

@@ -1,8 +1,8 @@
 #include "base/remote.h"
+#include "base/utf8.h"
 #include "private.h"
 #include "roles/common/formats/io/recode.h"
 #include "roles/common/storage/losses.h"
-#include "roles/common/value/string/utf8.h"
 
 #define FILES_MAX 64u
 #define FIRST_SAMPLE_BYTES ((size_t)64 << 10)

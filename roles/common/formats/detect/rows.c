@@ -2,8 +2,8 @@
  * Readers skip exactly the lines that were recognized here, so a row that only resembles them is never lost. */
 #include <math.h>
 
+#include "base/utf8.h"
 #include "private.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 
 #define LINE_BYTES_MAX 2048u

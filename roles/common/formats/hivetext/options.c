@@ -1,7 +1,7 @@
 /* SerDe properties, and the types that Hive's text can hold. */
+#include "base/utf8.h"
 #include "hivetext.h"
 #include "roles/common/serde/forms.h"
-#include "roles/common/value/string/chars.h"
 
 #define DEFAULT_LEVELS 8u
 #define SKIPPED_LINES_MAX 1000000
@@ -9,11 +9,10 @@
 /* A delimiter is one byte: a number from -128 to 127, or else the low byte of the first character. */
 static void read_delimiter(const struct sc_option *o, char *ret) {
     int64_t number;
-    size_t bad;
     if (!o || !o->value.n)
         return;
     const unsigned char *p = (const unsigned char *)o->value.p;
-    size_t n = sc_utf8_valid(o->value.p, o->value.p + o->value.n, &bad);
+    size_t n = sc_utf8_char(o->value);
     if (sc_forms_int(o->value, &number) && number >= INT8_MIN && number <= INT8_MAX)
         *ret = (char)number;
     else if (n > 1)

@@ -1,10 +1,10 @@
 /* Fields to values, as leniently as LazySimpleSerDe: what does not parse is null, and never an error. */
 #include "base/map.h"
+#include "base/utf8.h"
 #include "hivetext.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/value/base64.h"
 #include "base/calendar.h"
-#include "roles/common/value/string/chars.h"
 #include "roles/common/value/text.h"
 
 /* A value that is not nested, in the physical type of its builder. */
@@ -52,25 +52,11 @@ static struct sc_str unescape(struct sc_hivetext_parser *p, struct sc_str s) {
     return (struct sc_str){to, n};
 }
 
-static bool is_utf8(struct sc_str s) {
-    size_t bad;
-    for (size_t i = 0, n; i < s.n; i += n) {
-        n = (unsigned char)s.p[i] < 0x80 ? 1 : sc_utf8_valid(s.p + i, s.p + s.n, &bad);
-        if (!n)
-            return false;
-    }
-    return true;
-}
-
 static struct sc_str replace_invalid(struct sc_hivetext_parser *p, struct sc_str s) {
-    struct sc_buf valid = {0};
-    if (is_utf8(s))
-        return s;
-    sc_put_valid(&valid, s);
-    struct sc_str copy = sc_arena_str(p->heap, (struct sc_str){(const char *)valid.p, valid.n});
-    p->failed |= valid.failed || !copy.p;
-    sc_buf_free(&valid);
-    return copy.p ? copy : s;
+    struct sc_str valid = s;
+    sc_error_free(sc_utf8_repair_string(p->heap, &valid));
+    p->failed |= s.n && !valid.p;
+    return valid.p ? valid : s;
 }
 
 /* Hive truncates CHAR and VARCHAR values when it reads them. */

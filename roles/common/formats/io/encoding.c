@@ -1,8 +1,7 @@
 #include "encoding.h"
 
+#include "base/utf8.h"
 #include "recode.h"
-#include "roles/common/value/string/chars.h"
-#include "roles/common/value/string/utf8.h"
 #include "window.h"
 
 enum sc_sniffing sc_sniffing_of(struct sc_str encoding) {
@@ -100,7 +99,7 @@ static void put_windows_1252(struct sc_buf *out, unsigned char byte) {
                                     0xfffd, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022, 0x2013, 0x2014,
                                     0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0xfffd, 0x017e, 0x0178};
     char bytes[4];
-    sc_put_bytes(out, bytes, sc_put_char(bytes, byte < 0xa0 ? c1[byte & 0x1f] : byte));
+    sc_put_bytes(out, bytes, sc_utf8_encode(bytes, byte < 0xa0 ? c1[byte & 0x1f] : byte));
 }
 
 /* Returns by how many bytes the text before `limit` has grown. */

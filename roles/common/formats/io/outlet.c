@@ -1,7 +1,7 @@
 #include "outlet.h"
 
+#include "base/utf8.h"
 #include "recode.h"
-#include "roles/common/value/string/utf8.h"
 
 #define FLUSH_BYTES ((size_t)256 << 10)
 

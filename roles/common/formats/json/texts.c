@@ -1,7 +1,7 @@
 #include "texts.h"
 
+#include "base/utf8.h"
 #include "roles/common/formats/io/recode.h"
-#include "roles/common/value/string/utf8.h"
 
 #define DEPTH_MAX 1000u
 

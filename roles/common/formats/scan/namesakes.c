@@ -1,9 +1,9 @@
 #include "namesakes.h"
 
 #include "base/name_index.h"
+#include "base/utf8.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
-#include "roles/common/value/string/utf8.h"
 
 static bool has_namesakes(struct sc_arena *a, const struct sc_field *fields, uint32_t n) {
     const struct sc_names names = SC_NAMES(fields, n, name);

@@ -1,10 +1,10 @@
 /* Functions of maps, and those that split strings into arrays and maps. */
+#include "base/utf8.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/column/short_string.h"
 #include "roles/common/expr/eval/nested.h"
 #include "roles/common/value/string/collator.h"
 #include "roles/common/value/string/regex.h"
-#include "roles/common/value/string/utf8.h"
 
 static struct sc_error *k_part(struct sc_call *c) { /* map_keys, map_values */
     bool values = c->e->fn == SC_F_MAP_VALUES;

@@ -3,6 +3,7 @@
 #include <iconv.h>
 
 #include "base/uri.h"
+#include "base/utf8.h"
 #include "java_methods.h"
 #include "roles/common/value/string/chars.h"
 
@@ -39,7 +40,7 @@ static void converter_close(const struct converter *v) {
 /* What cannot be converted is replaced, as in Java. */
 static void convert(const struct converter *v, struct sc_str s, struct sc_buf *out) {
     if (v->is_utf8) {
-        sc_put_valid(out, s);
+        sc_utf8_repair(out, s);
         return;
     }
     while (s.n) {

@@ -1,8 +1,8 @@
 /* CSV in strings: a record to a struct and back, and its type. */
+#include "base/utf8.h"
 #include "roles/common/conf/security/uses.h"
 #include "roles/common/serde/csv/values.h"
 #include "roles/common/serde/csv/write.h"
-#include "roles/common/value/string/utf8.h"
 #include "texts.h"
 
 static struct sc_error *read_options(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, bool writing, const void **ret) {

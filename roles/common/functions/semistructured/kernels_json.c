@@ -1,9 +1,9 @@
 /* JSON in strings: to values and back, its type, and parts of it by path. */
+#include "base/utf8.h"
 #include "roles/common/serde/json/infer.h"
 #include "roles/common/serde/json/lookup.h"
 #include "roles/common/serde/json/read.h"
 #include "roles/common/serde/json/write.h"
-#include "roles/common/value/string/utf8.h"
 #include "texts.h"
 
 /* ---- tools ---- */

@@ -1,9 +1,9 @@
 /* XML in strings: to values and back, its type, and XPath. */
 #include <math.h>
 
+#include "base/utf8.h"
 #include "roles/common/conf/security/uses.h"
 #include "roles/common/serde/print.h"
-#include "roles/common/value/string/utf8.h"
 #include "texts.h"
 #include "roles/common/serde/xml/read.h"
 #include "roles/common/serde/xml/variant.h"

@@ -3,9 +3,9 @@
 #include <iconv.h>
 
 #include "base/buf.h"
+#include "base/utf8.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/expr/eval/kernel.h"
-#include "roles/common/value/string/utf8.h"
 
 enum charset { ASCII, LATIN1, UTF8, UTF16BE, UTF16LE, UTF16, UTF32, CHARSETS };
 static const char *const charsets[CHARSETS] = {"US-ASCII", "ISO-8859-1", "UTF-8", "UTF-16BE", "UTF-16LE", "UTF-16", "UTF-32"};
@@ -131,7 +131,7 @@ static bool put_wide(struct sc_buf *b, struct sc_str s, enum charset set, bool r
         char text[4];
         uint32_t x = next_wide(&s, set, little);
         if (x != UINT32_MAX)
-            sc_put_bytes(b, text, sc_put_char(text, x));
+            sc_put_bytes(b, text, sc_utf8_encode(text, x));
         else if (replace)
             put_replacement(b, false);
         else
@@ -142,16 +142,17 @@ static bool put_wide(struct sc_buf *b, struct sc_str s, enum charset set, bool r
 
 static bool put_narrow(struct sc_buf *b, struct sc_str s, enum charset set, bool replace) {
     for (const char *p = s.p, *end = s.p + s.n; p < end;) {
-        size_t bad = 1, n = set == UTF8 ? sc_utf8_valid(p, end, &bad) : 1;
+        const int step = set == UTF8 ? sc_utf8_step(p, end) : 1;
+        const size_t n = (size_t)abs(step);
         char text[4];
-        if (!n || (set == ASCII && *p & 0x80)) {
+        if (step < 0 || (set == ASCII && *p & 0x80)) {
             if (!replace) return false;
             put_replacement(b, false);
-            p += bad;
+            p += n;
             continue;
         }
         if (set == LATIN1)
-            sc_put_bytes(b, text, sc_put_char(text, (unsigned char)*p));
+            sc_put_bytes(b, text, sc_utf8_encode(text, (unsigned char)*p));
         else
             sc_put_bytes(b, p, n);
         p += n;

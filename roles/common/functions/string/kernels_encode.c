@@ -1,10 +1,10 @@
 /* Bytes as text and back: hexadecimal, base 64 and 32, URLs, numbers in other bases. */
 #include "base/buf.h"
 #include "base/uri.h"
+#include "base/utf8.h"
 #include "roles/common/value/base64.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/expr/eval/kernel.h"
-#include "roles/common/value/string/utf8.h"
 
 static const char hex_digits[] = "0123456789ABCDEF";
 

@@ -4,12 +4,12 @@
 #include <math.h>
 
 #include "base/buf.h"
+#include "base/utf8.h"
 #include "decimal_format.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/digits.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/unicode.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/template.h"
@@ -186,7 +186,7 @@ static struct sc_error *put_spec(struct sc_call *c, uint32_t row, struct sc_buf 
         return NULL;
     case 'c':
         if (!whole) break;
-        put_text(b, s, (struct sc_str){text, sc_put_char(text, (uint32_t)sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, row)))});
+        put_text(b, s, (struct sc_str){text, sc_utf8_encode(text, (uint32_t)sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, row)))});
         return NULL;
     case 'd':
     case 'x':

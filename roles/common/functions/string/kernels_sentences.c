@@ -1,10 +1,10 @@
 /* sentences(): the boundaries of words and sentences that java.text.BreakIterator finds, which are not ICU's. */
 #include <unicode/uchar.h>
 
+#include "base/utf8.h"
 #include "roles/common/expr/eval/nested.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/unicode.h"
-#include "roles/common/value/string/utf8.h"
 
 enum {
     LETTER = 1 << 0,

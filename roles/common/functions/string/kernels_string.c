@@ -1,11 +1,11 @@
 /* Functions of strings. Positions count characters; in a string of ASCII only they are bytes, which is looked at first.
  * Parts of an argument are not copied: they refer to its bytes, which live as long as the batch. */
+#include "base/utf8.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/find.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/string/unicode.h"
-#include "roles/common/value/string/utf8.h"
 
 /* A part of an argument's bytes. */
 static void put(struct sc_call *c, uint32_t i, const char *p, size_t n) { ((struct sc_strv *)c->out)[i] = sc_strv_make(p, (uint32_t)n); }

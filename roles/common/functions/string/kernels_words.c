@@ -2,12 +2,12 @@
 #include <math.h>
 
 #include "base/buf.h"
+#include "base/utf8.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/find.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/string/unicode.h"
-#include "roles/common/value/string/utf8.h"
 
 static void put(struct sc_call *c, uint32_t i, struct sc_str s) { ((struct sc_strv *)c->out)[i] = sc_strv_make(s.p, (uint32_t)s.n); }
 static bool is_binary(const struct sc_call *c) { return c->e->args[0]->type->id == SC_T_BINARY; }
@@ -26,7 +26,7 @@ static struct sc_error *k_ascii(struct sc_call *c) {
 static struct sc_error *char_of(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     int64_t v = SC_ARG(c, int64_t, 0, i);
     char text[4];
-    if (v >= 0) sc_put_bytes(b, text, sc_put_char(text, (uint32_t)(v & 255)));
+    if (v >= 0) sc_put_bytes(b, text, sc_utf8_encode(text, (uint32_t)(v & 255)));
     return NULL;
 }
 SC_TEXTS(k_char, char_of)
@@ -300,7 +300,7 @@ static struct sc_error *translate(struct sc_call *c, uint32_t i, struct sc_buf *
         if (!found)
             sc_put_bytes(b, p, (size_t)(s.p - p));
         else if (y != UINT32_MAX)
-            sc_put_bytes(b, text, sc_put_char(text, y));
+            sc_put_bytes(b, text, sc_utf8_encode(text, y));
     }
     return NULL;
 }
@@ -494,23 +494,13 @@ static struct sc_error *k_jaro_winkler(struct sc_call *c) {
 
 /* ---- UTF-8 ---- */
 
-static bool is_valid(struct sc_str s) {
-    size_t bad;
-    for (const char *p = s.p, *end = s.p + s.n; p < end;) {
-        size_t n = sc_utf8_valid(p, end, &bad);
-        if (!n) return false;
-        p += n;
-    }
-    return true;
-}
-
 static struct sc_error *k_is_valid_utf8(struct sc_call *c) {
-    SC_EACH(c, i) ((uint8_t *)c->out)[i] = is_valid(sc_arg_str(c, 0, i));
+    SC_EACH(c, i) ((uint8_t *)c->out)[i] = sc_utf8_is_valid(sc_arg_str(c, 0, i));
     return NULL;
 }
 
 static struct sc_error *make_valid(struct sc_call *c, uint32_t i, struct sc_buf *b) {
-    sc_put_valid(b, sc_arg_str(c, 0, i));
+    sc_utf8_make_valid(b, sc_arg_str(c, 0, i));
     return NULL;
 }
 SC_TEXTS(k_make_valid_utf8, make_valid)
@@ -519,7 +509,7 @@ static struct sc_error *k_validate_utf8(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_str s = sc_arg_str(c, 0, i);
         put(c, i, s);
-        if (is_valid(s)) continue;
+        if (sc_utf8_is_valid(s)) continue;
         if (c->e->fn == SC_F_TRY_VALIDATE_UTF8) {
             sc_call_null(c, i);
             continue;

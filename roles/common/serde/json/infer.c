@@ -2,7 +2,7 @@
 
 #include "../numbers.h"
 #include "base/name_index.h"
-#include "roles/common/value/string/utf8.h"
+#include "base/utf8.h"
 #include "roles/common/value/text.h"
 #include "strict.h"
 

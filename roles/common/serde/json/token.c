@@ -1,5 +1,6 @@
 #include "token.h"
 
+#include "base/utf8.h"
 #include "roles/common/value/text.h"
 
 static bool is_digit(char c) { return c >= '0' && c <= '9'; }
@@ -124,25 +125,6 @@ static void check_escapes(struct json *j, const struct json_token *t) {
     }
 }
 
-static char *put_utf8(char *to, uint32_t c) {
-    if (c < 0x80) {
-        *to++ = (char)c;
-    } else if (c < 0x800) {
-        *to++ = (char)(0xc0 | c >> 6);
-        *to++ = (char)(0x80 | (c & 63));
-    } else if (c < 0x10000) {
-        *to++ = (char)(0xe0 | c >> 12);
-        *to++ = (char)(0x80 | (c >> 6 & 63));
-        *to++ = (char)(0x80 | (c & 63));
-    } else {
-        *to++ = (char)(0xf0 | c >> 18);
-        *to++ = (char)(0x80 | (c >> 12 & 63));
-        *to++ = (char)(0x80 | (c >> 6 & 63));
-        *to++ = (char)(0x80 | (c & 63));
-    }
-    return to;
-}
-
 /* \uXXXX, two of them for what lies beyond 16 bits; a half alone is a question mark, as Java writes it. p is behind the u. */
 static const char *take_unicode(const char *p, const char *end, char **to) {
     int c = hex4(p, end);
@@ -151,11 +133,11 @@ static const char *take_unicode(const char *p, const char *end, char **to) {
     if (c >= 0xd800 && c < 0xdc00 && end - p >= 6 && p[0] == '\\' && p[1] == 'u') {
         int low = hex4(p + 2, end);
         if (low >= 0xdc00 && low < 0xe000) {
-            *to = put_utf8(*to, 0x10000 + (((uint32_t)c & 0x3ff) << 10) + ((uint32_t)low & 0x3ff));
+            *to += sc_utf8_encode(*to, 0x10000 + (((uint32_t)c & 0x3ff) << 10) + ((uint32_t)low & 0x3ff));
             return p + 6;
         }
     }
-    *to = put_utf8(*to, c >= 0xd800 && c < 0xe000 ? '?' : (uint32_t)c);
+    *to += sc_utf8_encode(*to, c >= 0xd800 && c < 0xe000 ? '?' : (uint32_t)c);
     return p;
 }
 

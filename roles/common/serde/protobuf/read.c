@@ -1,6 +1,6 @@
 #include "read.h"
 
-#include "roles/common/value/string/chars.h"
+#include "base/utf8.h"
 #include "../forms.h"
 #include "json.h"
 #include "wire.h"
@@ -65,16 +65,9 @@ static bool put_number(struct ctx *x, const struct sc_pb_step *s, uint64_t v, st
     return true;
 }
 
-static bool is_utf8(struct sc_str s) {
-    size_t n, bad;
-    for (size_t i = 0; i < s.n; i += n)
-        if (!(n = (unsigned char)s.p[i] < 0x80 ? 1 : sc_utf8_valid(s.p + i, s.p + s.n, &bad))) return false;
-    return true;
-}
-
 static bool put_scalar(struct ctx *x, const struct sc_pb_step *s, const struct sc_pb_wire *w, struct sc_build *to) {
     if (is_number(s->field)) return put_number(x, s, w->value, to);
-    if (s->field->type == SC_PB_STRING && s->field->checked && !is_utf8(w->bytes)) fail(x, "a string is not valid UTF-8");
+    if (s->field->type == SC_PB_STRING && s->field->checked && !sc_utf8_is_valid(w->bytes)) fail(x, "a string is not valid UTF-8");
     sc_build_str(to, w->bytes);
     return true;
 }

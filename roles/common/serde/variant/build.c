@@ -1,7 +1,7 @@
 #include "build.h"
 
+#include "base/utf8.h"
 #include "roles/common/value/decimal.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 
 #define BYTES_MAX ((size_t)128 << 20)

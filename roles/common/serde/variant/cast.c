@@ -2,10 +2,10 @@
 
 #include <math.h>
 
+#include "base/utf8.h"
 #include "roles/common/column/short_string.h"
 #include "base/calendar.h"
 #include "roles/common/value/decimal.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "text.h"
 

@@ -1,8 +1,8 @@
 #include "parse.h"
 
 #include "../json/strict.h"
+#include "base/utf8.h"
 #include "base/vec.h"
-#include "roles/common/value/string/utf8.h"
 
 #define TEXT_BYTES_MAX ((size_t)256 << 10)
 #define GROWTH_MAX 6u /* bytes of a value for one of its text: "1," becomes two and an offset */

@@ -4,7 +4,7 @@
 
 #include "base/calendar.h"
 #include "../json/write.h"
-#include "roles/common/value/string/utf8.h"
+#include "base/utf8.h"
 #include "roles/common/value/text.h"
 #include "roles/common/value/datetime/zone.h"
 

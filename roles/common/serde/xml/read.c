@@ -5,8 +5,8 @@
 #include "../numbers.h"
 #include "../print.h"
 #include "base/name_index.h"
+#include "base/utf8.h"
 #include "base/vec.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "variant.h"
 

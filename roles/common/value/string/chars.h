@@ -73,50 +73,6 @@ static inline uint32_t sc_next_char(struct sc_str *s) {
     return ok ? c : 0xfffd;
 }
 
-/* Writes a code point; returns its bytes. out has room for 4. */
-static inline size_t sc_put_char(char *out, uint32_t c) {
-    if (c < 0x80) {
-        out[0] = (char)c;
-        return 1;
-    }
-    size_t n = c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
-    for (size_t i = n - 1; i > 0; i--, c >>= 6) out[i] = (char)(0x80 | (c & 0x3f));
-    out[0] = (char)((0xf00u >> n & 0xff) | c);
-    return n;
-}
-
-/* Bytes of the valid UTF-8 sequence at p < end (RFC 3629), or 0; *ret_bad: how many bytes to replace by one U+FFFD, as Java
- * and the WHATWG do. */
-static inline size_t sc_utf8_valid(const char *s, const char *end, size_t *ret_bad) {
-    const unsigned char *p = (const unsigned char *)s;
-    size_t left = (size_t)(end - s), n = p[0] < 0x80 ? 1 : p[0] < 0xc2 ? 0 : p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : p[0] < 0xf5 ? 4 : 0;
-    unsigned char low = p[0] == 0xe0 ? 0xa0 : p[0] == 0xf0 ? 0x90 : 0x80, high = p[0] == 0xed ? 0x9f : p[0] == 0xf4 ? 0x8f : 0xbf;
-    *ret_bad = 1;
-    for (size_t i = 1; i < n; i++) {
-        if (i >= left || p[i] < low || p[i] > high) return 0;
-        *ret_bad = i + 1;
-        low = 0x80;
-        high = 0xbf;
-    }
-    return n;
-}
-
-/* Appends s with U+FFFD for what is no UTF-8. */
-static inline void sc_put_valid(struct sc_buf *b, struct sc_str s) {
-    const char *from = s.p, *end = s.p + s.n;
-    for (const char *p = from; p < end;) {
-        size_t bad, n = (unsigned char)*p < 0x80 ? 1 : sc_utf8_valid(p, end, &bad);
-        if (n) {
-            p += n;
-            continue;
-        }
-        sc_put_bytes(b, from, (size_t)(p - from));
-        sc_put_bytes(b, "\xef\xbf\xbd", 3);
-        from = p += bad;
-    }
-    sc_put_bytes(b, from, (size_t)(end - from));
-}
-
 /* n bytes at `to` that repeat s, of at least one byte; returns their end. */
 static inline char *sc_repeat(char *to, struct sc_str s, size_t n) {
     size_t have = SC_MIN(s.n, n);

@@ -5,9 +5,9 @@
 #include <unicode/usearch.h>
 #include <unicode/ustring.h>
 
+#include "base/utf8.h"
 #include "base/vec.h"
 #include "chars.h"
-#include "utf8.h"
 #include "sonames.h"
 
 #define TEXT_(x) #x
@@ -123,7 +123,7 @@ static void put_small(const struct sc_collator *c, struct sc_str s, struct sc_bu
         char utf8[4];
         i += read_char(s, i, &cp);
         uint32_t n = small(c, cp, out);
-        for (uint32_t k = 0; k < n; k++) sc_put_bytes(b, utf8, sc_put_char(utf8, out[k]));
+        for (uint32_t k = 0; k < n; k++) sc_put_bytes(b, utf8, sc_utf8_encode(utf8, out[k]));
     }
 }
 

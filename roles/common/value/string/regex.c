@@ -2,6 +2,7 @@
 #include "regex.h"
 
 #include "base/buf.h"
+#include "base/utf8.h"
 #include "chars.h"
 #include "regex_tree.h"
 
@@ -10,7 +11,6 @@
 #include <pcre2.h>
 
 #include "sonames.h"
-#include "utf8.h"
 #include "words.h"
 
 /* PCRE2 gives up early: the other matcher memoizes, and so answers much that is exponential here. */
@@ -170,16 +170,15 @@ static bool is_plain(struct sc_str s) {
 
 static bool is_valid(struct sc_str s, bool *ret_beyond_bmp) {
     for (size_t i = 0; i < s.n;) {
-        size_t bad;
-        size_t n = 1;
+        int n = 1;
         if ((unsigned char)s.p[i] >= 0x80)
-            n = sc_utf8_valid(s.p + i, s.p + s.n, &bad);
+            n = sc_utf8_step(s.p + i, s.p + s.n);
         else if (i + 8 <= s.n && !unusual_bytes(s.p + i))
             n = 8;
-        if (!n)
+        if (n < 0)
             return false;
         *ret_beyond_bmp |= n == 4;
-        i += n;
+        i += (size_t)n;
     }
     return true;
 }

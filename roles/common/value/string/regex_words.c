@@ -1,6 +1,6 @@
 /* The words of a large alternation, of which every match has one. PCRE2 tries the alternatives in turn at each place.
  */
-#include "chars.h"
+#include "base/utf8.h"
 #include "regex_tree.h"
 #include "words.h"
 
@@ -35,7 +35,7 @@ static bool read_word(struct reading *r, const struct sc_rx_node *n, struct sc_w
     for (; n->kind == SC_RX_WORD_BOUNDARY; n = n->next)
         r->is_whole = false;
     for (int32_t c; length < WORD_BYTES_MAX && (c = literal_of(r, n)) >= 0; n = n->next)
-        length += sc_put_char(bytes + length, (uint32_t)c);
+        length += sc_utf8_encode(bytes + length, (uint32_t)c);
     r->is_whole &= n->kind == SC_RX_END;
     ret->text = sc_arena_str(&r->t->cx.pattern_arena, (struct sc_str){bytes, length});
     return length > 1 && ret->text.p;

@@ -1,7 +1,6 @@
 #include "unicode.h"
 
-#include "chars.h"
-#include "utf8.h"
+#include "base/utf8.h"
 
 #include <dlfcn.h>
 #include <unicode/ucasemap.h>
@@ -115,7 +114,7 @@ struct sc_error *sc_case_map(struct sc_case_map *m, struct sc_arena *a, struct s
     }
     struct sc_buf valid = {0};
     if (!sc_utf8_is_valid(s)) {
-        sc_put_valid(&valid, s);
+        sc_utf8_make_valid(&valid, s);
         s = (struct sc_str){(const char *)valid.p, valid.n};
     }
     const bool failed = valid.failed;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/json.h"
+#include "base/utf8.h"
 #include "roles/common/proto/environment.h"
 
 #define SCHEME "mesos://"
@@ -28,15 +29,6 @@ static const char *setting(const struct sc_conf *conf, const char *key) {
     return nonempty(sc_conf_get(conf, key));
 }
 
-static bool is_utf8(struct sc_str s) {
-    for (size_t n = 0; s.n; s = sc_str_sub(s, n, s.n)) {
-        n = sc_utf8_char(s);
-        if (!n)
-            return false;
-    }
-    return true;
-}
-
 /* These travel as JSON. */
 static struct sc_error *check_encodings(const struct sc_conf *conf) {
     for (; conf; conf = conf->below) {
@@ -44,7 +36,7 @@ static struct sc_error *check_encodings(const struct sc_conf *conf) {
             const struct sc_map_entry *entry = &conf->values.entries[i];
             bool is_sent = sc_str_starts(entry->key, SC_STR("spark.mesos.")) ||
                            sc_str_starts(entry->key, SC_STR("spark.executorEnv."));
-            if (is_sent && !(is_utf8(entry->key) && is_utf8(sc_str_c(entry->value))))
+            if (is_sent && !(sc_utf8_is_valid(entry->key) && sc_utf8_is_valid(sc_str_c(entry->value))))
                 return invalid(SC_F(SC_STR_FMT, SC_STR_ARG(entry->key)), "...", "Mesos requires UTF-8");
         }
     }
@@ -112,7 +104,7 @@ static struct sc_error *read_credentials(const struct sc_conf *conf, struct sc_m
     SC_TRY(read_credential(conf, principals, &s->text, ret_principal));
     SC_TRY(read_credential(conf, secrets, &s->text, &secret));
     const char *principal = *ret_principal;
-    if (!is_utf8(sc_str_c(principal)))
+    if (!sc_utf8_is_valid(sc_str_c(principal)))
         return invalid(principals.key, "...", "Mesos requires UTF-8");
     if (!secret)
         return NULL;
@@ -280,7 +272,7 @@ static struct sc_error *read_program(const struct sc_manager_context *c, struct 
     s->binary = image ? IMAGE_BINARY : c->binary;
     if (home)
         s->binary = sc_text_printf(&s->text, "%s/bin/sparkc", home);
-    if (!s->binary || !is_utf8(sc_str_c(s->binary)))
+    if (!s->binary || !sc_utf8_is_valid(sc_str_c(s->binary)))
         return invalid(key, "", "set it to the directory on the agents that has bin/sparkc");
     return image ? read_image(c->conf, image, s) : NULL;
 }

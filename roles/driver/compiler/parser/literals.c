@@ -1,6 +1,7 @@
 /* Numbers, strings and typed literals. */
 #include <errno.h>
 
+#include "base/utf8.h"
 #include "parser.h"
 #include "roles/common/value/text.h"
 
@@ -19,17 +20,6 @@ struct sc_error *sc_p_str_literal(struct sc_parser *p, uint32_t from, struct sc_
 
 bool sc_p_is_string(const struct sc_parser *p, const struct sc_tok *t) {
     return t->kind == SC_TK_STRING || (t->kind == SC_TK_DSTRING && !p->double_quoted);
-}
-
-static size_t utf8(char *out, uint32_t c) {
-    if (c < 0x80) {
-        out[0] = (char)c;
-        return 1;
-    }
-    size_t n = c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
-    for (size_t i = n - 1; i; i--, c >>= 6) out[i] = (char)(0x80 | (c & 0x3f));
-    out[0] = (char)((0xf00 >> n & 0xff) | c);
-    return n;
 }
 
 /* n hexadecimal digits at s[i]. */
@@ -56,7 +46,7 @@ static size_t unicode_escape(struct sc_str s, size_t i, char *out, size_t *n) {
         len = 11;
     }
     if ((c >= 0xd800 && c < 0xe000) || c > 0x10ffff) c = '?'; /* as Java encodes a lone surrogate */
-    *n += utf8(out + *n, c);
+    *n += sc_utf8_encode(out + *n, c);
     return len;
 }
 
@@ -67,7 +57,7 @@ static size_t escape(struct sc_str s, size_t i, char *out, size_t *n) {
     if (len) return len;
     char c = s.p[i];
     if (c >= '0' && c <= '3' && i + 2 < s.n && s.p[i + 1] >= '0' && s.p[i + 1] <= '7' && s.p[i + 2] >= '0' && s.p[i + 2] <= '7') {
-        *n += utf8(out + *n, (uint32_t)((c - '0') << 6 | (s.p[i + 1] - '0') << 3 | (s.p[i + 2] - '0')));
+        *n += sc_utf8_encode(out + *n, (uint32_t)((c - '0') << 6 | (s.p[i + 1] - '0') << 3 | (s.p[i + 2] - '0')));
         return 3;
     }
     const char *k = c ? strchr(from, c) : NULL;

@@ -1,9 +1,9 @@
 /* The results have the columns of JDBC's DatabaseMetaData, as Hive spells them. */
 #include "base/names/name.h"
+#include "base/utf8.h"
 #include "net/http/client/text.h"
 #include "private.h"
 #include "roles/common/conf/catalogs.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/session/statement.h"
 #include "types.h"

@@ -3,8 +3,8 @@
 #include <endian.h>
 #include <math.h>
 
+#include "base/utf8.h"
 #include "private.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "types.h"
 

@@ -1,5 +1,5 @@
 /* DataFrame.observe: the metrics, as literals for the client. */
-#include "roles/common/value/string/utf8.h"
+#include "base/utf8.h"
 #include "roles/common/value/text.h"
 #include "service.h"
 

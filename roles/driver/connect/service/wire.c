@@ -1,7 +1,7 @@
 /* Protocol Buffers on their way out, and compressed plans on their way in. */
 #include <zstd.h>
 
-#include "roles/common/value/string/utf8.h"
+#include "base/utf8.h"
 #include "service.h"
 
 #define PLAN_BYTES_MAX ((size_t)512 << 20) /* after decompression */

@@ -1,8 +1,8 @@
 /* The filters that Spark pushes down, as SQL: comparisons of a column with literals, tests for null, searches for a
  * prefix, a suffix or a substring, and AND, OR and NOT of those. */
 #include "base/calendar.h"
+#include "base/utf8.h"
 #include "jdbc.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 
 #define PARAMETERS_MAX 65535 /* MySQL's limit */

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "base/map.h"
+#include "base/utf8.h"
 #include "roles/common/expr/eval/pick.h"
 #include "roles/common/formats/io/window.h"
 #include "roles/common/formats/parquet/codec/unpack.h"
@@ -16,7 +17,6 @@
 #include "roles/common/serde/json/strict.h"
 #include "roles/common/serde/marks.h"
 #include "roles/common/value/string/find.h"
-#include "roles/common/value/string/utf8.h"
 
 enum { LENGTH_MAX = 300, AREAS = 2 };
 

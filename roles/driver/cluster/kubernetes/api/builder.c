@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "base/json.h"
+#include "base/utf8.h"
 
 #define DURATION_MS_MAX ((sc_ms)365 * 24 * 3600 * 1000)
 
@@ -37,18 +37,9 @@ void sc_k8s_reject(struct sc_k8s_builder *b, const char *key, const char *reason
 
 /* ---- settings ---- */
 
-static bool is_utf8(struct sc_str s) {
-    for (size_t n = 0; s.n; s = sc_str_sub(s, n, s.n)) {
-        n = sc_utf8_char(s);
-        if (!n)
-            return false;
-    }
-    return true;
-}
-
 /* The value is not shown, as it may be a secret. */
 static bool check_encoding(struct sc_k8s_builder *b, const char *key, const char *value) {
-    if (is_utf8(sc_str_c(key)) && is_utf8(sc_str_c(value)))
+    if (sc_utf8_is_valid(sc_str_c(key)) && sc_utf8_is_valid(sc_str_c(value)))
         return true;
     reject_value(b, key, "...", "Kubernetes requires UTF-8");
     return false;
@@ -178,7 +169,7 @@ void sc_k8s_append(struct sc_k8s_builder *b, json_t *array, json_t *value) {
 }
 
 void sc_k8s_put_string(struct sc_k8s_builder *b, json_t *object, const char *key, const char *text) {
-    if (text && !is_utf8(sc_str_c(text)))
+    if (text && !sc_utf8_is_valid(sc_str_c(text)))
         sc_k8s_check(b, SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The value of \"%s\"", key)},
                                {"reason", "Kubernetes requires UTF-8"}));
     else if (text)

@@ -1,5 +1,5 @@
 /* Typing rules: one function for each of enum sc_fn_typing. Each casts the arguments and gives the call its type. */
-#include "base/json.h"
+#include "base/utf8.h"
 #include "roles/common/conf/flag.h"
 #include "types.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"

@@ -1,6 +1,6 @@
 /* Parameters, arguments and results as literals. Vectors and matrices are structs with specialized arrays. */
+#include "base/utf8.h"
 #include "ml.h"
-#include "roles/common/value/string/utf8.h"
 
 #define KIND(name) CONNECT__EXPRESSION__LITERAL__LITERAL_TYPE_##name
 #define PACKED(name) CONNECT__EXPRESSION__LITERAL__SPECIALIZED_ARRAY__VALUE_TYPE_##name

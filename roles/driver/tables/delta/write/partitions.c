@@ -1,10 +1,10 @@
 /* The partition values of files. */
+#include "base/utf8.h"
 #include "files.h"
 #include "base/names/name.h"
 #include "roles/common/formats/scan/folders.h"
 #include "roles/common/storage/partition.h"
 #include "roles/common/storage/path.h"
-#include "roles/common/value/string/utf8.h"
 #include "roles/common/value/text.h"
 #include "statistics.h"
 

@@ -1,5 +1,5 @@
-#include "base/json.h"
 #include "base/json_writer.h"
+#include "base/utf8.h"
 #include "definition.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/formats/snapshot/data_file.h"

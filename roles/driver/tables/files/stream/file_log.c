@@ -1,9 +1,9 @@
 #include "file_log.h"
 
-#include "base/json.h"
 #include "base/json_writer.h"
 #include "base/remote.h"
 #include "base/uri.h"
+#include "base/utf8.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/storage/path.h"
 

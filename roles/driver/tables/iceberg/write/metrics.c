@@ -1,5 +1,5 @@
 /* The counts and bounds of a new data file, as far as the properties write.metadata.metrics.* want them. */
-#include "base/json.h"
+#include "base/utf8.h"
 #include "private.h"
 #include "roles/common/formats/snapshot/data_file.h"
 #include "roles/common/formats/snapshot/single_value.h"
@@ -53,13 +53,6 @@ static bool cut(struct sc_str *s, int64_t length, bool is_text) {
     return true;
 }
 
-static void put_code_point(struct sc_buf *b, uint32_t c) {
-    const unsigned more = c < 0x80 ? 0 : c < 0x800 ? 1 : c < 0x10000 ? 2 : 3;
-    sc_put_u8(b, (uint8_t)(more ? 0xff80u >> more | c >> 6 * more : c));
-    for (unsigned i = more; i--;)
-        sc_put_u8(b, (uint8_t)(0x80 | (c >> 6 * i & 0x3f)));
-}
-
 /* The least string that is above all with this prefix, and not longer. False if there is none. */
 static bool put_successor(struct sc_buf *b, struct sc_str prefix, bool is_text) {
     while (prefix.n) {
@@ -74,7 +67,7 @@ static bool put_successor(struct sc_buf *b, struct sc_str prefix, bool is_text) 
             continue;
         sc_put_bytes(b, prefix.p, prefix.n);
         if (is_text)
-            put_code_point(b, c == 0xd7ff ? 0xe000 : c + 1);
+            sc_utf8_put(b, c == 0xd7ff ? 0xe000 : c + 1);
         else
             sc_put_u8(b, (uint8_t)(c + 1));
         return true;

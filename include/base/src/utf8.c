@@ -1,20 +1,8 @@
-#include "utf8.h"
+#include "base/utf8.h"
 
-#include "chars.h"
-
-static bool is_continuation(char c) {
-    return ((unsigned char)c & 0xc0) == 0x80;
-}
-
-int sc_utf8_step(const char *p, const char *end) {
-    size_t bad;
-    size_t n = sc_utf8_valid(p, end, &bad);
-    if (n)
-        return (int)n;
-    /* Unlike the WHATWG's decoder, Java's takes an encoded surrogate as one sequence. */
-    if ((unsigned char)p[0] == 0xed && end - p > 1 && is_continuation(p[1]))
-        return end - p > 2 && is_continuation(p[2]) ? -3 : -2;
-    return -(int)bad;
+void sc_utf8_put(struct sc_buf *out, uint32_t c) {
+    char bytes[4];
+    sc_put_bytes(out, bytes, sc_utf8_encode(bytes, c));
 }
 
 static bool is_valid_scalar(struct sc_str s) {
@@ -156,13 +144,13 @@ bool sc_utf8_is_valid(struct sc_str s) {
 size_t sc_utf8_incomplete_tail(struct sc_str s) {
     for (size_t n = 1; n <= 3 && n <= s.n; n++) {
         unsigned char c = (unsigned char)s.p[s.n - n];
-        if (!is_continuation((char)c))
+        if ((c & 0xc0) != 0x80)
             return c >= (n == 1 ? 0xc0 : n == 2 ? 0xe0 : 0xf0) ? n : 0;
     }
     return 0;
 }
 
-void sc_utf8_repair(struct sc_buf *out, struct sc_str s) {
+static void repair(struct sc_buf *out, struct sc_str s, bool splits_surrogates) {
     size_t from = 0;
     for (size_t i = 0; i < s.n;) {
         int n = sc_utf8_step(s.p + i, s.p + s.n);
@@ -172,11 +160,20 @@ void sc_utf8_repair(struct sc_buf *out, struct sc_str s) {
         }
         sc_put_bytes(out, s.p + from, i - from);
         sc_put_bytes(out, SC_UTF8_REPLACEMENT, 3);
-        i += (size_t)-n;
+        const bool is_surrogate = n < -1 && (unsigned char)s.p[i] == 0xed && (unsigned char)s.p[i + 1] > 0x9f;
+        i += is_surrogate && splits_surrogates ? 1 : (size_t)-n;
         from = i;
     }
     if (from < s.n)
         sc_put_bytes(out, s.p + from, s.n - from);
+}
+
+void sc_utf8_make_valid(struct sc_buf *out, struct sc_str s) {
+    repair(out, s, true);
+}
+
+void sc_utf8_repair(struct sc_buf *out, struct sc_str s) {
+    repair(out, s, false);
 }
 
 void sc_utf8_repair_buffer(struct sc_buf *b) {
