@@ -305,6 +305,10 @@ static struct sc_error *open_connection(struct sc_db *db) {
     SC_TRY(sc_odbc_translate(&o->mem, db->address, &target));
     SC_TRY(prepare_messages(o, target.access_token ? target.access_token : target.password));
     SC_TRY(load(&o->fn));
+    _Static_assert(sizeof(SQLWCHAR) == 2 && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "wide strings are UTF-16LE");
+    if (!sc_charset_open(&o->to_wide, SC_STR("UTF-16LE"), SC_CHARSET_ENCODE) ||
+        !sc_charset_open(&o->from_wide, SC_STR("UTF-16LE"), SC_CHARSET_DECODE))
+        return sc_db_connection_error(db, "iconv cannot convert UTF-16; install glibc's gconv modules");
     SC_TRY(log_in(o, &target));
     SC_TRY(identify(o));
     if (target.socket_timeout_ms && (!db->options.timeout_ms || target.socket_timeout_ms < db->options.timeout_ms))
@@ -342,6 +346,8 @@ static void close_connection(struct sc_db *db) {
     if (o->environment)
         o->fn.SQLFreeHandle(SQL_HANDLE_ENV, o->environment);
     release_columns(o);
+    sc_charset_close(&o->to_wide);
+    sc_charset_close(&o->from_wide);
     sc_arena_free(&o->mem);
 }
 

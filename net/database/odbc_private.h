@@ -9,6 +9,7 @@
 #include <sql.h>
 #include <sqlext.h>
 
+#include "base/charset.h"
 #include "convert.h"
 
 struct sc_unixodbc {
@@ -45,6 +46,7 @@ struct sc_odbc {
     struct sc_odbc_column *columns;
     uint32_t n_columns, n_rows, rows_max;
     struct sc_buf scratch;
+    struct sc_charset to_wide, from_wide;
 };
 
 /* ---- odbc.c ---- */
@@ -74,8 +76,6 @@ struct sc_error *sc_odbc_fetch(struct sc_db *db, struct sc_db_value *row, bool *
 
 /* ---- odbc_write.c ---- */
 
-/* Appends UTF-16. An invalid sequence becomes U+FFFD, as in Java. */
-void sc_odbc_put_utf16(struct sc_buf *out, struct sc_str text);
 struct sc_error *sc_odbc_check_insert(struct sc_db *db, const struct sc_db_insert *insert);
 struct sc_error *sc_odbc_begin_insert(struct sc_db *db, const struct sc_db_insert *insert);
 struct sc_error *sc_odbc_insert(struct sc_db *db, const struct sc_db_value *row);

@@ -186,7 +186,7 @@ static struct sc_error *bind_bytes(struct sc_odbc *o, uint32_t number, const str
     const bool is_string = p->type.kind == SC_DB_STRING;
     struct sc_buf wide = {0};
     if (is_string)
-        sc_odbc_put_utf16(&wide, p->value.s);
+        sc_charset_convert(&o->to_wide, &(struct sc_str){p->value.s.p, p->value.s.n}, 0, &wide);
     const struct sc_str bytes = is_string ? (struct sc_str){(const char *)wide.p, wide.n} : p->value.s;
     SQLLEN *length = sc_arena_zalloc(&o->mem, 1, sizeof *length + bytes.n + sizeof(SQLWCHAR)); /* then the value */
     if (length && bytes.n)
@@ -307,18 +307,10 @@ static struct sc_error *get_parts(struct sc_odbc *o, uint32_t i, SQLSMALLINT c_t
 }
 
 /* An unpaired surrogate becomes a question mark, as in Java. */
-static void put_utf8(struct sc_buf *out, const SQLWCHAR *units, size_t n) {
-    _Static_assert(sizeof(SQLWCHAR) == 2, "unixODBC's wide strings are UTF-16");
-    for (size_t i = 0; i < n; i++) {
-        uint32_t c = units[i];
-        if (c >> 10 == 0xd800 >> 10 && i + 1 < n && units[i + 1] >> 10 == 0xdc00 >> 10)
-            c = 0x10000 + ((c & 0x3ff) << 10 | (units[++i] & 0x3ff));
-        else if (c >> 11 == 0xd800 >> 11)
-            c = '?';
-        const int more = (c >= 0x80) + (c >= 0x800) + (c >= 0x10000);
-        sc_put_u8(out, (uint8_t)(more ? 0xff80u >> more | c >> 6 * more : c));
-        for (int k = more - 1; k >= 0; k--)
-            sc_put_u8(out, (uint8_t)(0x80 | (c >> 6 * k & 0x3f)));
+static void put_utf8(struct sc_odbc *o, struct sc_str wide, struct sc_buf *out) {
+    while (!sc_charset_convert(&o->from_wide, &wide, SC_CHARSET_STRICT, out)) {
+        sc_put_u8(out, '?');
+        wide = sc_str_sub(wide, sizeof(SQLWCHAR), wide.n);
     }
 }
 
@@ -347,7 +339,7 @@ static struct sc_error *get_value(struct sc_odbc *o, uint32_t i, struct sc_db_va
         !o->is_sqlite) { /* the encoding of narrow strings depends on the driver's settings */
         SC_TRY(get_parts(o, i, SQL_C_WCHAR, &o->scratch, &ret->is_null));
         bytes->n = 0;
-        put_utf8(bytes, (const void *)o->scratch.p, o->scratch.n / sizeof(SQLWCHAR));
+        put_utf8(o, (struct sc_str){(const char *)o->scratch.p, o->scratch.n}, bytes);
         if (bytes->failed)
             return sc_error_no_memory();
     } else {

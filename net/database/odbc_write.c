@@ -38,23 +38,6 @@ static struct binding binding_of(const struct sc_odbc *o, struct sc_db_type type
     return o->is_sqlite ? text : (struct binding){SQL_C_TYPE_TIMESTAMP, SQL_TYPE_TIMESTAMP, 6, 26};
 }
 
-void sc_odbc_put_utf16(struct sc_buf *out, struct sc_str text) {
-    static const uint32_t least[] = {0, 0x80, 0x800, 0x10000};
-    const unsigned char *p = (const unsigned char *)text.p;
-    for (size_t i = 0; i < text.n;) {
-        const unsigned lead = p[i++], more = (lead >= 0xc0) + (lead >= 0xe0) + (lead >= 0xf0);
-        uint32_t c = more ? lead & 0x3fu >> more : lead;
-        unsigned taken = 0;
-        for (; taken < more && i < text.n && p[i] >> 6 == 2; taken++)
-            c = c << 6 | (p[i++] & 0x3f);
-        if (taken < more || lead >> 6 == 2 || lead >= 0xf8 || c < least[more] || c > 0x10ffff ||
-            c >> 11 == 0xd800 >> 11)
-            c = 0xfffd;
-        const SQLWCHAR pair[] = {(SQLWCHAR)(c > 0xffff ? 0xd7c0 + (c >> 10) : c), (SQLWCHAR)(0xdc00 | (c & 0x3ff))};
-        sc_put_bytes(out, pair, c > 0xffff ? sizeof pair : sizeof *pair);
-    }
-}
-
 static struct sc_error *encode_time(const struct sc_odbc *o, uint32_t i, const struct sc_db_value *value) {
     const enum sc_db_kind kind = o->insert->types[i].kind;
     const struct sc_db_civil c = sc_db_civil_of_value(kind, value);
@@ -72,7 +55,7 @@ static struct sc_error *encode_time(const struct sc_odbc *o, uint32_t i, const s
 }
 
 /* A null of a fixed-length type is encoded too, since the arrays of such types have no other stride. */
-static struct sc_error *encode(const struct sc_odbc *o, uint32_t i, const struct sc_db_value *given) {
+static struct sc_error *encode(struct sc_odbc *o, uint32_t i, const struct sc_db_value *given) {
     const struct sc_db_type type = o->insert->types[i];
     const struct sc_db_value zero = {.unscaled = 0}, *value = given->is_null ? &zero : given;
     struct sc_buf *out = &o->columns[i].value;
@@ -90,7 +73,7 @@ static struct sc_error *encode(const struct sc_odbc *o, uint32_t i, const struct
     } else if (type.kind == SC_DB_DECIMAL) {
         sc_db_put_decimal(out, value->unscaled, type.scale);
     } else if (type.kind == SC_DB_STRING && !o->is_sqlite) {
-        sc_odbc_put_utf16(out, value->s);
+        sc_charset_convert(&o->to_wide, &(struct sc_str){value->s.p, value->s.n}, 0, out);
     } else {
         sc_put_bytes(out, value->s.p, value->s.n);
     }

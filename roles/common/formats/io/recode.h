@@ -1,4 +1,4 @@
-/* Text in other encodings to UTF-8 and back, by iconv. What is no character becomes U+FFFD, or a question mark, as Java does. */
+/* Files in other encodings to UTF-8 and back, through base/charset.h. What is no character becomes U+FFFD, or a question mark, as Java does. */
 #ifndef SC_FORMATS_RECODE_H
 #define SC_FORMATS_RECODE_H
 
@@ -15,8 +15,8 @@ void sc_recode_close(struct sc_recode *r); /* NULL is fine */
 
 /* Where bytes to be read go, and how many. */
 char *sc_recode_room(struct sc_recode *r, size_t *n);
-/* `more` bytes were put there, and with `at_end` they were the last. Writes at most n bytes of UTF-8 to out; 0: nothing is left. */
-size_t sc_recode_step(struct sc_recode *r, size_t more, bool at_end, char *out, size_t n);
+/* `more` bytes were put there, and with `at_end` they were the last. Writes at most n bytes of UTF-8 to out; *ret_n is 0 when nothing is left. */
+struct sc_error *sc_recode_step(struct sc_recode *r, size_t more, bool at_end, char *out, size_t n, size_t *ret_n);
 
 /* Appends `text`, which is UTF-8, to out in the encoding. first: of a file. */
 struct sc_error *sc_recode_put(struct sc_str encoding, bool first, struct sc_str text, struct sc_buf *out);

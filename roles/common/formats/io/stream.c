@@ -56,10 +56,10 @@ static struct sc_error *read_plain(struct sc_stream *s, void *buf, size_t n, siz
 struct sc_error *sc_stream_read(struct sc_stream *s, void *buf, size_t n, size_t *got) {
     if (!s->recode) return read_plain(s, buf, n, got);
     for (*got = 0; *got < n;) {
-        size_t room, more;
+        size_t room, more, k = 0;
         char *in = sc_recode_room(s->recode, &room);
         SC_TRY(read_plain(s, in, room, &more));
-        size_t k = sc_recode_step(s->recode, more, more < room, (char *)buf + *got, n - *got);
+        SC_TRY(sc_recode_step(s->recode, more, more < room, (char *)buf + *got, n - *got, &k));
         *got += k;
         if (!k && !more) break;
     }

@@ -8,9 +8,11 @@
 
 #define SC_JAVA_ARGS_MAX 2u
 
+struct sc_call;
 struct sc_java_method;
 
 struct sc_java_call {
+    struct sc_call *kernel;
     const struct sc_java_method *method;
     struct sc_value args[SC_JAVA_ARGS_MAX]; /* none is null */
     uint32_t n_args;

@@ -61,7 +61,7 @@ static const char *shown_argument(const struct sc_call *c, uint32_t i, char *out
 
 static struct sc_error *java_call(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     const struct sc_java_method *m = c->state;
-    struct sc_java_call call = {.method = m, .n_args = c->n_args - 2, .type = c->e->args[2]->type->id, .out = b};
+    struct sc_java_call call = {.kernel = c, .method = m, .n_args = c->n_args - 2, .type = c->e->args[2]->type->id, .out = b};
     char shown[104];
     for (uint32_t k = 0; k < call.n_args; k++) {
         call.args[k] = java_argument(c, k + 2, i);

@@ -1,0 +1,12 @@
+/* The converters of character sets that a kernel keeps from row to row (kernels_charset.c). */
+#ifndef SC_FUNCTIONS_CONVERTERS_H
+#define SC_FUNCTIONS_CONVERTERS_H
+
+#include "base/charset.h"
+
+struct sc_call;
+
+/* Valid until the next call; it occupies c->local. NULL if the name is unknown, or errno is ENOMEM. */
+struct sc_charset *sc_call_charset(struct sc_call *c, struct sc_str name, enum sc_charset_direction direction);
+
+#endif
