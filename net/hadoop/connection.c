@@ -94,7 +94,7 @@ static struct sc_error *wrap_frame(struct sc_hadoop_connection *c, struct sc_buf
         e = sc_sasl_wrap(c->sasl, (struct sc_str){(const char *)plain.p + at, n}, &a, &wrapped);
         message.state = HADOOP__SASL__STATE__WRAP;
         message.has_token = true;
-        message.token = sc_hadoop_bytes(wrapped);
+        message.token = sc_protobuf_bytes(wrapped);
         put_request(c, frame, CALL_SASL, &message.base, NULL);
     }
     sc_arena_free(&a);
@@ -153,7 +153,7 @@ static struct sc_error *unwrap_next(struct sc_hadoop_connection *c, const char *
     SC_TRY(receive_sasl(c, action, a, &message));
     if (!message || message->state != HADOOP__SASL__STATE__WRAP)
         return violation(c, "it has sent a message without protection");
-    SC_TRY(sc_sasl_unwrap(c->sasl, sc_hadoop_str(message->token), a, &plain));
+    SC_TRY(sc_sasl_unwrap(c->sasl, sc_protobuf_str(message->token), a, &plain));
     if (!plain.n)
         return violation(c, "it has sent an empty protected message");
     c->unwrapped.n = c->n_consumed = 0;
@@ -197,7 +197,7 @@ static struct sc_error *authenticate(struct sc_hadoop_connection *c, const char 
     message.state = HADOOP__SASL__STATE__NEGOTIATE;
     SC_TRY(exchange_sasl(c, a, &message, &answer));
     SC_TRY(sc_hadoop_sasl_new(c->service, host, c->peer, answer, &method, &c->sasl));
-    struct sc_str challenge = sc_hadoop_str(method->challenge);
+    struct sc_str challenge = sc_protobuf_str(method->challenge);
     method->has_challenge = false;
     message.methods = &method;
     message.has_token = true;
@@ -205,9 +205,9 @@ static struct sc_error *authenticate(struct sc_hadoop_connection *c, const char 
         SC_TRY(sc_sasl_step(c->sasl, challenge, a, &response));
         message.state = step ? HADOOP__SASL__STATE__RESPONSE : HADOOP__SASL__STATE__INITIATE;
         message.n_methods = !step;
-        message.token = sc_hadoop_bytes(response);
+        message.token = sc_protobuf_bytes(response);
         SC_TRY(exchange_sasl(c, a, &message, &answer));
-        challenge = sc_hadoop_str(answer->token);
+        challenge = sc_protobuf_str(answer->token);
     }
     if (answer->state == HADOOP__SASL__STATE__SUCCESS && !sc_sasl_is_complete(c->sasl))
         SC_TRY(sc_sasl_step(c->sasl, challenge, a, &response));

@@ -50,8 +50,8 @@ static Hadoop__Token *get_token(struct sc_arena *a, struct sc_reader *r) {
     if (!token)
         return NULL;
     hadoop__token__init(token);
-    token->identifier = sc_hadoop_bytes(get_text(a, r));
-    token->password = sc_hadoop_bytes(get_text(a, r));
+    token->identifier = sc_protobuf_bytes(get_text(a, r));
+    token->password = sc_protobuf_bytes(get_text(a, r));
     token->kind = sc_hadoop_chars(get_text(a, r).p);
     token->service = sc_hadoop_chars(get_text(a, r).p);
     return token;
@@ -71,7 +71,7 @@ static Hadoop__Credential **get_entries(struct sc_arena *a, struct sc_reader *r,
         if (are_tokens)
             all[i]->token = get_token(a, r);
         else
-            all[i]->secret = sc_hadoop_bytes(get_text(a, r));
+            all[i]->secret = sc_protobuf_bytes(get_text(a, r));
     }
     *ret_n = n;
     return all;
@@ -104,13 +104,13 @@ const Hadoop__Token *sc_hadoop_token_of_kind(const Hadoop__Credentials *c, const
 struct sc_str sc_hadoop_secret(const Hadoop__Credentials *c, const char *alias) {
     for (size_t i = 0; i < c->n_secrets; i++)
         if (!strcmp(c->secrets[i]->alias, alias))
-            return sc_hadoop_str(c->secrets[i]->secret);
+            return sc_protobuf_str(c->secrets[i]->secret);
     return (struct sc_str){0};
 }
 
 void sc_hadoop_put_token(struct sc_buf *b, const Hadoop__Token *token) {
-    put_text(b, sc_hadoop_str(token->identifier));
-    put_text(b, sc_hadoop_str(token->password));
+    put_text(b, sc_protobuf_str(token->identifier));
+    put_text(b, sc_protobuf_str(token->password));
     put_text(b, sc_str_c(token->kind));
     put_text(b, sc_str_c(token->service));
 }

@@ -2,34 +2,9 @@
 
 #define UNPACKED_BYTES_MAX ((size_t)256 << 20)
 
-struct sc_str sc_hadoop_pack(struct sc_arena *a, const ProtobufCMessage *m) {
-    uint8_t *bytes = sc_arena_alloc(a, protobuf_c_message_get_packed_size(m));
-    return (struct sc_str){(const char *)bytes, bytes ? protobuf_c_message_pack(m, bytes) : 0};
-}
-
-struct budget {
-    struct sc_arena *arena;
-    size_t left;
-};
-
-static void *allocate(void *arg, size_t n) {
-    struct budget *b = arg;
-    if (n > b->left)
-        return NULL;
-    b->left -= n;
-    return sc_arena_alloc(b->arena, n);
-}
-
-static void keep(void *arg, void *p) {
-    (void)arg;
-    (void)p;
-}
-
 struct sc_error *sc_hadoop_unpack(struct sc_arena *a, const ProtobufCMessageDescriptor *d, struct sc_str bytes,
                                   const char *peer, void *ret) {
-    struct budget budget = {a, UNPACKED_BYTES_MAX};
-    ProtobufCAllocator allocator = {allocate, keep, &budget};
-    ProtobufCMessage *m = protobuf_c_message_unpack(d, &allocator, bytes.n, (const uint8_t *)(bytes.n ? bytes.p : ""));
+    ProtobufCMessage *m = sc_protobuf_unpack(a, d, bytes, &(size_t){UNPACKED_BYTES_MAX});
     memcpy(ret, &m, sizeof m);
     return m ? NULL
              : SC_ERR(PROTOCOL, {"peer", peer},
@@ -38,7 +13,7 @@ struct sc_error *sc_hadoop_unpack(struct sc_arena *a, const ProtobufCMessageDesc
 
 void *sc_hadoop_copy(struct sc_arena *a, const ProtobufCMessage *m) {
     struct sc_arena scratch = {0};
-    struct sc_str bytes = sc_hadoop_pack(&scratch, m);
+    struct sc_str bytes = sc_protobuf_pack(&scratch, m);
     void *copy = NULL;
     if (bytes.p)
         sc_error_free(sc_hadoop_unpack(a, m->descriptor, bytes, "", &copy));

@@ -6,24 +6,16 @@
 
 #include "base/buf.h"
 #include "base/error.h"
+#include "base/protobuf.h"
 #include "net/hadoop/rpc.pb-c.h"
 
 #define SC_HADOOP_FRAME_BYTES_MAX ((size_t)64 << 20)
 
-static inline struct sc_str sc_hadoop_str(ProtobufCBinaryData b) {
-    return b.len ? (struct sc_str){(const char *)b.data, b.len} : SC_STR("");
-}
-
-/* protobuf-c's structures have no const; packing does not write through these. */
-static inline ProtobufCBinaryData sc_hadoop_bytes(struct sc_str s) {
-    return (ProtobufCBinaryData){s.n, (uint8_t *)(uintptr_t)s.p};
-}
+/* protobuf-c's structures have no const; packing does not write through this. */
 static inline char *sc_hadoop_chars(const char *s) {
     return (char *)(uintptr_t)s;
 }
 
-/* In `a`; .p is NULL when memory runs out. */
-struct sc_str sc_hadoop_pack(struct sc_arena *a, const ProtobufCMessage *m);
 /* `ret` is the address of a pointer to the descriptor's structure, which is in `a`. The descriptor must not be
  * recursive. PROTOCOL names `peer`. */
 struct sc_error *sc_hadoop_unpack(struct sc_arena *a, const ProtobufCMessageDescriptor *d, struct sc_str bytes,

@@ -79,7 +79,7 @@ static void allocate(struct sc_arena *a, const Yarn__AllocateResponse *response)
         Yarn__AllocateRequest request = YARN__ALLOCATE_REQUEST__INIT;
         sc_error_free(sc_yarn_allocator_apply(al, response));
         sc_error_free(sc_yarn_allocator_request(al, a, &request));
-        (void)sc_hadoop_pack(a, &request.base);
+        (void)sc_protobuf_pack(a, &request.base);
     }
     sc_yarn_allocator_free(al);
 }

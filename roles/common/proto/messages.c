@@ -1,5 +1,7 @@
 #include "roles/common/proto/messages.h"
 
+#include "base/protobuf.h"
+
 struct row {
     uint32_t type;
     const char *name;
@@ -94,16 +96,12 @@ static const char *scan(const ProtobufCMessageDescriptor *d, const unsigned char
     return NULL;
 }
 
-static void *arena_alloc(void *arena, size_t n) { return sc_arena_alloc(arena, n); }
-static void arena_free(void *arena, void *p) { (void)arena, (void)p; }
-
 struct sc_error *sc_msg_decode(struct sc_arena *a, uint32_t type, const void *p, size_t n, const char *peer, ProtobufCMessage **ret) {
     const struct row *row = find_row(type);
     if (!row) return SC_ERR(PROTOCOL, {"peer", peer}, {"reason", SC_F("unknown message type %" PRIu32, type)});
     const char *bad = n > row->max_bytes ? "it is too large" : scan(row->descriptor, p, n);
     if (bad) return SC_ERR(PROTOCOL, {"peer", peer}, {"reason", SC_F("%s of %zu bytes: %s", row->name, n, bad)});
-    ProtobufCAllocator alloc = {arena_alloc, arena_free, a};
-    *ret = protobuf_c_message_unpack(row->descriptor, &alloc, n, p);
+    *ret = sc_protobuf_unpack(a, row->descriptor, (struct sc_str){p, n}, &(size_t){SIZE_MAX}); /* scan has bounded it */
     if (*ret) return NULL;
     return SC_ERR(PROTOCOL, {"peer", peer}, {"reason", SC_F("%s of %zu bytes cannot be decoded", row->name, n)});
 }

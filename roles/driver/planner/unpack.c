@@ -3,6 +3,7 @@
 #include "unpack.h"
 
 #include "base/buf.h"
+#include "base/protobuf.h"
 #include "base/utf8.h"
 #include "base/vec.h"
 #include "roles/common/column/vector.h"
@@ -86,34 +87,12 @@ static struct sc_error *scan(struct sc_arena *a, const ProtobufCMessageDescripto
 
 /* ---- unpacking ---- */
 
-struct budget {
-    struct sc_arena *arena;
-    size_t left;
-    bool exceeded;
-};
-
-static void *budget_alloc(void *arg, size_t n) {
-    struct budget *b = arg;
-    size_t cost = SC_MAX(n, (size_t)16);
-    b->exceeded |= cost > b->left;
-    if (b->exceeded)
-        return NULL;
-    b->left -= cost;
-    return sc_arena_alloc(b->arena, n);
-}
-
-static void budget_free(void *arg, void *p) {
-    (void)arg;
-    (void)p;
-}
-
 struct sc_error *sc_wire_unpack(struct sc_arena *a, const ProtobufCMessageDescriptor *type, struct sc_str bytes,
                                 void *ret_message) {
-    struct budget budget = {a, bytes.n + STRUCTURE_BYTES_MAX, false};
-    ProtobufCAllocator allocator = {budget_alloc, budget_free, &budget};
+    size_t budget = bytes.n + STRUCTURE_BYTES_MAX;
     SC_TRY(scan(a, type, bytes));
-    void *m = protobuf_c_message_unpack(type, &allocator, bytes.n, (const uint8_t *)bytes.p);
-    if (budget.exceeded)
+    void *m = sc_protobuf_unpack(a, type, bytes, &budget);
+    if (!budget)
         return sc_wire_cannot_parse(SC_F("its messages take more than %zu MiB of memory", STRUCTURE_BYTES_MAX >> 20));
     if (!m)
         return sc_wire_cannot_parse(SC_F("a field of the %s has the wrong wire type", type->short_name));

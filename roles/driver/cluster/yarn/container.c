@@ -44,7 +44,7 @@ struct sc_error *sc_yarn_launch_context(struct sc_arena *a, const Sc__Yarn__Orde
                                         Yarn__LaunchContext **ret) {
     const char *home = orders->installation;
     const char *libraries = sc_arena_printf(a, "%s%s/lib", *home == '/' ? "" : "{{PWD}}/", home);
-    struct sc_str packed = sc_hadoop_pack(a, secret);
+    struct sc_str packed = sc_protobuf_pack(a, secret);
     struct sc_buf file = {0};
     Yarn__LaunchContext *c = *ret = SC_NEW(a, Yarn__LaunchContext);
     if (!c || !libraries || !packed.p)
@@ -61,7 +61,7 @@ struct sc_error *sc_yarn_launch_context(struct sc_arena *a, const Sc__Yarn__Orde
     sc_hadoop_put_credentials(&file, tokens ? tokens->tokens : NULL, tokens ? tokens->n_tokens : 0, SECRET_ALIAS,
                               packed);
     SC_TRY(copy_and_free(a, &file, &packed));
-    c->credentials = sc_hadoop_bytes(packed);
+    c->credentials = sc_protobuf_bytes(packed);
     return NULL;
 }
 

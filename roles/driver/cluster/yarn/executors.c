@@ -148,7 +148,7 @@ static struct sc_error *describe_executor(struct executor *e, const struct sc_ho
     for (uint32_t i = 0; i < n; i++)
         SC_TRY_ALLOC(*all++ = sc_yarn_pair(&e->mem, variables[i].key, variables[i].value));
     e->orders.n_environment = n + 2;
-    e->orders.key = sc_hadoop_bytes((struct sc_str){(const char *)m->spec->key, SC_KEY_BYTES});
+    e->orders.key = sc_protobuf_bytes((struct sc_str){(const char *)m->spec->key, SC_KEY_BYTES});
     SC_TRY_ALLOC(e->orders.name = sc_arena_printf(&e->mem, "%s/%u", m->app_id, e->launch.executor));
     e->launch.orders = &e->orders;
     e->launch.n_hosts = preferred ? SC_MIN(preferred->n, HOSTS_MAX) : 0;

@@ -12,7 +12,7 @@ struct sc_error *sc_yarn_link_options(const Sc__Yarn__Orders *orders, struct sc_
 
 void sc_yarn_send(struct sc_link *l, Sc__Yarn__Type type, const ProtobufCMessage *m) {
     struct sc_arena a = {0};
-    struct sc_str bytes = sc_hadoop_pack(&a, m);
+    struct sc_str bytes = sc_protobuf_pack(&a, m);
     if (l && (!bytes.p || !l->send(l, type, bytes.p, bytes.n)))
         l->close(l);
     sc_arena_free(&a);

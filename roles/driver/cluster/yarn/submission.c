@@ -123,8 +123,8 @@ static struct sc_error *list_master_tokens(const struct submitter *s, Sc__Yarn__
     for (size_t i = 0; i < s->context->n_tokens; i++) {
         const struct sc_driver_token *given = &s->context->tokens[i];
         Hadoop__Token token = HADOOP__TOKEN__INIT;
-        token.identifier = sc_hadoop_bytes(given->identifier);
-        token.password = sc_hadoop_bytes(given->password);
+        token.identifier = sc_protobuf_bytes(given->identifier);
+        token.password = sc_protobuf_bytes(given->password);
         token.kind = sc_hadoop_chars(given->kind);
         token.service = sc_hadoop_chars(given->service);
         SC_TRY_ALLOC(ret->tokens[ret->n_tokens++] = sc_hadoop_credential(s->arena, given->alias, &token));

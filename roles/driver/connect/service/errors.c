@@ -1,5 +1,6 @@
 /* Errors as clients expect them: a gRPC status that names a Java exception, and the rest by FetchErrorDetails. */
 #include "base/json_writer.h"
+#include "base/protobuf.h"
 #include "jvm_clients.h"
 #include "service.h"
 
@@ -202,7 +203,7 @@ static struct sc_uuid keep_details(struct sc_request *r, Connect__FetchErrorDeta
     details->session_id = s->id.text;
     details->server_side_session_id = s->server_side_id.text;
     details->has_root_error_idx = true;
-    sc_wire_pack(&packed, &details->base);
+    sc_protobuf_put(&packed, &details->base);
     pthread_mutex_lock(&r->server->mutex);
     struct sc_error_details *slot = &s->errors[s->n_errors++ % SC_ERROR_DETAILS_MAX];
     struct sc_uuid id = sc_connect_new_uuid(r->server);

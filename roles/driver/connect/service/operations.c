@@ -7,6 +7,7 @@
  * The server ends a stream that has lasted or been silent for long, and its client reattaches at once. If a proxy ended
  * it instead, the client would count a failure and back off. Everything here is under the server's mutex. */
 #include "base/condition.h"
+#include "base/protobuf.h"
 #include "roles/common/proto/messages.h"
 #include "roles/driver/commit/protocol.h"
 #include "service.h"
@@ -358,10 +359,10 @@ static struct sc_error *serialize(const struct sc_operation *op, Connect__Execut
     whole.server_side_session_id = op->session->server_side_id.text;
     whole.operation_id = sc_wire_borrow(op->id.text);
     whole.response_id = id.text;
-    sc_wire_pack(head, &whole.base);
+    sc_protobuf_put(head, &whole.base);
     if (batch) {
         struct sc_buf inner = {0};
-        sc_wire_pack(&inner, &batch->base);
+        sc_protobuf_put(&inner, &batch->base);
         sc_wire_put_header(&inner, ARROW_DATA_FIELD, x->parts[1].n);
         sc_wire_put_header(head, ARROW_BATCH_FIELD, inner.n + x->parts[1].n);
         sc_put_bytes(head, inner.p, inner.n);

@@ -4,6 +4,7 @@
 #include <sys/random.h>
 
 #include "base/condition.h"
+#include "base/protobuf.h"
 #include "service.h"
 
 #define SERVICE "/" SC_CONNECT_SERVICE "/"
@@ -80,7 +81,7 @@ struct sc_error *sc_request_reply(struct sc_request *r, ProtobufCMessage *respon
     *(const char **)member(response, "session_id") = r->session_id;
     if (r->session)
         *(const char **)member(response, "server_side_session_id") = r->session->server_side_id.text;
-    sc_wire_pack(&out, response);
+    sc_protobuf_put(&out, response);
     sc_request_unlock(r);
     struct sc_str bytes = sc_wire_bytes(&out);
     struct sc_error *e = out.failed ? sc_error_no_memory() : r->stream->write(r->stream->self, &bytes, 1);

@@ -179,7 +179,6 @@ struct sc_uuid sc_connect_new_uuid(struct sc_connect *c);
 
 /* The plan itself, or what it holds compressed, in r->mem. */
 struct sc_error *sc_wire_plan(struct sc_request *r, const Connect__Plan *plan, const Connect__Plan **ret);
-void sc_wire_pack(struct sc_buf *out, const ProtobufCMessage *m);
 /* The tag and length of a length-delimited field; and the whole field. */
 void sc_wire_put_header(struct sc_buf *out, uint32_t field, size_t n);
 void sc_wire_put_field(struct sc_buf *out, uint32_t field, struct sc_str value);

@@ -65,12 +65,6 @@ const char *sc_wire_case_name(const ProtobufCMessage *m, unsigned which) {
 
 /* ---- packing ---- */
 
-void sc_wire_pack(struct sc_buf *out, const ProtobufCMessage *m) {
-    unsigned char *to = sc_buf_reserve(out, protobuf_c_message_get_packed_size(m));
-    if (to)
-        out->n += protobuf_c_message_pack(m, to);
-}
-
 void sc_wire_put_header(struct sc_buf *out, uint32_t field, size_t n) {
     sc_put_varint(out, (uint64_t)field << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
     sc_put_varint(out, n);

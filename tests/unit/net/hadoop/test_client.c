@@ -59,7 +59,7 @@ static void delegation_tokens_have_dates(void **state) {
     int64_t issued_ms = 0;
     int64_t last_ms = 0;
     (void)state;
-    token.identifier = sc_hadoop_bytes(identifier);
+    token.identifier = sc_protobuf_bytes(identifier);
     assert_true(sc_hadoop_token_dates(&token, &issued_ms, &last_ms));
     assert_int_equal(issued_ms, INT64_C(1) << 40);
     assert_int_equal(last_ms - issued_ms, 9);
@@ -189,17 +189,17 @@ static void a_server_must_prove_that_it_knows_the_token(void **state) {
     Hadoop__Sasl success = HADOOP__SASL__INIT;
     struct server s = {0};
     (void)state;
-    token.identifier = token.password = sc_hadoop_bytes(SC_STR("token"));
+    token.identifier = token.password = sc_protobuf_bytes(SC_STR("token"));
     method.method = sc_hadoop_chars("TOKEN");
     method.mechanism = sc_hadoop_chars("DIGEST-MD5");
     method.has_challenge = success.has_token = true;
     method.challenge =
-        sc_hadoop_bytes(SC_STR("realm=\"default\",nonce=\"abc\",qop=\"auth\",charset=utf-8,algorithm=md5-sess"));
+        sc_protobuf_bytes(SC_STR("realm=\"default\",nonce=\"abc\",qop=\"auth\",charset=utf-8,algorithm=md5-sess"));
     offer.state = HADOOP__SASL__STATE__NEGOTIATE;
     offer.methods = (Hadoop__SaslMethod *[]){&method};
     offer.n_methods = 1;
     for (size_t i = 0; i < SC_COUNTOF(proofs); i++) {
-        success.token = sc_hadoop_bytes(sc_str_c(proofs[i]));
+        success.token = sc_protobuf_bytes(sc_str_c(proofs[i]));
         answer(&s, -33, &offer.base);
         answer(&s, -33, &success.base);
         check_call(&s, 1, &token, "DIGEST-MD5 has failed");

@@ -64,7 +64,7 @@ struct sc_error *sc_yarn_obtain_tokens(const struct sc_yarn_staging *s, const ch
 
 struct sc_error *sc_yarn_publish_tokens(const struct sc_yarn_staging *s, const Sc__Yarn__Tokens *tokens) {
     const char *path = NULL;
-    const struct sc_str bytes = sc_hadoop_pack(s->arena, &tokens->base);
+    const struct sc_str bytes = sc_protobuf_pack(s->arena, &tokens->base);
     SC_TRY_ALLOC(bytes.p);
     return sc_yarn_write_secret(s, SC_YARN_TOKENS_NAME, bytes, &path);
 }

@@ -14,7 +14,7 @@
 
 static Hadoop__Credential *credential(struct sc_arena *a, const char *kind, const char *password) {
     Hadoop__Token token = HADOOP__TOKEN__INIT;
-    token.password = sc_hadoop_bytes(sc_str_c(password));
+    token.password = sc_protobuf_bytes(sc_str_c(password));
     token.kind = token.service = sc_hadoop_chars(kind);
     return sc_hadoop_credential(a, kind, &token);
 }
@@ -22,7 +22,7 @@ static Hadoop__Credential *credential(struct sc_arena *a, const char *kind, cons
 static void expect_password(struct sc_arena *a, const char *kind, const char *expected) {
     const Hadoop__Token *token = NULL;
     assert_null(sc_hadoop_own_token(a, kind, &token));
-    assert_true(expected ? token && sc_str_eqc(sc_hadoop_str(token->password), expected) : !token);
+    assert_true(expected ? token && sc_str_eqc(sc_protobuf_str(token->password), expected) : !token);
 }
 
 static void new_tokens_leave_the_other_credentials(void **state) {
