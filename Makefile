@@ -50,7 +50,7 @@ endif
 # ---- sources: every .c below these folders belongs to the library -----------------------------------------------
 SRC   := $(sort $(shell find include roles net metrics cmd -name '*.c' ! -name '*.bpf.c' ! -path 'cmd/main.c'))
 PROTO := $(sort $(wildcard roles/common/proto/*.proto roles/common/proto/connect/*.proto net/hadoop/*.proto \
-                           roles/driver/cluster/yarn/*.proto))
+                           roles/driver/cluster/yarn/*.proto roles/common/formats/orc/meta/*.proto))
 GEN_C := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.c)
 GEN_H := $(PROTO:%.proto=$(BUILD)/gen/%.pb-c.h) $(BUILD)/gen/sonames.h $(BUILD)/gen/python_files.h \
          $(BUILD)/gen/python_worker_files.h $(BUILD)/gen/python_driver_files.h $(BUILD)/gen/java_files.h \

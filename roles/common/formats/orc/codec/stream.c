@@ -157,14 +157,17 @@ struct sc_error *sc_orc_stream_skip(struct sc_orc_stream *s, uint64_t n) {
     return NULL;
 }
 
-struct sc_error *sc_orc_stream_copy(struct sc_orc_stream *s, struct sc_orc_source *source, struct sc_orc_range range,
-                                    struct sc_arena *a, struct sc_str *ret) {
+struct sc_error *sc_orc_stream_unpack(struct sc_orc_stream *s, struct sc_orc_source *source, struct sc_orc_range range,
+                                      struct sc_arena *a, const ProtobufCMessageDescriptor *type, void *ret) {
     sc_orc_stream_open(s, source, range);
     SC_TRY(sc_orc_stream_want(s, METADATA_MAX));
     if (s->next < s->stop)
         return sc_orc_stream_corrupt(s, "a footer or index is larger than 512 MiB");
-    *ret = sc_arena_str(a, (struct sc_str){(const char *)s->p, (size_t)(s->end - s->p)});
-    return ret->p ? NULL : sc_error_no_memory();
+    const struct sc_str bytes = {(const char *)s->p, (size_t)(s->end - s->p)};
+    size_t budget = sc_orc_budget(bytes);
+    const void *message = sc_protobuf_unpack(a, type, bytes, &budget);
+    memcpy(ret, (const void *)&message, sizeof message);
+    return budget ? NULL : sc_orc_stream_corrupt(s, "a footer or index takes too much memory to decode");
 }
 
 struct sc_error *sc_orc_stream_seek(struct sc_orc_stream *s, const uint64_t **positions) {

@@ -6,6 +6,7 @@
 #define SC_ORC_STREAM_H
 
 #include "compression.h"
+#include "roles/common/formats/orc/meta/proto.h"
 #include "roles/common/formats/scan/files.h"
 
 /* What the streams of one file share. */
@@ -48,9 +49,10 @@ static inline struct sc_error *sc_orc_stream_want(struct sc_orc_stream *s, size_
 /* Consumes exactly n bytes; FILE_CORRUPT if there are fewer. */
 struct sc_error *sc_orc_stream_take(struct sc_orc_stream *s, size_t n, const unsigned char **ret);
 struct sc_error *sc_orc_stream_skip(struct sc_orc_stream *s, uint64_t n);
-/* Opens the range and returns all of it, copied to `a`. For metadata, whose size is limited. */
-struct sc_error *sc_orc_stream_copy(struct sc_orc_stream *s, struct sc_orc_source *source, struct sc_orc_range range,
-                                    struct sc_arena *a, struct sc_str *ret);
+/* Opens the range and unpacks all of it to `a`. *ret is a pointer to that type, or NULL if it is malformed. Its size
+ * is limited, packed and unpacked. */
+struct sc_error *sc_orc_stream_unpack(struct sc_orc_stream *s, struct sc_orc_source *source, struct sc_orc_range range,
+                                      struct sc_arena *a, const ProtobufCMessageDescriptor *type, void *ret);
 /* Bytes of an open stream as they are in the file. Later chunks within them cost no read. */
 struct sc_error *sc_orc_stream_raw(struct sc_orc_stream *s, struct sc_orc_range range, const unsigned char **ret);
 

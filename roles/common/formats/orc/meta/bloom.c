@@ -63,13 +63,11 @@ bool sc_orc_bloom_is_trusted(const struct sc_orc_tail *t, enum sc_orc_kind kind)
     return !is_old && kind != SC_ORC_BYTE;
 }
 
-bool sc_orc_bloom_may_contain(struct sc_str message, uint64_t hash) {
-    struct sc_orc_message m;
-    sc_orc_message_read(message, &m);
-    const struct sc_str bits = m.bytes[SC_ORC_BLOOM_BITS];
+bool sc_orc_bloom_may_contain(const Orc__Bloom *filter, uint64_t hash) {
+    const struct sc_str bits = sc_protobuf_str(filter->bits);
     if (!bits.n || bits.n % 8 || bits.n > BITS_MAX / 8)
         return true;
-    for (uint32_t i = 1; i <= SC_MIN(m.value[SC_ORC_BLOOM_HASHES], (uint64_t)HASHES_MAX); i++) {
+    for (uint32_t i = 1; i <= SC_MIN(filter->hashes, (uint64_t)HASHES_MAX); i++) {
         const uint32_t at = position(hash, i, (uint32_t)bits.n * 8);
         if (!((unsigned char)bits.p[at / 8] >> at % 8 & 1))
             return false;

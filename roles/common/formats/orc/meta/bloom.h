@@ -19,7 +19,7 @@ void sc_orc_bloom_add(struct sc_orc_bloom *b, uint64_t hash);
 
 /* False if the file's writer is known to have hashed otherwise. */
 bool sc_orc_bloom_is_trusted(const struct sc_orc_tail *t, enum sc_orc_kind kind);
-/* Of a BloomFilter message; true if that is not valid. */
-bool sc_orc_bloom_may_contain(struct sc_str message, uint64_t hash);
+/* True also if the filter is not valid. */
+bool sc_orc_bloom_may_contain(const Orc__Bloom *filter, uint64_t hash);
 
 #endif

@@ -1,8 +1,9 @@
-/* The numbers of orc_proto.proto: of its messages' fields, and of its enumerations. */
+/* ORC's messages (orc.proto), and the values of their enumerations. */
 #ifndef SC_ORC_PROTO_H
 #define SC_ORC_PROTO_H
 
-#include "roles/common/serde/protobuf/wire.h"
+#include "base/protobuf.h"
+#include "roles/common/formats/orc/meta/orc.pb-c.h"
 
 #define SC_ORC_MAGIC "ORC"
 #define SC_ORC_SPARK_TYPE "spark.sql.catalyst.type" /* an attribute of types */
@@ -45,70 +46,20 @@ enum sc_orc_encoding { SC_ORC_DIRECT_V1, SC_ORC_DICTIONARY_V1, SC_ORC_DIRECT_V2,
 enum sc_orc_writer_id { SC_ORC_BY_JAVA, SC_ORC_BY_CPP, SC_ORC_BY_SPARKC = 0x7363 /* not registered: "sc" */ };
 enum { SC_ORC_PROLEPTIC_CALENDAR = 2 };
 
-enum {
-    SC_ORC_POSTSCRIPT_FOOTER_LENGTH = 1,
-    SC_ORC_POSTSCRIPT_CODEC,
-    SC_ORC_POSTSCRIPT_CHUNK_BYTES,
-    SC_ORC_POSTSCRIPT_VERSION,
-    SC_ORC_POSTSCRIPT_METADATA_LENGTH,
-    SC_ORC_POSTSCRIPT_WRITER_VERSION,
-    SC_ORC_POSTSCRIPT_MAGIC = 8000
-};
-enum {
-    SC_ORC_FOOTER_HEADER_LENGTH = 1,
-    SC_ORC_FOOTER_CONTENT_LENGTH,
-    SC_ORC_FOOTER_STRIPE,
-    SC_ORC_FOOTER_TYPE,
-    SC_ORC_FOOTER_PROPERTY,
-    SC_ORC_FOOTER_ROWS,
-    SC_ORC_FOOTER_STATISTICS,
-    SC_ORC_FOOTER_STRIDE,
-    SC_ORC_FOOTER_WRITER,
-    SC_ORC_FOOTER_ENCRYPTION,
-    SC_ORC_FOOTER_CALENDAR,
-    SC_ORC_FOOTER_SOFTWARE
-};
-enum {
-    SC_ORC_TYPE_KIND = 1,
-    SC_ORC_TYPE_SUBTYPES,
-    SC_ORC_TYPE_NAME,
-    SC_ORC_TYPE_PRECISION = 5,
-    SC_ORC_TYPE_SCALE,
-    SC_ORC_TYPE_ATTRIBUTE
-};
-enum { SC_ORC_PAIR_KEY = 1, SC_ORC_PAIR_VALUE };
-enum {
-    SC_ORC_STRIPE_OFFSET = 1,
-    SC_ORC_STRIPE_INDEX_LENGTH,
-    SC_ORC_STRIPE_DATA_LENGTH,
-    SC_ORC_STRIPE_FOOTER_LENGTH,
-    SC_ORC_STRIPE_ROWS
-};
-enum { SC_ORC_STRIPE_FOOTER_STREAM = 1, SC_ORC_STRIPE_FOOTER_ENCODING, SC_ORC_STRIPE_FOOTER_ZONE };
-enum { SC_ORC_STREAM_KIND = 1, SC_ORC_STREAM_COLUMN, SC_ORC_STREAM_LENGTH };
-enum { SC_ORC_ENCODING_KIND = 1, SC_ORC_ENCODING_DICTIONARY_SIZE, SC_ORC_ENCODING_BLOOM };
-enum { SC_ORC_LIST_ITEM = 1 }; /* of Metadata, StripeStatistics, RowIndex and BloomFilterIndex */
-enum { SC_ORC_ENTRY_POSITIONS = 1, SC_ORC_ENTRY_STATISTICS };
-enum { SC_ORC_BLOOM_HASHES = 1, SC_ORC_BLOOM_BITS = 3 };
-enum {
-    SC_ORC_STATS_VALUES = 1,
-    SC_ORC_STATS_INTEGER,
-    SC_ORC_STATS_DOUBLE,
-    SC_ORC_STATS_STRING,
-    SC_ORC_STATS_BOOLEAN,
-    SC_ORC_STATS_DECIMAL,
-    SC_ORC_STATS_DATE,
-    SC_ORC_STATS_BINARY,
-    SC_ORC_STATS_TIMESTAMP,
-    SC_ORC_STATS_HAS_NULL
-};
-enum {
-    SC_ORC_MIN = 1,
-    SC_ORC_MAX,
-    SC_ORC_SUM,
-    SC_ORC_LOWER_BOUND,
-    SC_ORC_UPPER_BOUND
-}; /* within the statistics of a type */
-enum { SC_ORC_MIN_UTC = 3, SC_ORC_MAX_UTC, SC_ORC_ONLY_FIELD = 1 /* of booleans and binary values */ };
+/* Sets an optional field. */
+#define SC_ORC_SET(message, field, value) ((message).has_##field = true, (message).field = (value))
+
+/* Initializes a message that has just one element of a repeated field, to be appended to others (sc_protobuf_put). */
+#define SC_ORC_ONE(message, field, element)                                                                        \
+    {                                                                                                              \
+        PROTOBUF_C_MESSAGE_INIT(&orc__##message##__descriptor), .n_##field = 1, .field = (__typeof__(element)[]) { \
+            element                                                                                                \
+        }                                                                                                          \
+    }
+
+/* No type is recursive, so only memory needs a bound: an empty submessage of 2 bytes takes up to 200. */
+static inline size_t sc_orc_budget(struct sc_str message) {
+    return message.n + ((size_t)512 << 20);
+}
 
 #endif

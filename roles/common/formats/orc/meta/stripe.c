@@ -1,61 +1,67 @@
 #include "stripe.h"
 
-static struct sc_error *read_streams(struct sc_orc_stripe *s, struct sc_str footer,
+static struct sc_error *read_streams(struct sc_orc_stripe *s, const Orc__StripeFooter *footer,
                                      const struct sc_orc_stripe_info *info) {
     const uint32_t n_nodes = sc_orc_tail_of(s)->n_nodes;
-    struct sc_reader in = sc_reader(footer.p, footer.n);
     uint64_t at = info->at;
-    uint32_t n_encodings = 0;
-    for (struct sc_pb_wire w; sc_pb_next(&in, &w);) {
-        struct sc_orc_message m;
-        if (w.number == SC_ORC_STRIPE_FOOTER_ZONE)
-            s->zone = w.bytes;
-        if (w.number != SC_ORC_STRIPE_FOOTER_STREAM && w.number != SC_ORC_STRIPE_FOOTER_ENCODING)
-            continue;
-        in.failed |= !sc_orc_message_read(w.bytes, &m);
-        if (w.number == SC_ORC_STRIPE_FOOTER_STREAM) {
-            const uint64_t kind = m.value[SC_ORC_STREAM_KIND], column = m.value[SC_ORC_STREAM_COLUMN];
-            const uint64_t length = m.value[SC_ORC_STREAM_LENGTH];
-            if (!at || length > info->footer.at - at || column >= n_nodes)
-                return sc_orc_stream_corrupt(&s->stream, "a stream lies outside its stripe, or belongs to no column");
-            if (kind < SC_ORC_STREAM_KINDS)
-                s->columns[column].streams[kind] = (struct sc_orc_range){at, length};
-            at += length;
-        } else if (n_encodings < n_nodes) {
-            s->columns[n_encodings].encoding = m.value[SC_ORC_ENCODING_KIND];
-            s->columns[n_encodings++].dictionary_size = m.value[SC_ORC_ENCODING_DICTIONARY_SIZE];
-        }
+    if (!footer || footer->n_encodings < n_nodes)
+        return sc_orc_stream_corrupt(&s->stream, "a stripe's footer is malformed");
+    for (size_t i = 0; i < footer->n_streams; i++) {
+        const Orc__Stream *m = footer->streams[i];
+        if (!at || m->length > info->footer.at - at || m->column >= n_nodes)
+            return sc_orc_stream_corrupt(&s->stream, "a stream lies outside its stripe, or belongs to no column");
+        if (m->kind < SC_ORC_STREAM_KINDS)
+            s->columns[m->column].streams[m->kind] = (struct sc_orc_range){at, m->length};
+        at += m->length;
     }
-    return in.failed || n_encodings < n_nodes ? sc_orc_stream_corrupt(&s->stream, "a stripe's footer is malformed")
-                                              : NULL;
+    for (uint32_t i = 0; i < n_nodes; i++) {
+        s->columns[i].encoding = footer->encodings[i]->kind;
+        s->columns[i].dictionary_size = footer->encodings[i]->dictionary_size;
+    }
+    s->zone = sc_protobuf_str(footer->zone);
+    return NULL;
 }
 
 struct sc_error *sc_orc_stripe_load(struct sc_orc_stripe *s, const struct sc_orc_stripe_info *info) {
-    struct sc_str footer;
+    const Orc__StripeFooter *footer = NULL;
     if (s->info == info)
         return NULL;
     sc_arena_reset(&s->mem);
     s->info = NULL;
     s->zone = (struct sc_str){0};
     SC_TRY_ALLOC(s->columns = SC_NEW_N(&s->mem, struct sc_orc_stripe_column, sc_orc_tail_of(s)->n_nodes));
-    SC_TRY(sc_orc_stream_copy(&s->stream, &s->source, info->footer, &s->mem, &footer));
+    SC_TRY(
+        sc_orc_stream_unpack(&s->stream, &s->source, info->footer, &s->mem, &orc__stripe_footer__descriptor, &footer));
     SC_TRY(read_streams(s, footer, info));
     s->info = info;
     return NULL;
 }
 
-struct sc_error *sc_orc_stripe_index(struct sc_orc_stripe *s, uint32_t column, enum sc_orc_stream_kind kind,
-                                     struct sc_orc_list *ret) {
+static bool has_all_groups(const struct sc_orc_stripe *s, size_t n_groups) {
+    return n_groups && n_groups == (s->info->rows - 1) / sc_orc_tail_of(s)->stride + 1;
+}
+
+struct sc_error *sc_orc_stripe_row_index(struct sc_orc_stripe *s, uint32_t column, const Orc__RowIndex **ret) {
+    static const Orc__RowIndex none = ORC__ROW_INDEX__INIT;
     struct sc_orc_stripe_column *c = &s->columns[column];
-    struct sc_orc_list *list = kind == SC_ORC_ROW_INDEX ? &c->row_index : &c->bloom_filters;
-    if (!list->v && s->info->has_index) {
-        struct sc_str message;
-        SC_TRY(sc_orc_stream_copy(&s->stream, &s->source, c->streams[kind], &s->mem, &message));
-        SC_TRY(sc_orc_list_read(&s->mem, message, SC_ORC_LIST_ITEM, list));
-        if (list->n != (s->info->rows - 1) / sc_orc_tail_of(s)->stride + 1)
-            list->n = 0;
-    }
-    *ret = *list;
+    if (!c->row_index && s->info->has_index)
+        SC_TRY(sc_orc_stream_unpack(&s->stream, &s->source, c->streams[SC_ORC_ROW_INDEX], &s->mem,
+                                    &orc__row_index__descriptor, &c->row_index));
+    if (!c->row_index || !has_all_groups(s, c->row_index->n_groups))
+        c->row_index = &none;
+    *ret = c->row_index;
+    return NULL;
+}
+
+struct sc_error *sc_orc_stripe_bloom_index(struct sc_orc_stripe *s, uint32_t column, const Orc__BloomIndex **ret) {
+    static const Orc__BloomIndex none = ORC__BLOOM_INDEX__INIT;
+    struct sc_orc_stripe_column *c = &s->columns[column];
+    if (!c->bloom_index && s->info->has_index)
+        SC_TRY(sc_orc_stream_unpack(&s->stream, &s->source, c->streams[SC_ORC_BLOOM_FILTER_UTF8], &s->mem,
+                                    &orc__bloom_index__descriptor, &c->bloom_index));
+    if (!c->bloom_index || !has_all_groups(s, c->bloom_index->n_groups))
+        c->bloom_index = &none;
+    *ret = c->bloom_index;
     return NULL;
 }
 

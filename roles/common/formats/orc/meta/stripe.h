@@ -8,7 +8,8 @@ struct sc_orc_stripe_column {
     struct sc_orc_range streams[SC_ORC_STREAM_KINDS]; /* `at` is 0 for those that it lacks */
     uint64_t encoding;                                /* enum sc_orc_encoding, or one that is unknown */
     uint64_t dictionary_size;
-    struct sc_orc_list row_index, bloom_filters; /* `v` is NULL until they are read */
+    const Orc__RowIndex *row_index; /* these two are NULL until they are read */
+    const Orc__BloomIndex *bloom_index;
 };
 
 /* Zeroed but for `source`, whose file must outlive it. */
@@ -27,9 +28,9 @@ static inline const struct sc_orc_tail *sc_orc_tail_of(const struct sc_orc_strip
 
 /* Does nothing if that stripe is loaded. */
 struct sc_error *sc_orc_stripe_load(struct sc_orc_stripe *s, const struct sc_orc_stripe_info *info);
-/* The messages of a column's ROW_INDEX or BLOOM_FILTER_UTF8: one for each row group, or none. */
-struct sc_error *sc_orc_stripe_index(struct sc_orc_stripe *s, uint32_t column, enum sc_orc_stream_kind kind,
-                                     struct sc_orc_list *ret);
+/* A column's indexes, which have an entry for each row group, or none. */
+struct sc_error *sc_orc_stripe_row_index(struct sc_orc_stripe *s, uint32_t column, const Orc__RowIndex **ret);
+struct sc_error *sc_orc_stripe_bloom_index(struct sc_orc_stripe *s, uint32_t column, const Orc__BloomIndex **ret);
 void sc_orc_stripe_free(struct sc_orc_stripe *s);
 
 #endif

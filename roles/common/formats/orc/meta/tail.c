@@ -14,6 +14,7 @@ struct loader {
     struct sc_orc_source source;
     struct sc_orc_stream stream;
     struct sc_orc_range footer, statistics;
+    struct sc_arena load_mem, stripe_mem; /* for what the tail does not keep */
 };
 
 static struct sc_error *corrupt(const struct loader *l, uint64_t at, const char *reason) {
@@ -36,8 +37,6 @@ static struct sc_error *check_magic(struct loader *l, struct sc_str postscript) 
 static struct sc_error *read_postscript(struct loader *l) {
     const uint64_t size = l->source.file->size, n = SC_MIN(size, TAIL_GUESS);
     const unsigned char *bytes = NULL;
-    struct sc_orc_message m;
-    uint64_t version[2] = {0};
     if (size <= strlen(SC_ORC_MAGIC))
         return corrupt(l, 0, "it is too short for an ORC file");
     sc_orc_stream_open(&l->stream, &l->source, (struct sc_orc_range){size - n, n});
@@ -45,65 +44,81 @@ static struct sc_error *read_postscript(struct loader *l) {
     const uint64_t length = SC_MIN((uint64_t)bytes[n - 1], n - 1), at = size - 1 - length;
     const struct sc_str postscript = {(const char *)bytes + n - 1 - length, length};
     SC_TRY(check_magic(l, postscript));
-    sc_orc_message_read(postscript, &m);
-    const uint64_t footer = m.value[SC_ORC_POSTSCRIPT_FOOTER_LENGTH];
-    const uint64_t statistics = m.value[SC_ORC_POSTSCRIPT_METADATA_LENGTH];
+    size_t budget = sc_orc_budget(postscript);
+    const Orc__PostScript *m = sc_protobuf_unpack(&l->load_mem, &orc__post_script__descriptor, postscript, &budget);
+    if (!budget)
+        return sc_error_no_memory();
+    const uint64_t footer = m ? m->footer_length : 0, statistics = m ? m->metadata_length : 0;
     if (!footer || footer > at || statistics > at - footer)
         return corrupt(l, at,
                        "it does not end with a valid ORC postscript, and may be truncated or still being written");
     l->footer = (struct sc_orc_range){at - footer, footer};
     l->statistics = (struct sc_orc_range){at - footer - statistics, statistics};
 
-    sc_orc_numbers_read(postscript, SC_ORC_POSTSCRIPT_VERSION, version, SC_COUNTOF(version));
+    const uint64_t version[] = {m->n_version ? m->version[0] : 0, m->n_version > 1 ? m->version[1] : 0};
     if (version[0] || version[1] > 12)
         return unsupported(l, SC_F("version %" PRIu64 ".%" PRIu64 " of the ORC format", version[0], version[1]));
-    if (m.value[SC_ORC_POSTSCRIPT_CODEC] >= SC_ORC_CODEC_COUNT)
-        return unsupported(l, SC_F("the compression codec number %" PRIu64, m.value[SC_ORC_POSTSCRIPT_CODEC]));
+    if (m->codec >= SC_ORC_CODEC_COUNT)
+        return unsupported(l, SC_F("the compression codec number %" PRIu64, m->codec));
     struct sc_orc_tail *t = l->tail;
-    const uint64_t chunk_bytes = m.value[SC_ORC_POSTSCRIPT_CHUNK_BYTES];
-    t->codec = (enum sc_orc_codec)m.value[SC_ORC_POSTSCRIPT_CODEC];
+    const uint64_t chunk_bytes = m->chunk_bytes;
+    t->codec = (enum sc_orc_codec)m->codec;
     if (t->codec && chunk_bytes > SC_ORC_CHUNK_MAX + 1)
         return corrupt(l, at, "its compression block size is larger than the format allows");
     t->chunk_bytes = !t->codec ? UNCOMPRESSED_READ : chunk_bytes ? (uint32_t)chunk_bytes : USUAL_CHUNK_BYTES;
-    t->writer_version = m.value[SC_ORC_POSTSCRIPT_WRITER_VERSION];
+    t->writer_version = m->writer_version;
     l->source.codec = t->codec;
     l->source.chunk_bytes = t->chunk_bytes;
     return NULL;
 }
 
-static bool read_stripe_info(struct sc_str message, uint64_t content_end, struct sc_orc_stripe_info *ret) {
-    struct sc_orc_message m;
+static bool read_stripe_info(const Orc__Stripe *m, uint64_t content_end, struct sc_orc_stripe_info *ret) {
+    const uint64_t lengths[] = {m->offset, m->index_length, m->data_length, m->footer_length};
     uint64_t end = 0;
-    if (!sc_orc_message_read(message, &m))
-        return false;
-    for (unsigned field = SC_ORC_STRIPE_OFFSET; field <= SC_ORC_STRIPE_FOOTER_LENGTH; field++) {
-        if (m.value[field] > content_end - end)
+    for (size_t i = 0; i < SC_COUNTOF(lengths); i++) {
+        if (lengths[i] > content_end - end)
             return false;
-        end += m.value[field];
+        end += lengths[i];
     }
-    const uint64_t footer = m.value[SC_ORC_STRIPE_FOOTER_LENGTH];
-    *ret = (struct sc_orc_stripe_info){.rows = m.value[SC_ORC_STRIPE_ROWS],
-                                       .at = m.value[SC_ORC_STRIPE_OFFSET],
-                                       .footer = {end - footer, footer},
-                                       .has_index = m.value[SC_ORC_STRIPE_INDEX_LENGTH] != 0};
+    *ret = (struct sc_orc_stripe_info){.rows = m->rows,
+                                       .at = m->offset,
+                                       .footer = {end - m->footer_length, m->footer_length},
+                                       .has_index = m->index_length != 0};
     return true;
 }
 
-static struct sc_error *read_stripes(struct loader *l, struct sc_str footer) {
+/* The tail keeps a copy, which is less than half the size of what unpacking allocates. */
+static struct sc_error *read_statistics(struct loader *l, struct sc_str packed, struct sc_orc_list *ret) {
+    sc_arena_reset(&l->stripe_mem);
+    const Orc__StripeStatistics *m = sc_protobuf_unpack(&l->stripe_mem, &orc__stripe_statistics__descriptor, packed,
+                                                        &(size_t){sc_orc_budget(packed)});
+    if (!m)
+        return NULL;
+    ProtobufCBinaryData *columns = sc_arena_alloc(&l->tail->mem, m->n_columns * sizeof *columns + packed.n);
+    SC_TRY_ALLOC(columns);
+    uint8_t *to = (uint8_t *)(columns + m->n_columns);
+    for (size_t i = 0; i < m->n_columns; i++) {
+        const struct sc_str bytes = sc_protobuf_str(m->columns[i]);
+        columns[i] = (ProtobufCBinaryData){bytes.n, to};
+        to = mempcpy(to, bytes.p, bytes.n);
+    }
+    *ret = (struct sc_orc_list){columns, m->n_columns};
+    return NULL;
+}
+
+static struct sc_error *read_stripes(struct loader *l, const Orc__Footer *footer) {
     struct sc_orc_tail *t = l->tail;
-    struct sc_orc_list stripes, statistics;
-    struct sc_str metadata;
-    SC_TRY(sc_orc_list_read(&t->mem, footer, SC_ORC_FOOTER_STRIPE, &stripes));
-    SC_TRY(sc_orc_stream_copy(&l->stream, &l->source, l->statistics, &t->mem, &metadata));
-    SC_TRY(sc_orc_list_read(&t->mem, metadata, SC_ORC_LIST_ITEM, &statistics));
-    SC_TRY_ALLOC(t->stripes = SC_NEW_N(&t->mem, struct sc_orc_stripe_info, stripes.n));
+    const Orc__Metadata *metadata = NULL;
+    SC_TRY(sc_orc_stream_unpack(&l->stream, &l->source, l->statistics, &l->load_mem, &orc__metadata__descriptor,
+                                &metadata));
+    SC_TRY_ALLOC(t->stripes = SC_NEW_N(&t->mem, struct sc_orc_stripe_info, footer->n_stripes));
     uint64_t end = 0;
-    for (uint32_t i = 0; i < stripes.n; i++) {
+    for (uint32_t i = 0; i < footer->n_stripes; i++) {
         struct sc_orc_stripe_info *s = &t->stripes[t->n_stripes];
-        if (!read_stripe_info(stripes.v[i], l->statistics.at, s) || s->at < end || s->rows > INT64_MAX - t->rows)
+        if (!read_stripe_info(footer->stripes[i], l->statistics.at, s) || s->at < end || s->rows > INT64_MAX - t->rows)
             return corrupt(l, l->footer.at, "a stripe lies outside the file's data, or overlaps another");
-        if (statistics.n == stripes.n)
-            SC_TRY(sc_orc_list_read(&t->mem, statistics.v[i], SC_ORC_LIST_ITEM, &s->statistics));
+        if (metadata && metadata->n_stripes == footer->n_stripes)
+            SC_TRY(read_statistics(l, sc_protobuf_str(metadata->stripes[i]), &s->statistics));
         end = s->footer.at + s->footer.length;
         s->has_index &= t->stride != 0;
         s->first_row = t->rows;
@@ -115,29 +130,26 @@ static struct sc_error *read_stripes(struct loader *l, struct sc_str footer) {
 
 static struct sc_error *read_footer(struct loader *l) {
     struct sc_orc_tail *t = l->tail;
-    struct sc_str footer;
-    struct sc_orc_message m;
-    struct sc_orc_list types;
+    const Orc__Footer *m = NULL;
     const char *problem = NULL;
-    SC_TRY(sc_orc_stream_copy(&l->stream, &l->source, l->footer, &t->mem, &footer));
-    if (!sc_orc_message_read(footer, &m))
+    SC_TRY(sc_orc_stream_unpack(&l->stream, &l->source, l->footer, &t->mem, &orc__footer__descriptor, &m));
+    if (!m)
         return corrupt(l, l->footer.at, "its footer is malformed");
-    if (sc_orc_has(&m, SC_ORC_FOOTER_ENCRYPTION))
+    if (m->has_encryption)
         return unsupported(l, "column encryption");
-    t->stride = m.value[SC_ORC_FOOTER_STRIDE] <= UINT32_MAX ? m.value[SC_ORC_FOOTER_STRIDE] : 0;
-    t->writer = m.value[SC_ORC_FOOTER_WRITER];
-    t->software = m.bytes[SC_ORC_FOOTER_SOFTWARE];
-    t->is_proleptic = m.value[SC_ORC_FOOTER_CALENDAR] == SC_ORC_PROLEPTIC_CALENDAR;
-    SC_TRY(sc_orc_list_read(&t->mem, footer, SC_ORC_FOOTER_TYPE, &types));
-    SC_TRY(sc_orc_read_schema(t, types, &problem));
+    t->stride = m->stride <= UINT32_MAX ? m->stride : 0;
+    t->writer = m->writer;
+    t->software = sc_protobuf_str(m->software);
+    t->is_proleptic = m->calendar == SC_ORC_PROLEPTIC_CALENDAR;
+    SC_TRY(sc_orc_read_schema(t, m, &problem));
     if (problem)
         return corrupt(l, l->footer.at, problem);
     t->is_proleptic |= t->has_field_ids; /* Iceberg stores proleptic values, and leaves the library's default label */
     if (t->nodes->kind != SC_ORC_STRUCT)
         return unsupported(l, "rows that are not structs");
-    SC_TRY(sc_orc_list_read(&t->mem, footer, SC_ORC_FOOTER_STATISTICS, &t->statistics));
-    SC_TRY(read_stripes(l, footer));
-    if (sc_orc_has(&m, SC_ORC_FOOTER_ROWS) && m.value[SC_ORC_FOOTER_ROWS] != t->rows)
+    t->statistics = (struct sc_orc_list){m->statistics, m->n_statistics};
+    SC_TRY(read_stripes(l, m));
+    if (m->has_rows && m->rows != t->rows)
         return corrupt(l, l->footer.at, "its row count is not that of its stripes");
     return NULL;
 }
@@ -158,6 +170,8 @@ struct sc_error *sc_orc_load_tail(struct sc_table_file *f, const struct sc_cance
     if (!e)
         e = read_footer(&l);
     f->meta_bytes = l.tail->mem.total;
+    sc_arena_free(&l.load_mem);
+    sc_arena_free(&l.stripe_mem);
     sc_orc_stream_free(&l.stream);
     sc_orc_decompressor_free(&l.source.decompressor);
     return e;

@@ -8,8 +8,13 @@
 #ifndef SC_ORC_TAIL_H
 #define SC_ORC_TAIL_H
 
-#include "message.h"
+#include "proto.h"
 #include "roles/common/formats/orc/codec/stream.h"
+
+struct sc_orc_list { /* of packed Statistics, by column */
+    const ProtobufCBinaryData *v;
+    size_t n;
+};
 
 struct sc_orc_node {
     uint8_t kind; /* enum sc_orc_kind */
@@ -24,7 +29,7 @@ struct sc_orc_stripe_info {
     uint64_t at; /* of its first stream */
     struct sc_orc_range footer;
     bool has_index;
-    struct sc_orc_list statistics; /* by column; may be empty */
+    struct sc_orc_list statistics; /* may be empty */
 };
 
 struct sc_orc_tail {
@@ -48,7 +53,7 @@ struct sc_orc_tail {
 sc_file_load_fn sc_orc_load_tail;
 
 static inline struct sc_str sc_orc_statistics_of(const struct sc_orc_list *by_column, uint32_t column) {
-    return column < by_column->n ? by_column->v[column] : (struct sc_str){0};
+    return column < by_column->n ? sc_protobuf_str(by_column->v[column]) : (struct sc_str){0};
 }
 static inline struct sc_orc_source sc_orc_source_of(const struct sc_reader_env *env, const struct sc_table_file *f) {
     const struct sc_orc_tail *t = f->meta;
@@ -56,6 +61,6 @@ static inline struct sc_orc_source sc_orc_source_of(const struct sc_reader_env *
 }
 
 /* Fills t->nodes from the footer's types (schema.c). *ret_problem: why they are invalid, or NULL. */
-struct sc_error *sc_orc_read_schema(struct sc_orc_tail *t, struct sc_orc_list types, const char **ret_problem);
+struct sc_error *sc_orc_read_schema(struct sc_orc_tail *t, const Orc__Footer *footer, const char **ret_problem);
 
 #endif

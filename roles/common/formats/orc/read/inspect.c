@@ -71,38 +71,33 @@ static struct sc_error *make_splits(struct sc_arena *a, const struct sc_orc_tail
     return NULL;
 }
 
-static struct sc_col_stats stripe_statistics(const struct sc_orc_tail *t, const struct sc_orc_stripe_info *s,
-                                             uint32_t id) {
-    return sc_orc_statistics(t, id, sc_orc_statistics_of(&s->statistics, id), s->rows, false);
-}
-
-/* Lists the column in ret->sorted if its stripes ascend. */
+/* Lists the column in ret->sorted if its stripes ascend. *spare is an array of bounds that no column has taken. */
 static struct sc_error *note_sorted(struct sc_arena *a, const struct sc_orc_tail *t, uint32_t column,
-                                    struct sc_file_facts *ret) {
+                                    struct sc_key_bounds **spare, struct sc_file_facts *ret) {
     const uint32_t id = t->nodes->children[column];
+    if (!*spare)
+        SC_TRY_ALLOC(*spare = SC_NEW_N(a, struct sc_key_bounds, ret->n_splits));
+    struct sc_key_bounds *bounds = *spare;
     int64_t previous = INT64_MIN;
-    for (uint32_t i = 0; i < t->n_stripes; i++) {
-        const struct sc_col_stats s = stripe_statistics(t, &t->stripes[i], id);
-        if (!s.has_minmax || s.min.i < previous)
+    uint32_t split = 0;
+    for (const struct sc_orc_stripe_info *s = t->stripes; s < t->stripes + t->n_stripes; s++) {
+        const struct sc_col_stats stats =
+            sc_orc_statistics(t, id, sc_orc_statistics_of(&s->statistics, id), s->rows, false);
+        if (!stats.has_minmax || stats.min.i < previous)
             return NULL;
-        previous = s.max.i;
+        previous = stats.max.i;
+        while (split < ret->n_splits && ret->splits[split].off < s->first_row + s->rows)
+            bounds[split++] = (struct sc_key_bounds){stats.min.i, stats.max.i};
     }
-    struct sc_key_bounds *bounds = SC_NEW_N(a, struct sc_key_bounds, ret->n_splits);
     if (!ret->sorted)
-        ret->sorted = SC_NEW_N(a, struct sc_sorted_column, ret->schema.n - column);
-    if (!bounds || !ret->sorted)
-        return sc_error_no_memory();
-    const struct sc_orc_stripe_info *stripe = t->stripes;
-    for (uint32_t i = 0; i < ret->n_splits; i++) {
-        stripe += ret->splits[i].off == stripe->first_row + stripe->rows;
-        const struct sc_col_stats s = stripe_statistics(t, stripe, id);
-        bounds[i] = (struct sc_key_bounds){s.min.i, s.max.i};
-    }
+        SC_TRY_ALLOC(ret->sorted = SC_NEW_N(a, struct sc_sorted_column, ret->schema.n - column));
     ret->sorted[ret->n_sorted++] = (struct sc_sorted_column){column, bounds};
+    *spare = NULL;
     return NULL;
 }
 
 static struct sc_error *add_statistics(struct sc_arena *a, const struct sc_orc_tail *t, struct sc_file_facts *ret) {
+    struct sc_key_bounds *spare = NULL;
     SC_TRY_ALLOC(ret->stats = SC_NEW_N(a, struct sc_col_stats, ret->schema.n));
     for (uint32_t i = 0; i < ret->schema.n; i++) {
         const uint32_t id = t->nodes->children[i];
@@ -114,7 +109,7 @@ static struct sc_error *add_statistics(struct sc_arena *a, const struct sc_orc_t
             SC_TRY_ALLOC((s->max.s = sc_arena_str(a, s->max.s)).p);
         }
         if (t->n_stripes > 1 && (phys == SC_P_I32 || phys == SC_P_I64) && s->has_minmax && s->has_nulls && !s->nulls)
-            SC_TRY(note_sorted(a, t, i, ret));
+            SC_TRY(note_sorted(a, t, i, &spare, ret));
     }
     return NULL;
 }

@@ -3,8 +3,6 @@
 
 #include "roles/common/formats/parquet/codec/bits.h"
 
-#define POSITIONS_MAX 10u /* of one column: bits and two streams of runs, compressed */
-
 static const struct sc_orc_stripe_column *stripe_column(const struct sc_orc_column *c) {
     return &c->context->stripe.columns[c->id];
 }
@@ -107,16 +105,16 @@ static struct sc_error *seek(struct sc_orc_column *c, uint64_t group, bool only_
     if (!c->node)
         return NULL;
     struct sc_orc_input *const inputs[] = {&c->present, &c->data, &c->second};
-    uint64_t positions[POSITIONS_MAX] = {0};
-    const uint64_t *next = positions;
-    struct sc_orc_list index;
+    const Orc__RowIndex *index = NULL;
     size_t expected = 0;
     for (size_t i = 0; i < SC_COUNTOF(inputs); i++)
         expected += position_count(c, inputs[i]);
-    SC_TRY(sc_orc_stripe_index(&c->context->stripe, c->id, SC_ORC_ROW_INDEX, &index));
-    if (group >= index.n ||
-        sc_orc_numbers_read(index.v[group], SC_ORC_ENTRY_POSITIONS, positions, POSITIONS_MAX) != expected)
+    SC_TRY(sc_orc_stripe_row_index(&c->context->stripe, c->id, &index));
+    if (group >= index->n_groups || index->groups[group]->n_positions != expected) {
         *is_usable = false;
+        return NULL;
+    }
+    const uint64_t *next = index->groups[group]->positions;
     for (size_t i = 0; i < SC_COUNTOF(inputs) && !only_checks; i++) {
         if (inputs[i]->use == SC_ORC_AS_BYTES)
             SC_TRY(sc_orc_stream_seek(&inputs[i]->runs.in, &next));

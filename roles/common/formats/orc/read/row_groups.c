@@ -16,13 +16,12 @@ static uint64_t group_rows(const struct sc_orc_stripe *s, uint64_t group) {
 }
 
 struct sc_error *sc_orc_group_statistics(const struct sc_orc_column *c, uint64_t group, struct sc_col_stats *ret) {
-    struct sc_orc_list index;
-    struct sc_orc_message entry;
+    const Orc__RowIndex *index = NULL;
     *ret = (struct sc_col_stats){0};
-    SC_TRY(sc_orc_stripe_index(&c->context->stripe, c->id, SC_ORC_ROW_INDEX, &index));
-    if (group < index.n && sc_orc_message_read(index.v[group], &entry))
-        *ret =
-            sc_orc_column_statistics(c, entry.bytes[SC_ORC_ENTRY_STATISTICS], group_rows(&c->context->stripe, group));
+    SC_TRY(sc_orc_stripe_row_index(&c->context->stripe, c->id, &index));
+    if (group < index->n_groups)
+        *ret = sc_orc_column_statistics(c, sc_protobuf_str(index->groups[group]->statistics),
+                                        group_rows(&c->context->stripe, group));
     return NULL;
 }
 
@@ -70,13 +69,13 @@ static struct sc_error *lacks_all(const struct probe *p, const struct sc_expr *c
     if (column->kind != SC_X_COLUMN || !has_statistics(&p->w->cols[column->col]))
         return NULL;
     const struct sc_orc_column *c = &p->columns[column->col];
-    struct sc_orc_list filters;
+    const Orc__BloomIndex *filters = NULL;
     for (uint32_t i = 0; i < n; i++) {
         uint64_t hash = 0;
         if (!hash_literal(c, values[i], &hash))
             return NULL;
-        SC_TRY(sc_orc_stripe_index(&c->context->stripe, c->id, SC_ORC_BLOOM_FILTER_UTF8, &filters));
-        if (p->group >= filters.n || sc_orc_bloom_may_contain(filters.v[p->group], hash))
+        SC_TRY(sc_orc_stripe_bloom_index(&c->context->stripe, c->id, &filters));
+        if (p->group >= filters->n_groups || sc_orc_bloom_may_contain(filters->groups[p->group], hash))
             return NULL;
     }
     *ret = true;
@@ -116,11 +115,11 @@ static struct sc_error *is_excluded(struct sc_scan_windows *w, struct sc_orc_con
 
 /* Does a filtered column have an index? Its length then bounds the number of row groups. */
 static struct sc_error *has_index(const struct sc_scan_windows *w, const struct sc_orc_column *columns, bool *ret) {
-    struct sc_orc_list index = {0};
-    for (uint32_t i = 0; i < w->scan->table.n && !index.n; i++)
+    const Orc__RowIndex *index = NULL;
+    for (uint32_t i = 0; i < w->scan->table.n && !(index && index->n_groups); i++)
         if (has_statistics(&w->cols[i]))
-            SC_TRY(sc_orc_stripe_index(&columns[i].context->stripe, columns[i].id, SC_ORC_ROW_INDEX, &index));
-    *ret = index.n != 0;
+            SC_TRY(sc_orc_stripe_row_index(&columns[i].context->stripe, columns[i].id, &index));
+    *ret = index && index->n_groups;
     return NULL;
 }
 

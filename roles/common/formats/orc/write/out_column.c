@@ -268,11 +268,11 @@ static struct sc_error *drop_dictionary(struct sc_orc_out_column *c) {
 }
 
 static void end_bloom_filter(struct sc_orc_out_column *c) {
-    const size_t filter = sc_orc_begin(&c->bloom_index, SC_ORC_LIST_ITEM);
-    sc_orc_put_number(&c->bloom_index, SC_ORC_BLOOM_HASHES, c->bloom.n_hashes);
-    sc_orc_put_bytes(&c->bloom_index, SC_ORC_BLOOM_BITS,
-                     (struct sc_str){(const char *)c->bloom.bits, c->bloom.n_bits / 8});
-    sc_orc_end(&c->bloom_index, filter);
+    Orc__Bloom filter = ORC__BLOOM__INIT;
+    Orc__BloomIndex index = SC_ORC_ONE(bloom_index, groups, &filter);
+    SC_ORC_SET(filter, hashes, c->bloom.n_hashes);
+    SC_ORC_SET(filter, bits, ((ProtobufCBinaryData){c->bloom.n_bits / 8, c->bloom.bits}));
+    sc_protobuf_put(&c->bloom_index, &index.base);
     memset(c->bloom.bits, 0, c->bloom.n_bits / 8);
 }
 

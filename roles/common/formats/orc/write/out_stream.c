@@ -74,13 +74,15 @@ struct sc_orc_position sc_orc_out_position(const struct sc_orc_out_stream *s) {
     return (struct sc_orc_position){s->compressed.n, s->plain.n, s->bit};
 }
 
-void sc_orc_put_position(struct sc_buf *b, const struct sc_orc_out_stream *s, enum sc_orc_codec codec,
-                         struct sc_orc_position p) {
-    sc_put_varint(b, codec == SC_ORC_UNCOMPRESSED ? p.offset + p.within : p.offset);
+size_t sc_orc_position_numbers(const struct sc_orc_out_stream *s, enum sc_orc_codec codec, struct sc_orc_position p,
+                               uint64_t *to) {
+    size_t n = 0;
+    to[n++] = codec == SC_ORC_UNCOMPRESSED ? p.offset + p.within : p.offset;
     if (codec != SC_ORC_UNCOMPRESSED)
-        sc_put_varint(b, p.within);
+        to[n++] = p.within;
     if (s->content != SC_ORC_RAW)
-        sc_put_varint(b, 0); /* a row group begins with a run */
+        to[n++] = 0; /* a row group begins with a run */
     if (s->content == SC_ORC_BITS)
-        sc_put_varint(b, p.bit);
+        to[n++] = p.bit;
+    return n;
 }

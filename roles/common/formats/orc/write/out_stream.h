@@ -38,8 +38,9 @@ struct sc_orc_position {
 };
 /* After a flush: where the next row group begins. */
 struct sc_orc_position sc_orc_out_position(const struct sc_orc_out_stream *s);
-/* Appends it as the packed numbers that the row index has for such a stream. */
-void sc_orc_put_position(struct sc_buf *b, const struct sc_orc_out_stream *s, enum sc_orc_codec codec,
-                         struct sc_orc_position p);
+/* Writes the numbers that the row index has for it in such a stream, and returns their count. */
+#define SC_ORC_POSITIONS_MAX 4u
+size_t sc_orc_position_numbers(const struct sc_orc_out_stream *s, enum sc_orc_codec codec, struct sc_orc_position p,
+                               uint64_t *to);
 
 #endif

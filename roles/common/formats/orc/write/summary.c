@@ -54,75 +54,90 @@ bool sc_orc_summary_merge(struct sc_orc_summary *s, enum sc_orc_kind kind, const
 }
 
 /* Readers take a missing bound for a column of nulls, so one that cannot be shortened is written whole. */
-static void put_string_bound(struct sc_buf *b, const union sc_pq_value *v, bool is_max) {
+static void set_string_bound(struct sc_arena *a, Orc__Strings *m, const union sc_pq_value *v, bool is_max) {
     static const struct sc_pq_node text = {.logical = SC_PQ_STRING};
     const union sc_pq_value head = {.s = sc_strv_make(sc_strv_ptr(&v->s), SC_MIN(v->s.n, SC_PQ_BOUND_BYTES + 1))};
-    struct sc_arena scratch = {0};
     bool is_exact = true;
-    const struct sc_str bound =
-        sc_pq_bound_bytes(&scratch, SC_PQ_C_STR, &text, &head, is_max, SC_PQ_BOUND_BYTES, &is_exact);
-    if (is_exact || !bound.p)
-        sc_orc_put_bytes(b, is_max ? SC_ORC_MAX : SC_ORC_MIN, sc_strv_str(&v->s));
+    const struct sc_str bound = sc_pq_bound_bytes(a, SC_PQ_C_STR, &text, &head, is_max, SC_PQ_BOUND_BYTES, &is_exact);
+    const bool is_whole = is_exact || !bound.p;
+    const ProtobufCBinaryData bytes = sc_protobuf_bytes(is_whole ? sc_strv_str(&v->s) : bound);
+    if (is_max)
+        is_whole ? SC_ORC_SET(*m, max, bytes) : SC_ORC_SET(*m, upper, bytes);
     else
-        sc_orc_put_bytes(b, is_max ? SC_ORC_UPPER_BOUND : SC_ORC_LOWER_BOUND, bound);
-    sc_arena_free(&scratch);
+        is_whole ? SC_ORC_SET(*m, min, bytes) : SC_ORC_SET(*m, lower, bytes);
 }
 
-static void put_decimal_bound(struct sc_buf *b, unsigned field, sc_i128 v, unsigned scale) {
-    char text[SC_TEXT_MAX];
-    sc_orc_put_bytes(b, field, (struct sc_str){text, sc_text_decimal(text, v, scale)});
-}
+/* A message, and room for whichever part it refers to. */
+struct statistics {
+    Orc__Statistics all;
+    Orc__Integers integers;
+    Orc__Doubles doubles;
+    Orc__Strings strings;
+    Orc__Booleans booleans;
+    Orc__Decimals decimals;
+    Orc__Binaries binaries;
+    Orc__Timestamps timestamps;
+    uint64_t trues;
+    char min[SC_TEXT_MAX], max[SC_TEXT_MAX];
+};
 
-static void put_bounds(struct sc_buf *b, const struct sc_pq_range *r, enum sc_orc_kind kind,
-                       const struct sc_type *type) {
+static void set_bounds(struct sc_arena *a, struct statistics *m, const struct sc_pq_range *r, enum sc_orc_kind kind,
+                       unsigned scale) {
     if (kind == SC_ORC_FLOAT || kind == SC_ORC_DOUBLE) { /* the range leaves out NaN, which shows in the sum */
-        sc_orc_put_double(b, SC_ORC_MIN, !r->set ? NAN : kind == SC_ORC_FLOAT ? r->min.f : r->min.d);
-        sc_orc_put_double(b, SC_ORC_MAX, !r->set ? NAN : kind == SC_ORC_FLOAT ? r->max.f : r->max.d);
+        SC_ORC_SET(m->doubles, min, !r->set ? NAN : kind == SC_ORC_FLOAT ? r->min.f : r->min.d);
+        SC_ORC_SET(m->doubles, max, !r->set ? NAN : kind == SC_ORC_FLOAT ? r->max.f : r->max.d);
     } else if (kind == SC_ORC_STRING) {
-        put_string_bound(b, &r->min, false);
-        put_string_bound(b, &r->max, true);
+        set_string_bound(a, &m->strings, &r->min, false);
+        set_string_bound(a, &m->strings, &r->max, true);
     } else if (kind == SC_ORC_DECIMAL) {
-        put_decimal_bound(b, SC_ORC_MIN, r->min.w, type->scale);
-        put_decimal_bound(b, SC_ORC_MAX, r->max.w, type->scale);
-    } else if (kind != SC_ORC_BOOLEAN && kind != SC_ORC_BINARY) {
-        sc_orc_put_signed(b, kind == SC_ORC_TIMESTAMP ? SC_ORC_MIN_UTC : SC_ORC_MIN, r->min.l);
-        sc_orc_put_signed(b, kind == SC_ORC_TIMESTAMP ? SC_ORC_MAX_UTC : SC_ORC_MAX, r->max.l);
+        SC_ORC_SET(m->decimals, min,
+                   sc_protobuf_bytes((struct sc_str){m->min, sc_text_decimal(m->min, r->min.w, scale)}));
+        SC_ORC_SET(m->decimals, max,
+                   sc_protobuf_bytes((struct sc_str){m->max, sc_text_decimal(m->max, r->max.w, scale)}));
+    } else if (kind == SC_ORC_TIMESTAMP) {
+        SC_ORC_SET(m->timestamps, min_ms, r->min.l);
+        SC_ORC_SET(m->timestamps, max_ms, r->max.l);
+    } else {
+        SC_ORC_SET(m->integers, min, r->min.l);
+        SC_ORC_SET(m->integers, max, r->max.l);
     }
 }
 
-static void put_sum(struct sc_buf *b, const struct sc_orc_summary *s, unsigned message) {
-    if (message == SC_ORC_STATS_BOOLEAN) {
-        const size_t counts = sc_orc_begin(b, SC_ORC_ONLY_FIELD);
-        sc_put_varint(b, (uint64_t)s->sum);
-        sc_orc_end(b, counts);
-    } else if (message == SC_ORC_STATS_BINARY) {
-        sc_orc_put_signed(b, SC_ORC_ONLY_FIELD, (int64_t)s->sum);
-    } else if (message == SC_ORC_STATS_DOUBLE) {
-        sc_orc_put_double(b, SC_ORC_SUM, s->real_sum);
-    } else if ((message == SC_ORC_STATS_INTEGER || message == SC_ORC_STATS_STRING) && s->sum == (int64_t)s->sum) {
-        sc_orc_put_signed(b, SC_ORC_SUM, (int64_t)s->sum);
+/* Chooses the kind's part, and sets its sum if it has one. */
+static void set_part(struct statistics *m, const struct sc_orc_summary *s, enum sc_orc_kind kind) {
+    if (kind == SC_ORC_BOOLEAN) {
+        m->all.booleans = &m->booleans;
+        m->trues = (uint64_t)s->sum;
+        m->booleans.trues = &m->trues;
+        m->booleans.n_trues = 1;
+    } else if (kind <= SC_ORC_LONG) {
+        m->all.integers = &m->integers;
+        if (s->sum == (int64_t)s->sum)
+            SC_ORC_SET(m->integers, sum, (int64_t)s->sum);
+    } else if (kind <= SC_ORC_DOUBLE) {
+        m->all.doubles = &m->doubles;
+        SC_ORC_SET(m->doubles, sum, s->real_sum);
+    } else if (kind == SC_ORC_STRING) {
+        m->all.strings = &m->strings;
+        SC_ORC_SET(m->strings, length, (int64_t)s->sum);
+    } else if (kind == SC_ORC_BINARY) {
+        m->all.binaries = &m->binaries;
+        SC_ORC_SET(m->binaries, length, (int64_t)s->sum);
     }
+    m->all.decimals = kind == SC_ORC_DECIMAL ? &m->decimals : NULL;
+    m->all.dates = kind == SC_ORC_DATE ? &m->integers : NULL;
+    m->all.timestamps = kind == SC_ORC_TIMESTAMP ? &m->timestamps : NULL;
 }
 
-void sc_orc_summary_put(struct sc_buf *b, unsigned field, const struct sc_orc_summary *s, enum sc_orc_kind kind,
-                        const struct sc_type *type) {
-    static const uint8_t messages[SC_ORC_UNKNOWN_KIND] = {
-        [SC_ORC_BOOLEAN] = SC_ORC_STATS_BOOLEAN, [SC_ORC_BYTE] = SC_ORC_STATS_INTEGER,
-        [SC_ORC_SHORT] = SC_ORC_STATS_INTEGER,   [SC_ORC_INT] = SC_ORC_STATS_INTEGER,
-        [SC_ORC_LONG] = SC_ORC_STATS_INTEGER,    [SC_ORC_FLOAT] = SC_ORC_STATS_DOUBLE,
-        [SC_ORC_DOUBLE] = SC_ORC_STATS_DOUBLE,   [SC_ORC_STRING] = SC_ORC_STATS_STRING,
-        [SC_ORC_BINARY] = SC_ORC_STATS_BINARY,   [SC_ORC_TIMESTAMP] = SC_ORC_STATS_TIMESTAMP,
-        [SC_ORC_DECIMAL] = SC_ORC_STATS_DECIMAL, [SC_ORC_DATE] = SC_ORC_STATS_DATE,
-    };
-    const size_t all = sc_orc_begin(b, field);
-    sc_orc_put_number(b, SC_ORC_STATS_VALUES, s->values);
-    if (messages[kind]) {
-        const size_t typed = sc_orc_begin(b, messages[kind]);
-        if (s->values)
-            put_bounds(b, &s->range, kind, type);
-        put_sum(b, s, messages[kind]);
-        sc_orc_end(b, typed);
-    }
-    sc_orc_put_number(b, SC_ORC_STATS_HAS_NULL, s->has_null);
-    sc_orc_end(b, all);
+struct sc_error *sc_orc_summary_pack(struct sc_arena *a, const struct sc_orc_summary *s, enum sc_orc_kind kind,
+                                     const struct sc_type *type, ProtobufCBinaryData *ret) {
+    struct statistics m = {ORC__STATISTICS__INIT, ORC__INTEGERS__INIT, ORC__DOUBLES__INIT,  ORC__STRINGS__INIT,
+                           ORC__BOOLEANS__INIT,   ORC__DECIMALS__INIT, ORC__BINARIES__INIT, ORC__TIMESTAMPS__INIT};
+    SC_ORC_SET(m.all, values, s->values);
+    SC_ORC_SET(m.all, any_null, s->has_null);
+    set_part(&m, s, kind);
+    if (s->values)
+        set_bounds(a, &m, &s->range, kind, type->scale);
+    *ret = sc_protobuf_bytes(sc_protobuf_pack(a, &m.all.base));
+    return ret->data ? NULL : sc_error_no_memory();
 }

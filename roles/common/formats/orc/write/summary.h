@@ -2,7 +2,7 @@
 #ifndef SC_ORC_SUMMARY_H
 #define SC_ORC_SUMMARY_H
 
-#include "roles/common/formats/orc/meta/message.h"
+#include "roles/common/formats/orc/meta/proto.h"
 #include "roles/common/formats/parquet/write/cells.h"
 
 struct sc_orc_summary { /* zeroed: of no rows */
@@ -22,8 +22,8 @@ bool sc_orc_summary_add(struct sc_orc_summary *s, enum sc_orc_kind kind, const v
 bool sc_orc_summary_merge(struct sc_orc_summary *s, enum sc_orc_kind kind, const struct sc_orc_summary *more,
                           struct sc_arena *keep);
 
-/* Appends a ColumnStatistics message as that field. */
-void sc_orc_summary_put(struct sc_buf *b, unsigned field, const struct sc_orc_summary *s, enum sc_orc_kind kind,
-                        const struct sc_type *type);
+/* As a packed Statistics message in `a`. */
+struct sc_error *sc_orc_summary_pack(struct sc_arena *a, const struct sc_orc_summary *s, enum sc_orc_kind kind,
+                                     const struct sc_type *type, ProtobufCBinaryData *ret);
 
 #endif

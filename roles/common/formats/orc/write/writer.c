@@ -17,7 +17,7 @@ struct writer {
     struct sc_orc_out_column *columns; /* in pre-order */
     uint32_t n_columns;
     uint64_t rows, stripe_rows, bytes;
-    struct sc_buf stripes, stripe_statistics; /* fields of the Footer, and the Metadata message */
+    struct sc_buf stripes, stripe_statistics; /* a part of the Footer, and the Metadata */
     struct sc_buf stripe_footer, message, compressed;
     struct sc_orc_out_context context;
 };
@@ -84,36 +84,52 @@ static struct sc_error *add_columns(struct writer *w, const struct sc_type *t, s
     return NULL;
 }
 
-static void put_pair(struct sc_buf *b, unsigned field, const char *key, const char *value) {
-    const size_t pair = sc_orc_begin(b, field);
-    sc_orc_put_bytes(b, SC_ORC_PAIR_KEY, sc_str_c(key));
-    sc_orc_put_bytes(b, SC_ORC_PAIR_VALUE, sc_str_c(value));
-    sc_orc_end(b, pair);
+static Orc__Pair pair_of(const char *key, const char *value) {
+    Orc__Pair pair = ORC__PAIR__INIT;
+    SC_ORC_SET(pair, key, sc_protobuf_bytes(sc_str_c(key)));
+    SC_ORC_SET(pair, value, sc_protobuf_bytes(sc_str_c(value)));
+    return pair;
 }
 
 static struct sc_error *put_type(struct writer *w, uint32_t id) {
-    struct sc_buf *b = &w->message;
+    struct sc_arena *a = &w->context.file_mem;
     const struct sc_type *t = w->columns[id].type;
-    const size_t type = sc_orc_begin(b, SC_ORC_FOOTER_TYPE);
-    sc_orc_put_number(b, SC_ORC_TYPE_KIND, w->columns[id].kind);
-    if (t->n_fields) {
-        const size_t subtypes = sc_orc_begin(b, SC_ORC_TYPE_SUBTYPES);
-        for (uint32_t i = 0, child = id + 1; i < t->n_fields; i++, child += 1 + w->columns[child].n_below)
-            sc_put_varint(b, child);
-        sc_orc_end(b, subtypes);
+    Orc__Type type = ORC__TYPE__INIT;
+    Orc__Pair attribute, *attributes[] = {&attribute};
+    SC_ORC_SET(type, kind, w->columns[id].kind);
+    type.n_children = t->n_fields;
+    type.n_names = t->id == SC_T_STRUCT ? t->n_fields : 0;
+    SC_TRY_ALLOC(type.children = SC_NEW_N(a, uint64_t, t->n_fields));
+    SC_TRY_ALLOC(type.names = SC_NEW_N(a, ProtobufCBinaryData, t->n_fields));
+    for (uint32_t i = 0, child = id + 1; i < t->n_fields; i++, child += 1 + w->columns[child].n_below) {
+        type.children[i] = child;
+        type.names[i] = sc_protobuf_bytes(t->fields[i].name);
     }
-    for (uint32_t i = 0; t->id == SC_T_STRUCT && i < t->n_fields; i++)
-        sc_orc_put_bytes(b, SC_ORC_TYPE_NAME, t->fields[i].name);
     if (t->id == SC_T_DECIMAL) {
-        sc_orc_put_number(b, SC_ORC_TYPE_PRECISION, t->precision);
-        sc_orc_put_number(b, SC_ORC_TYPE_SCALE, t->scale);
+        SC_ORC_SET(type, precision, t->precision);
+        SC_ORC_SET(type, scale, t->scale);
     }
     if (t->id >= SC_T_TIMESTAMP && t->id <= SC_T_INTERVAL_DT) {
-        const char *name = sc_type_name(&w->context.file_mem, t);
+        const char *name = sc_type_name(a, t);
         SC_TRY_ALLOC(name);
-        put_pair(b, SC_ORC_TYPE_ATTRIBUTE, SC_ORC_SPARK_TYPE, name);
+        attribute = pair_of(SC_ORC_SPARK_TYPE, name);
+        type.attributes = attributes;
+        type.n_attributes = 1;
     }
-    sc_orc_end(b, type);
+    const Orc__Footer footer = SC_ORC_ONE(footer, types, &type);
+    sc_protobuf_put(&w->message, &footer.base);
+    return NULL;
+}
+
+/* Of each column, over the stripe or the file; in stripe_mem. */
+static struct sc_error *pack_statistics(struct writer *w, bool of_file, ProtobufCBinaryData **ret, size_t *ret_n) {
+    struct sc_arena *a = &w->context.stripe_mem;
+    SC_TRY_ALLOC(*ret = SC_NEW_N(a, ProtobufCBinaryData, w->n_columns));
+    *ret_n = w->n_columns;
+    for (uint32_t id = 0; id < w->n_columns; id++) {
+        const struct sc_orc_out_column *c = &w->columns[id];
+        SC_TRY(sc_orc_summary_pack(a, of_file ? &c->file : &c->stripe, c->kind, c->type, &(*ret)[id]));
+    }
     return NULL;
 }
 
@@ -147,11 +163,12 @@ static struct sc_error *write_compressed(struct writer *w) {
 /* ---- stripes ---- */
 
 static void list_stream(struct writer *w, uint32_t id, enum sc_orc_stream_kind kind, uint64_t length) {
-    const size_t stream = sc_orc_begin(&w->stripe_footer, SC_ORC_STRIPE_FOOTER_STREAM);
-    sc_orc_put_number(&w->stripe_footer, SC_ORC_STREAM_KIND, kind);
-    sc_orc_put_number(&w->stripe_footer, SC_ORC_STREAM_COLUMN, id);
-    sc_orc_put_number(&w->stripe_footer, SC_ORC_STREAM_LENGTH, length);
-    sc_orc_end(&w->stripe_footer, stream);
+    Orc__Stream stream = ORC__STREAM__INIT;
+    const Orc__StripeFooter footer = SC_ORC_ONE(stripe_footer, streams, &stream);
+    SC_ORC_SET(stream, kind, kind);
+    SC_ORC_SET(stream, column, id);
+    SC_ORC_SET(stream, length, length);
+    sc_protobuf_put(&w->stripe_footer, &footer.base);
 }
 
 static struct sc_error *add_indexes(struct writer *w, uint32_t id) {
@@ -159,14 +176,17 @@ static struct sc_error *add_indexes(struct writer *w, uint32_t id) {
     struct sc_buf *b = &w->message;
     uint64_t length = 0;
     for (const struct sc_orc_row_group *g = c->groups.v; g < c->groups.v + c->groups.n; g++) {
-        const size_t entry = sc_orc_begin(b, SC_ORC_LIST_ITEM);
-        const size_t positions = sc_orc_begin(b, SC_ORC_ENTRY_POSITIONS);
+        uint64_t positions[SC_ORC_OUT_DICTIONARY * SC_ORC_POSITIONS_MAX];
+        Orc__RowGroup group = ORC__ROW_GROUP__INIT;
+        const Orc__RowIndex index = SC_ORC_ONE(row_index, groups, &group);
+        group.positions = positions;
         for (unsigned i = 0; i < (c->has_dictionary ? SC_ORC_OUT_SECOND : SC_ORC_OUT_DICTIONARY); i++)
             if (sc_orc_out_stream_kind(c, i) != SC_ORC_STREAM_KINDS)
-                sc_orc_put_position(b, &c->streams[i], w->context.options.compressor.codec, g->start[i]);
-        sc_orc_end(b, positions);
-        sc_orc_summary_put(b, SC_ORC_ENTRY_STATISTICS, &g->summary, c->kind, c->type);
-        sc_orc_end(b, entry);
+                group.n_positions += sc_orc_position_numbers(&c->streams[i], w->context.options.compressor.codec,
+                                                             g->start[i], positions + group.n_positions);
+        group.has_statistics = true;
+        SC_TRY(sc_orc_summary_pack(&w->context.stripe_mem, &g->summary, c->kind, c->type, &group.statistics));
+        sc_protobuf_put(b, &index.base);
     }
     SC_TRY(compress_message(w, b, &length));
     list_stream(w, id, SC_ORC_ROW_INDEX, length);
@@ -193,21 +213,41 @@ static struct sc_error *write_streams(struct writer *w, uint32_t id) {
 static void put_encoding(struct sc_buf *b, const struct sc_orc_out_column *c) {
     const bool has_integers =
         c->kind > SC_ORC_BYTE && c->kind != SC_ORC_FLOAT && c->kind != SC_ORC_DOUBLE && c->kind != SC_ORC_STRUCT;
-    const size_t encoding = sc_orc_begin(b, SC_ORC_STRIPE_FOOTER_ENCODING);
-    sc_orc_put_number(b, SC_ORC_ENCODING_KIND,
-                      c->has_dictionary ? SC_ORC_DICTIONARY_V2
-                      : has_integers    ? SC_ORC_DIRECT_V2
-                                        : SC_ORC_DIRECT_V1);
+    Orc__Encoding encoding = ORC__ENCODING__INIT;
+    const Orc__StripeFooter footer = SC_ORC_ONE(stripe_footer, encodings, &encoding);
+    SC_ORC_SET(encoding, kind,
+               c->has_dictionary ? SC_ORC_DICTIONARY_V2
+               : has_integers    ? SC_ORC_DIRECT_V2
+                                 : SC_ORC_DIRECT_V1);
     if (c->has_dictionary)
-        sc_orc_put_number(b, SC_ORC_ENCODING_DICTIONARY_SIZE, c->dictionary.n);
+        SC_ORC_SET(encoding, dictionary_size, c->dictionary.n);
     if (c->bloom.bits)
-        sc_orc_put_number(b, SC_ORC_ENCODING_BLOOM, BLOOM_UTF8_UTC);
-    sc_orc_end(b, encoding);
+        SC_ORC_SET(encoding, bloom, BLOOM_UTF8_UTC);
+    sc_protobuf_put(b, &footer.base);
 }
 
 static struct sc_error *end_group(struct writer *w) {
     for (uint32_t id = 0; id < w->n_columns; id++)
         SC_TRY(sc_orc_out_column_end_group(&w->columns[id]));
+    return NULL;
+}
+
+/* Ends the stripe's footer and statistics, and forgets its columns. */
+static struct sc_error *describe_columns(struct writer *w) {
+    Orc__StripeStatistics statistics = ORC__STRIPE_STATISTICS__INIT;
+    Orc__StripeFooter footer = ORC__STRIPE_FOOTER__INIT;
+    SC_TRY(pack_statistics(w, false, &statistics.columns, &statistics.n_columns));
+    const struct sc_str packed = sc_protobuf_pack(&w->context.stripe_mem, &statistics.base);
+    SC_TRY_ALLOC(packed.p);
+    const Orc__Metadata metadata = SC_ORC_ONE(metadata, stripes, sc_protobuf_bytes(packed));
+    sc_protobuf_put(&w->stripe_statistics, &metadata.base);
+    for (struct sc_orc_out_column *c = w->columns; c < w->columns + w->n_columns; c++) {
+        put_encoding(&w->stripe_footer, c);
+        sc_orc_out_column_clear(c);
+    }
+    sc_arena_free(&w->context.stripe_mem);
+    SC_ORC_SET(footer, zone, sc_protobuf_bytes(sc_str_c(sc_orc_clock_zone(&w->context.clock))));
+    sc_protobuf_put(&w->stripe_footer, &footer.base);
     return NULL;
 }
 
@@ -226,25 +266,17 @@ static struct sc_error *write_stripe(struct writer *w) {
     for (uint32_t id = 0; id < w->n_columns; id++)
         SC_TRY(write_streams(w, id));
     const uint64_t data_end = w->bytes;
-
-    const size_t statistics = sc_orc_begin(&w->stripe_statistics, SC_ORC_LIST_ITEM);
-    for (struct sc_orc_out_column *c = w->columns; c < w->columns + w->n_columns; c++) {
-        put_encoding(&w->stripe_footer, c);
-        sc_orc_summary_put(&w->stripe_statistics, SC_ORC_LIST_ITEM, &c->stripe, c->kind, c->type);
-        sc_orc_out_column_clear(c);
-    }
-    sc_orc_end(&w->stripe_statistics, statistics);
-    sc_arena_free(&w->context.stripe_mem);
-    sc_orc_put_bytes(&w->stripe_footer, SC_ORC_STRIPE_FOOTER_ZONE, sc_str_c(sc_orc_clock_zone(&w->context.clock)));
+    SC_TRY(describe_columns(w));
     SC_TRY(compress_message(w, &w->stripe_footer, &footer_length));
 
-    const size_t info = sc_orc_begin(&w->stripes, SC_ORC_FOOTER_STRIPE);
-    sc_orc_put_number(&w->stripes, SC_ORC_STRIPE_OFFSET, start);
-    sc_orc_put_number(&w->stripes, SC_ORC_STRIPE_INDEX_LENGTH, data_start - start);
-    sc_orc_put_number(&w->stripes, SC_ORC_STRIPE_DATA_LENGTH, data_end - data_start);
-    sc_orc_put_number(&w->stripes, SC_ORC_STRIPE_FOOTER_LENGTH, footer_length);
-    sc_orc_put_number(&w->stripes, SC_ORC_STRIPE_ROWS, w->stripe_rows);
-    sc_orc_end(&w->stripes, info);
+    Orc__Stripe stripe = ORC__STRIPE__INIT;
+    const Orc__Footer footer = SC_ORC_ONE(footer, stripes, &stripe);
+    SC_ORC_SET(stripe, offset, start);
+    SC_ORC_SET(stripe, index_length, data_start - start);
+    SC_ORC_SET(stripe, data_length, data_end - data_start);
+    SC_ORC_SET(stripe, footer_length, footer_length);
+    SC_ORC_SET(stripe, rows, w->stripe_rows);
+    sc_protobuf_put(&w->stripes, &footer.base);
     w->stripe_rows = 0;
     return write_compressed(w);
 }
@@ -280,21 +312,21 @@ struct sc_error *sc_orc_put(struct sc_file_writer *base, const struct sc_batch *
 /* ---- the tail ---- */
 
 static struct sc_error *put_footer(struct writer *w) {
-    struct sc_buf *b = &w->message;
-    sc_orc_put_number(b, SC_ORC_FOOTER_HEADER_LENGTH, strlen(SC_ORC_MAGIC));
-    sc_orc_put_number(b, SC_ORC_FOOTER_CONTENT_LENGTH, w->bytes);
-    sc_put_bytes(b, w->stripes.p, w->stripes.n);
-    b->failed |= w->stripes.failed;
+    Orc__Pair version = pair_of("org.apache.spark.version", SC_SPARK_FILE_VERSION);
+    Orc__Footer footer = SC_ORC_ONE(footer, properties, &version);
+    sc_put_bytes(&w->message, w->stripes.p, w->stripes.n);
+    w->message.failed |= w->stripes.failed;
     for (uint32_t id = 0; id < w->n_columns; id++)
         SC_TRY(put_type(w, id));
-    put_pair(b, SC_ORC_FOOTER_PROPERTY, "org.apache.spark.version", SC_SPARK_FILE_VERSION);
-    sc_orc_put_number(b, SC_ORC_FOOTER_ROWS, w->rows);
-    for (const struct sc_orc_out_column *c = w->columns; c < w->columns + w->n_columns; c++)
-        sc_orc_summary_put(b, SC_ORC_FOOTER_STATISTICS, &c->file, c->kind, c->type);
-    sc_orc_put_number(b, SC_ORC_FOOTER_STRIDE, w->context.options.has_index ? w->context.options.stride : 0);
-    sc_orc_put_number(b, SC_ORC_FOOTER_WRITER, SC_ORC_BY_SPARKC);
-    sc_orc_put_number(b, SC_ORC_FOOTER_CALENDAR, SC_ORC_PROLEPTIC_CALENDAR);
-    sc_orc_put_bytes(b, SC_ORC_FOOTER_SOFTWARE, SC_STR("sparkc " SC_VERSION));
+    SC_TRY(pack_statistics(w, true, &footer.statistics, &footer.n_statistics));
+    SC_ORC_SET(footer, header_length, strlen(SC_ORC_MAGIC));
+    SC_ORC_SET(footer, content_length, w->bytes);
+    SC_ORC_SET(footer, rows, w->rows);
+    SC_ORC_SET(footer, stride, w->context.options.has_index ? w->context.options.stride : 0);
+    SC_ORC_SET(footer, writer, SC_ORC_BY_SPARKC);
+    SC_ORC_SET(footer, calendar, SC_ORC_PROLEPTIC_CALENDAR);
+    SC_ORC_SET(footer, software, sc_protobuf_bytes(SC_STR("sparkc " SC_VERSION)));
+    sc_protobuf_put(&w->message, &footer.base);
     return NULL;
 }
 
@@ -305,15 +337,19 @@ static struct sc_error *write_tail(struct writer *w) {
     SC_TRY(compress_message(w, &w->stripe_statistics, &statistics_length));
     SC_TRY(put_footer(w));
     SC_TRY(compress_message(w, &w->message, &footer_length));
-    const size_t postscript = b->n;
-    sc_orc_put_number(b, SC_ORC_POSTSCRIPT_FOOTER_LENGTH, footer_length);
-    sc_orc_put_number(b, SC_ORC_POSTSCRIPT_CODEC, compressor->codec);
-    sc_orc_put_number(b, SC_ORC_POSTSCRIPT_CHUNK_BYTES, compressor->chunk_bytes);
-    sc_orc_put_bytes(b, SC_ORC_POSTSCRIPT_VERSION, (struct sc_str){(const char[]){0, 12}, 2});
-    sc_orc_put_number(b, SC_ORC_POSTSCRIPT_METADATA_LENGTH, statistics_length);
-    sc_orc_put_number(b, SC_ORC_POSTSCRIPT_WRITER_VERSION, FIRST_WRITER_VERSION);
-    sc_orc_put_bytes(b, SC_ORC_POSTSCRIPT_MAGIC, SC_STR(SC_ORC_MAGIC));
-    sc_put_u8(b, (uint8_t)(b->n - postscript));
+    uint64_t version[] = {0, 12};
+    Orc__PostScript postscript = ORC__POST_SCRIPT__INIT;
+    postscript.version = version;
+    postscript.n_version = SC_COUNTOF(version);
+    SC_ORC_SET(postscript, footer_length, footer_length);
+    SC_ORC_SET(postscript, codec, compressor->codec);
+    SC_ORC_SET(postscript, chunk_bytes, compressor->chunk_bytes);
+    SC_ORC_SET(postscript, metadata_length, statistics_length);
+    SC_ORC_SET(postscript, writer_version, FIRST_WRITER_VERSION);
+    SC_ORC_SET(postscript, magic, sc_protobuf_bytes(SC_STR(SC_ORC_MAGIC)));
+    const size_t start = b->n;
+    sc_protobuf_put(b, &postscript.base);
+    sc_put_u8(b, (uint8_t)(b->n - start));
     return write_compressed(w);
 }
 
