@@ -26,7 +26,7 @@ NOT_IN_ARROW = re.compile("variant|interval(?! )")  # so the C API does not tell
 @dataclass
 class Difference:
     call: Call
-    aspect: str  # refused, condition, type, nullable, value, raises or returns
+    aspect: str  # accepted, refused, condition, type, nullable, value, raises or returns
     spark: str
     sparkc: str
     row: int = None
@@ -90,10 +90,10 @@ def as_a_whole(engine, call, answer):
 
 
 def differences(engine, call, answer, is_thorough):
-    """A call that Spark's analyzer refuses may run: earlier releases ran it, and no job for Spark has it."""
     try:
         sql_type = engine.type_of(call)
         if "type" not in answer:
+            yield Difference(call, "accepted", answer["error"], sql_type)
             return
         nullable = None if NOT_IN_ARROW.search(sql_type) else engine.nullability(call)
     except QueryError as error:

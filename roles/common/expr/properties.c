@@ -131,7 +131,7 @@ static bool call_cannot_fail(const struct sc_expr *e) {
     case SC_F_ROUND:
     case SC_F_CEIL:
     case SC_F_FLOOR:
-        return tolerates_overflow(e) || rounded_value_fits(e);
+        return (tolerates_overflow(e) && e->type->id != SC_T_DECIMAL) || rounded_value_fits(e);
     case SC_F_LIKE:
     case SC_F_ILIKE:
         return e->n_args == 2 && is_valid_pattern(e->args[1]);

@@ -1,5 +1,7 @@
 #include "signature.h"
 
+#include "function.h"
+
 static const struct {
     char letter;
     uint8_t id;
@@ -154,3 +156,13 @@ bool sc_sig_fits(const char *sig, const struct sc_expr *e) {
 }
 
 bool sc_sig_raises(const char *sig) { return strstr(sig, "!>") != NULL; }
+
+struct sc_error *sc_sig_check_hashable(struct sc_arena *a, const struct sc_expr *e) {
+    for (uint32_t i = 0; i < e->n_args; i++) { /* equal maps may have their entries in another order, equal variants other bytes */
+        bool map = !e->legacy && sc_type_has(e->args[i]->type, SC_T_MAP);
+        if (!map && !sc_type_has(e->args[i]->type, SC_T_VARIANT)) continue;
+        const struct sc_param params[] = {{"functionName", SC_F("`%s`", sc_fn_info((enum sc_fn)e->fn)->name)}, {"sqlExpr", sc_expr_sql(a, e)}};
+        return sc_error_new(map ? SC_E_HASH_MAP_TYPE : SC_E_HASH_VARIANT_TYPE, params, SC_COUNTOF(params));
+    }
+    return NULL;
+}

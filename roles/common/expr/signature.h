@@ -41,5 +41,7 @@ const struct sc_type *sc_sig_result(struct sc_arena *a, const char *sig, const s
 bool sc_sig_fits(const char *sig, const struct sc_expr *e);
 /* Does the function raise errors for some values, by its signature? */
 bool sc_sig_raises(const char *sig);
+/* Fails if this call of hash() or xxhash64() has a map or a variant in an argument, which its signature cannot express. */
+struct sc_error *sc_sig_check_hashable(struct sc_arena *a, const struct sc_expr *e);
 
 #endif

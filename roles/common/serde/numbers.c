@@ -135,6 +135,12 @@ bool sc_number_literal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *re
     return measure(s, &digits, &scale) && to_decimal_size(SC_MAX(digits, scale), scale, ret_precision, ret_scale);
 }
 
+bool sc_number_has_negative_scale(struct sc_str s) {
+    int64_t digits;
+    int64_t scale;
+    return measure(s, &digits, &scale) && scale < 0 && digits <= SC_DECIMAL_MAX;
+}
+
 bool sc_number_exceeds_decimals(struct sc_str s) {
     int64_t digits;
     int64_t scale;

@@ -18,6 +18,8 @@ bool sc_number_prefix(struct sc_str s, double *ret);
 bool sc_number_decimal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *ret_scale);
 /* The same with leading zeros of the fraction counted, so that 0.05 has DECIMAL(2, 2). */
 bool sc_number_literal_size(struct sc_str s, uint8_t *ret_precision, uint8_t *ret_scale);
+/* Has it at most 38 digits and an exponent that moves the point beyond the last, as 1e2 has? */
+bool sc_number_has_negative_scale(struct sc_str s);
 /* Has it more than 38 digits before the point? */
 bool sc_number_exceeds_decimals(struct sc_str s);
 /* The precision of a number whose scale as a BigDecimal is 0, such as 12, 12. or 1.5e1; otherwise 0. */

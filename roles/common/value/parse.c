@@ -440,7 +440,10 @@ bool sc_parse_interval_dt(struct sc_str text, unsigned from, unsigned to, int64_
         if (!take_number(&s, u > from ? (uint64_t)most[u] : (uint64_t)INT64_MAX, &v)) return false;
         if (__builtin_mul_overflow((int64_t)v, size[u], &part) || __builtin_sub_overflow(sum, part, &sum)) return false;
     }
-    if (to == 3 && take(&s, '.') && __builtin_sub_overflow(sum, (int64_t)take_fraction(&s, 6), &sum)) return false;
+    if (to == 3 && take(&s, '.')) {
+        const char *fraction = s.p;
+        if (__builtin_sub_overflow(sum, (int64_t)take_fraction(&s, 6), &sum) || s.p == fraction || s.p - fraction > 9) return false;
+    }
     if (!done(&s) || (!minus && sum == INT64_MIN)) return false;
     *ret_micros = minus ? sum : -sum;
     return true;

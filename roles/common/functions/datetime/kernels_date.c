@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "base/calendar.h"
 #include "roles/common/expr/eval/kernel.h"
+#include "roles/common/value/decimal.h"
 #include "moment.h"
 
 #define SECOND_US INT64_C(1000000)
@@ -78,6 +79,7 @@ static struct sc_error *civil(const struct sc_call *c, int64_t y, int64_t m, int
     if (d < 1 || d > 31) return out_of_bounds(c, true, "DayOfMonth", d, 1, 31);
     int64_t days = sc_days_of(y, (unsigned)m, (unsigned)d);
     if (d > (int64_t)sc_month_days(y, (unsigned)m)) return out_of_bounds(c, true, "DayOfMonth", d, 1, sc_month_days(y, (unsigned)m));
+    if (days != (int32_t)days && c->e->fn == SC_F_MAKE_DATE && llabs(y) <= 999999999) return SC_ERR(DATE_TOO_FAR, {"year", SC_F("%" PRId64, y)});
     if (days != (int32_t)days) return out_of_bounds(c, true, "Year", y, -5877641, 5881580);
     *ret = (int32_t)days;
     return NULL;
@@ -86,6 +88,7 @@ static struct sc_error *civil(const struct sc_call *c, int64_t y, int64_t m, int
 static struct sc_error *k_make_date(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_error *e = civil(c, SC_ARG(c, int32_t, 0, i), SC_ARG(c, int32_t, 1, i), SC_ARG(c, int32_t, 2, i), &((int32_t *)c->out)[i]);
+        if (e && e->cls == SC_E_DATE_TOO_FAR) return sc_error_at(e, c->e->at); /* java.time has that year: no setting makes it null */
         if (e) SC_TRY(sc_call_fail(c, i, e));
     }
     return NULL;
@@ -149,6 +152,7 @@ static struct sc_error *make_timestamp(struct sc_call *c, uint32_t i, int64_t *r
 static struct sc_error *k_make_timestamp(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_error *e = make_timestamp(c, i, &((int64_t *)c->out)[i]);
+        if (e && e->cls == SC_E_INVALID_TIMEZONE && c->e->args[0]->type->id == SC_T_DATE) return sc_error_at(e, c->e->at); /* in every mode */
         if (e) SC_TRY(sc_call_fail(c, i, e));
     }
     return NULL;
@@ -171,6 +175,14 @@ static bool number_us(const struct sc_call *c, uint32_t i, int64_t per, int64_t 
     *ret = (int64_t)x;
     return x == *ret;
 }
+
+/* Is it a decimal number of seconds with a fraction of a microsecond? */
+static bool exceeds_microseconds(const struct sc_call *c, uint32_t i) {
+    const struct sc_type *t = c->e->args[0]->type;
+    if (t->id != SC_T_DECIMAL || t->scale <= 6) return false;
+    return (c->args[0].phys == SC_P_I64 ? SC_ARG(c, int64_t, 0, i) : SC_ARG(c, sc_i128, 0, i)) % sc_pow10[t->scale - 6] != 0;
+}
+
 static struct sc_error *k_from_number(struct sc_call *c) {
     enum sc_fn fn = (enum sc_fn)c->e->fn;
     int64_t per = fn == SC_F_TIMESTAMP_SECONDS ? SECOND_US : fn == SC_F_TIMESTAMP_MILLIS ? 1000 : 1;
@@ -179,6 +191,8 @@ static struct sc_error *k_from_number(struct sc_call *c) {
         int64_t *o = &((int64_t *)c->out)[i];
         if (nan)
             sc_call_null(c, i);
+        else if (fn == SC_F_TIMESTAMP_SECONDS && exceeds_microseconds(c, i))
+            return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "timestamp_seconds"}, {"reason", "its argument has a fraction of a microsecond; round it to 6 places"}), c->e->at);
         else if (!number_us(c, i, per, o))
             return sc_error_at(SC_ERR(DATETIME_OVERFLOW, {"operation", sc_fn_info(fn)->name}), c->e->at);
         else if (fn == SC_F_TIMESTAMP_NANOS)

@@ -101,7 +101,7 @@ static struct sc_error *k_round_decimal(struct sc_call *c) {
     SC_EACH(c, i) {
         sc_i128 v = c->args[0].phys == SC_P_I64 ? SC_ARG(c, int64_t, 0, i) : SC_ARG(c, sc_i128, 0, i), r = 0;
         if (!round_decimal(v, from->scale, places_at(c, i), to->scale, to->precision, way_of(c->e), &r))
-            SC_TRY(SC_CALL_FAIL(c, i, rounded_too_far(v, from, to)));
+            return sc_error_at(rounded_too_far(v, from, to), c->e->at); /* no setting makes it null */
         else if (c->e->phys == SC_P_I64)
             ((int64_t *)c->out)[i] = (int64_t)r;
         else

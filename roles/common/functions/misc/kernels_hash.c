@@ -6,6 +6,7 @@
 #include "hash.h"
 #include "roles/common/value/murmur.h"
 #include "roles/common/expr/eval/kernel.h"
+#include "roles/common/expr/signature.h"
 
 typedef uint64_t (*hash_fn)(const void *p, size_t n, uint64_t seed);
 
@@ -121,13 +122,7 @@ __attribute__((flatten)) static struct sc_error *k_hash(struct sc_call *c) {
 static struct sc_error *prepare_hash(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)env;
     *ret = NULL;
-    for (uint32_t i = 0; i < e->n_args; i++) { /* equal maps may have their entries in another order, equal variants other bytes */
-        bool map = !e->legacy && sc_type_has(e->args[i]->type, SC_T_MAP);
-        if (!map && !sc_type_has(e->args[i]->type, SC_T_VARIANT)) continue;
-        const struct sc_param params[] = {{"functionName", SC_F("`%s`", sc_fn_info((enum sc_fn)e->fn)->name)}, {"sqlExpr", sc_expr_sql(a, e)}};
-        return sc_error_new(map ? SC_E_HASH_MAP_TYPE : SC_E_HASH_VARIANT_TYPE, params, SC_COUNTOF(params));
-    }
-    return NULL;
+    return sc_sig_check_hashable(a, e); /* partitioning and bucketing make calls that no analyzer has seen */
 }
 
 /* CRC-32 of zlib and Java, four bits at a time. */

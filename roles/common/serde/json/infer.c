@@ -27,6 +27,7 @@ struct ctx {
     struct sc_json_infer *x;
     struct json j;
     bool no_memory;
+    struct sc_str negative_scale; /* prefersDecimal: a number such as 1e2, which no decimal type describes */
 };
 
 static struct sc_json_node *new_node(struct ctx *c) {
@@ -102,6 +103,7 @@ static void add_number(struct ctx *c, struct sc_json_node *n, const struct json_
         return;
     }
     uint8_t digits, scale;
+    if (!t->word && o->prefers_decimal && sc_number_has_negative_scale(t->text)) c->negative_scale = t->text;
     if (!t->word && (t->integral || o->prefers_decimal) && sc_number_literal_size(t->text, &digits, &scale)) widen(n, DECIMAL, digits, scale);
     else widen(n, DOUBLE, 0, 0);
 }
@@ -213,6 +215,7 @@ struct sc_error *sc_json_infer_add(struct sc_json_infer *x, struct sc_str text, 
             t = json_next(&c.j);
             add_value(&c, x->root, &t);
         }
+    if (c.negative_scale.n) return SC_ERR(NEGATIVE_SCALE, {"scale", SC_F(SC_STR_FMT, SC_STR_ARG(c.negative_scale))});
     return c.no_memory ? sc_error_no_memory() : NULL;
 }
 

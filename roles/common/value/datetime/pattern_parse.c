@@ -121,10 +121,18 @@ bool pattern_zone_text(struct sc_str s, struct sc_zone_cache *zones, const struc
     return z && sc_zone_cache_get(zones, sc_str_c(z->id), ret);
 }
 
+/* In a pattern's zone, java.time takes an offset only as +HH:MM or +HH:MM:SS, alone or after UTC, GMT or UT. */
+static bool is_loose_offset(struct sc_str zone) {
+    const size_t sign = sc_str_starts(zone, SC_STR("UTC")) || sc_str_starts(zone, SC_STR("GMT")) ? 3 : sc_str_starts(zone, SC_STR("UT")) ? 2 : 0;
+    if (sign == zone.n || (zone.p[sign] != '+' && zone.p[sign] != '-')) return false;
+    const size_t n = zone.n - sign;
+    return (n != strlen("+HH:MM") && n != strlen("+HH:MM:SS")) || zone.p[sign + 3] != ':';
+}
+
 static int64_t take_zone(struct parse *x, int64_t at) {
     size_t n;
     struct sc_str rest = sc_str_sub(x->s, (size_t)at, x->s.n);
-    if (!pattern_zone_text(rest, x->zones, &x->zone, &n)) return ~at;
+    if (!pattern_zone_text(rest, x->zones, &x->zone, &n) || is_loose_offset(sc_str_sub(rest, 0, n))) return ~at;
     x->has_zone = true;
     return at + (int64_t)n;
 }

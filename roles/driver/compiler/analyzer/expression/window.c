@@ -490,7 +490,7 @@ struct sc_error *sc_an_place_function(struct sc_call *c) {
         if (c->args[1].e->value->null || c->args[1].e->value->i <= 0) return out_of_range(c, 1, "offset");
         return sc_an_build(c, c->args[0].e->type);
     case SC_F_COUNTER_DIFF:
-        SC_TRY(sc_an_want(c, 0, SC_WANT_NUMERIC, NULL));
+        SC_TRY(sc_an_want_exactly(c, 0, SC_WANT_NUMERIC));
         if (c->n == 2 && c->args[1].e->type->id != SC_T_TIMESTAMP_NTZ) SC_TRY(sc_an_want(c, 1, SC_WANT_TYPE, of(SC_T_TIMESTAMP)));
         return sc_an_build(c, c->args[0].e->type);
     case SC_F_LAG:

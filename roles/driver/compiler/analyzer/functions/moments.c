@@ -48,7 +48,17 @@ static struct sc_error *read_as_utc(struct sc_call *c) {
     return NULL;
 }
 
+/* Only make_timestamp itself takes a date alone, or a zone for a TIMESTAMP_NTZ. */
+static struct sc_error *check_timestamp_parts(const struct sc_call *c, struct sc_str name) {
+    const bool is_ntz = c->fn == SC_F_MAKE_TIMESTAMP_NTZ;
+    if (!is_ntz && (c->fn != SC_F_MAKE_TIMESTAMP_LTZ || sc_lower(name.p[name.n - 1]) != 'z')) return NULL;
+    if (c->n != 1 && (c->n != 7 || !is_ntz)) return NULL;
+    return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", sc_an_quote(c->f->an, &name, 1)}, {"expectedNum", is_ntz ? "[2, 6]" : "[2, 3, 6, 7]"},
+                              {"actualNum", SC_F("%u", c->n)}), c->ast->at);
+}
+
 struct sc_error *sc_an_session_args(struct sc_call *c, struct sc_str name) {
+    SC_TRY(check_timestamp_parts(c, name));
     const struct sc_type *first = c->n ? c->args[0].e->type : of(SC_T_VOID);
     if ((c->fn == SC_F_UNIX_SECONDS || c->fn == SC_F_UNIX_MILLIS || c->fn == SC_F_UNIX_MICROS) && first->id == SC_T_TIMESTAMP_NTZ) return read_as_utc(c);
     if (c->fn == SC_F_UNIX_TIMESTAMP && c->n == 2 && (first->id == SC_T_DATE || sc_co_is_timestamp(first)) && c->args[1].e->nullable) /* it needs no pattern */
@@ -98,6 +108,7 @@ struct sc_error *sc_an_to_moment(struct sc_call *c, bool *done) {
         }
         if (sc_type_is_string(c->args[0].e->type) && c->n == 2) return NULL; /* by a pattern */
         *done = true;
+        if (c->fn == SC_F_TO_TIME && c->mode == SC_LEGACY) c->mode = SC_ANSI; /* no setting makes a time null */
         SC_TRY(sc_an_explicit_cast(c->f, &c->args[0], of(names[i].type), (enum sc_expr_mode)c->mode, c->label));
         c->e = c->args[0].e;
         return NULL;

@@ -299,8 +299,9 @@ struct sc_error *sc_an_subscript(struct sc_frame *f, const struct sc_ast_expr *x
 struct sc_error *sc_an_type_item(struct sc_call *c) {
     const struct sc_type *t = type(c, 0);
     struct sc_an *an = c->f->an;
-    if (t->id != SC_T_ARRAY && t->id != SC_T_MAP)
-        return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", sc_an_ordinal(0)}, {"requiredType", "(\"ARRAY\" or \"MAP\")"},
+    const bool is_get = c->fn == SC_F_ITEM && c->mode == SC_TRY;
+    if (t->id != SC_T_ARRAY && (t->id != SC_T_MAP || is_get))
+        return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", sc_an_ordinal(0)}, {"requiredType", is_get ? "\"ARRAY\"" : "(\"ARRAY\" or \"MAP\")"},
                                   {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, t)}), c->ast->at);
     const struct sc_type *key = type(c, 1);
     bool strict = c->fn == SC_F_ELEMENT_AT;
@@ -311,7 +312,7 @@ struct sc_error *sc_an_type_item(struct sc_call *c) {
     if (strict && t->id == SC_T_MAP && key->id != SC_T_VOID && apart)
         return sc_error_at(SC_ERR(MAP_FUNCTION_DIFF_TYPES, {"sqlExpr", sc_an_sql(an, c->label)}, {"functionName", "`element_at`"}, {"dataType", "\"MAP\""},
                                   {"leftType", sc_an_type(an, t)}, {"rightType", sc_an_type(an, key)}), c->ast->at);
-    if (!strict && c->mode == SC_TRY && t->id == SC_T_ARRAY && sc_type_is_numeric(key) && !(an->types.ansi && key->id == SC_T_LONG)) SC_TRY(sc_an_want(c, 1, SC_WANT_TYPE, sc_type_of(SC_T_INT))); /* get() */
+    if (is_get && sc_type_is_numeric(key)) SC_TRY(sc_an_want(c, 1, SC_WANT_TYPE, sc_type_of(SC_T_INT)));
     SC_TRY(t->id == SC_T_ARRAY ? sc_an_want(c, 1, SC_WANT_INTEGRAL, NULL) : sc_an_want(c, 1, SC_WANT_TYPE, t->fields[0].type));
     return build_item(c);
 }

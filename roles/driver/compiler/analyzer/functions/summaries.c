@@ -9,8 +9,7 @@ static const struct sc_type *of(enum sc_type_id id) { return sc_type_of(id); }
 static struct sc_error *of_booleans(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     if (c->fn == SC_F_REGR_COUNT) {
-        for (uint32_t i = 0; i < c->n; i++)
-            if (sc_type_is_string(c->args[i].e->type)) SC_TRY(sc_an_cast(c->f, &c->args[i], of(SC_T_DOUBLE)));
+        for (uint32_t i = 0; i < c->n; i++) SC_TRY(sc_an_want(c, i, SC_WANT_NUMERIC, NULL));
         c->fn = SC_F_COUNT;
         return sc_an_build(c, of(SC_T_LONG));
     }

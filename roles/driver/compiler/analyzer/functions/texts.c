@@ -99,7 +99,7 @@ static struct sc_error *parse_schema(struct sc_an *an, struct sc_str text, const
 static struct sc_error *from_text(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     const struct sc_type *t;
-    SC_TRY(sc_an_want(c, 0, SC_WANT_STRING, NULL));
+    SC_TRY(sc_an_want_exactly(c, 0, SC_WANT_STRING));
     SC_TRY(fold(c, 1));
     const struct sc_expr *schema = c->args[1].e;
     if (schema->kind != SC_X_LITERAL || !sc_type_is_string(schema->type) || schema->value->null)
@@ -127,7 +127,7 @@ static struct sc_error *to_text(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     SC_TRY(check_options(c, 1, false));
     if (!fits && c->fn == SC_F_TO_JSON) return sc_error_at(SC_ERR(INVALID_JSON_SCHEMA, {"sqlExpr", sc_an_sql(an, c->label)}, {"schema", sc_an_type(an, t)}), c->ast->at);
-    if (!fits && c->fn == SC_F_TO_CSV)
+    if (c->fn == SC_F_TO_CSV && (!fits || sc_type_has(t, SC_T_VARIANT)))
         return sc_error_at(SC_ERR(UNSUPPORTED_INPUT_TYPE, {"sqlExpr", sc_an_sql(an, c->label)}, {"functionName", "`to_csv`"}, {"dataType", sc_an_type(an, t)}), c->ast->at);
     if (!fits)
         return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", "first"}, {"requiredType", "\"STRUCT\""},
@@ -143,11 +143,7 @@ static struct sc_error *to_text(struct sc_call *c) {
 static struct sc_error *schema_of(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     const char *name = c->fn == SC_F_SCHEMA_OF_CSV ? "csv" : c->fn == SC_F_SCHEMA_OF_XML ? "xml" : "json";
-    if (type(c, 0)->id != SC_T_VOID && !sc_type_is_string(type(c, 0))) { /* numbers are not taken for texts here */
-        return sc_error_at(SC_ERR(DATATYPE_MISMATCH, {"sqlExpr", sc_an_sql(an, c->label)}, {"paramIndex", "first"}, {"requiredType", "\"STRING\""},
-                                  {"inputSql", sc_an_sql(an, c->args[0].label)}, {"inputType", sc_an_type(an, type(c, 0))}), c->ast->at);
-    }
-    SC_TRY(sc_an_want(c, 0, SC_WANT_STRING, NULL));
+    SC_TRY(sc_an_want_exactly(c, 0, SC_WANT_STRING));
     SC_TRY(fold(c, 0));
     const struct sc_expr *e = c->args[0].e;
     if (e->kind != SC_X_LITERAL)
@@ -215,11 +211,19 @@ struct sc_error *sc_an_text_rows(struct sc_call *c) {
     return NULL;
 }
 
+/* Can a variant hold values of this type, with structs and maps as objects? */
+static bool fits_variant(const struct sc_type *t) {
+    if (t->id < SC_T_ARRAY || t->id > SC_T_STRUCT) return t->id != SC_T_VOID && sc_cast_exists(t, sc_type_of(SC_T_VARIANT), SC_ANSI);
+    bool fits = t->id != SC_T_MAP || sc_type_is_string(t->fields[0].type);
+    for (uint32_t i = 0; i < t->n_fields && fits; i++) fits = fits_variant(t->fields[i].type);
+    return fits;
+}
+
 struct sc_error *sc_an_type_text(struct sc_call *c) {
     struct sc_an *an = c->f->an;
     if (c->fn == SC_F_TO_VARIANT_OBJECT) {
         const struct sc_type *t = type(c, 0), *variant = sc_type_of(SC_T_VARIANT);
-        if (t->id >= SC_T_ARRAY && t->id <= SC_T_STRUCT) return sc_an_build(c, variant);
+        if (t->id >= SC_T_ARRAY && t->id <= SC_T_STRUCT && fits_variant(t)) return sc_an_build(c, variant);
         return sc_error_at(SC_ERR(CAST_NOT_ALLOWED, {"sqlExpr", sc_an_sql(an, c->label)}, {"srcType", sc_an_type(an, t)}, {"targetType", "\"VARIANT\""}), c->ast->at);
     }
     if (c->fn == SC_F_VARIANT_GET || c->fn == SC_F_TRY_VARIANT_GET) return variant_part(c);

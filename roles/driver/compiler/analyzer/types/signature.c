@@ -3,6 +3,7 @@
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/functions/functions.h"
 
+#include "roles/common/column/collation.h"
 #include "roles/common/expr/signature.h"
 #include "roles/common/value/text.h"
 #include "roles/common/sketch/tuple.h"
@@ -129,11 +130,22 @@ static const struct sc_type *cast_to(struct sc_lattice *l, const struct sc_type 
     }
 }
 
+/* What a signature's letters allow, but Spark's function does not. */
+static bool is_excluded(enum sc_fn fn, const struct sc_type *t) {
+    switch (fn) {
+    case SC_F_BITMAP_COUNT:
+    case SC_F_BITMAP_AND_AGG:
+    case SC_F_BITMAP_OR_AGG: return t->id == SC_T_VOID;
+    case SC_F_COUNT_MIN_SKETCH: return sc_type_is_string(t) && !sc_collation_is_binary(t->collation);
+    default: return false;
+    }
+}
+
 static struct sc_error *want(struct sc_call *c, uint32_t i, const struct sc_sig_arg *arg) {
     struct sc_an *an = c->f->an;
     const struct sc_type *from = c->args[i].e->type, *to = NULL;
-    if (sc_sig_takes(arg->types, from)) return NULL;
-    struct sc_str types = arg->types;
+    struct sc_str types = is_excluded(c->fn, from) ? SC_STR("") : arg->types;
+    if (sc_sig_takes(types, from)) return NULL;
     char letter, element;
     while (!to && (!arg->exact || (from->id == SC_T_VOID && arg->types.p[0] != '[')) && sc_sig_next(&types, &letter, &element)) to = cast_to(&an->types, from, letter, element);
     if (an->types.no_memory) return sc_error_no_memory();
@@ -239,6 +251,8 @@ struct sc_error *sc_an_by_signature(struct sc_call *c) {
     if (c->fn == SC_F_PERCENTILE && c->n > 1) SC_TRY(share_as_double(c));
     if (c->fn == SC_F_TIME_BUCKET && c->n == 3 && c->args[1].e->type->id == SC_T_VOID && c->args[2].e->type->id == SC_T_TIMESTAMP_NTZ)
         SC_TRY(sc_an_cast(c->f, &c->args[1], c->args[2].e->type));
+    if (c->fn == SC_F_OVERLAY && (c->args[0].e->type->id == SC_T_BINARY) != (c->args[1].e->type->id == SC_T_BINARY))
+        return sc_an_diff_types(c->f, (struct sc_typed *[]){&c->args[0], &c->args[1]}, 2, "overlay", c->label, c->ast->at);
     SC_TRY(signature(c, &sig));
     struct sc_sig_arg arg;
     if (!sc_sig_counts(sig, c->n)) {
@@ -261,5 +275,6 @@ struct sc_error *sc_an_by_signature(struct sc_call *c) {
     if (c->fn == SC_F_TIME_BUCKET && c->n == 2) /* the origin that counts shows */
         SC_TRY_ALLOC(c->label = sc_label_of(c->f->an->a, "time_bucket(@, @, $ '1970-01-01 00:00:00')", c->args[0].label, c->args[1].label,
                                              t->id == SC_T_TIMESTAMP ? "TIMESTAMP" : "TIMESTAMP_NTZ"));
-    return c->fn == SC_F_PERCENTILE ? sc_an_counted_percentile(c, t) : sc_an_build(c, t);
+    SC_TRY(c->fn == SC_F_PERCENTILE ? sc_an_counted_percentile(c, t) : sc_an_build(c, t));
+    return c->fn == SC_F_HASH || c->fn == SC_F_XXHASH64 ? sc_error_at(sc_sig_check_hashable(c->f->an->a, c->e), c->ast->at) : NULL;
 }

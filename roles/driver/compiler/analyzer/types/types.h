@@ -17,6 +17,8 @@ struct sc_error *sc_an_apply(struct sc_call *c, enum sc_fn fn, const struct sc_t
                              struct sc_typed *ret);
 /* Casts argument i to what the function wants. */
 struct sc_error *sc_an_want(struct sc_call *c, uint32_t i, enum sc_want want, const struct sc_type *type);
+/* Likewise, but only a NULL is cast: any other argument must be of that kind already. */
+struct sc_error *sc_an_want_exactly(struct sc_call *c, uint32_t i, enum sc_want want);
 /* Casts all to the type that they have in common; *ret is NULL when there is none. */
 struct sc_error *sc_an_unify(struct sc_frame *f, struct sc_typed *const *xs, uint32_t n, const struct sc_type **ret);
 /* The error for that. `function` is in lower case. */

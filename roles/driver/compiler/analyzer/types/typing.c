@@ -67,6 +67,12 @@ struct sc_error *sc_an_want(struct sc_call *c, uint32_t i, enum sc_want want, co
     return sc_an_cast(c->f, &c->args[i], to);
 }
 
+struct sc_error *sc_an_want_exactly(struct sc_call *c, uint32_t i, enum sc_want want) {
+    const struct sc_type *t = type(c, i);
+    if (t->id != SC_T_VOID && sc_co_implicit(&c->f->an->types, t, want, NULL) != t) return unexpected(c, i, wanted(c->f->an, want, NULL));
+    return sc_an_want(c, i, want, NULL);
+}
+
 static struct sc_error *want_all(struct sc_call *c, uint32_t from, enum sc_want want, const struct sc_type *t) {
     for (uint32_t i = from; i < c->n; i++) SC_TRY(sc_an_want(c, i, want, t));
     return NULL;
@@ -295,10 +301,14 @@ static struct sc_error *rounding(struct sc_call *c) {
 
 static struct sc_error *bits(struct sc_call *c) {
     struct sc_an *an = c->f->an;
+    const struct sc_type *const given[] = {type(c, 0), type(c, c->n - 1)};
     for (uint32_t i = 0; i < c->n; i++) {
-        const struct sc_type *t = type(c, i), *other = type(c, c->n - 1 - i);
-        if (t->id == SC_T_VOID) SC_TRY(sc_an_cast(c->f, &c->args[i], sc_type_is_integral(other) ? other : of(other->id == SC_T_VOID ? SC_T_INT : SC_T_LONG)));
-        if (sc_type_is_string(t) && c->n == 2) SC_TRY(sc_an_cast(c->f, &c->args[i], of(SC_T_LONG)));
+        const struct sc_type *t = given[i], *other = given[1 - i];
+        const bool follows = sc_type_is_integral(other) || sc_type_is_string(other);
+        if (t->id == SC_T_VOID) SC_TRY(sc_an_cast(c->f, &c->args[i], follows ? other : of(other->id == SC_T_VOID ? SC_T_INT : SC_T_LONG)));
+        /* Only ANSI mode makes a string a whole number, and only next to another type. */
+        const bool stays = c->n == 1 || (an->types.ansi && (sc_type_is_string(other) || other->id == SC_T_VOID));
+        if (sc_type_is_string(t) && !stays) SC_TRY(sc_an_cast(c->f, &c->args[i], of(an->types.ansi ? SC_T_LONG : SC_T_DOUBLE)));
     }
     const struct sc_type *t = c->n == 1 ? type(c, 0) : sc_co_tightest(&an->types, type(c, 0), type(c, 1));
     if (!t || (!sc_type_is_integral(t) && !sc_type_eq(type(c, 0), type(c, c->n - 1)))) return diff_sides(c);
@@ -405,13 +415,15 @@ static struct sc_error *time_to_int(struct sc_call *c) {
 static struct sc_error *date_add(struct sc_call *c) {
     SC_TRY(sc_an_want(c, 0, SC_WANT_TYPE, of(SC_T_DATE)));
     const struct sc_type *n = type(c, 1);
-    bool fits = n->id == SC_T_VOID || sc_type_is_string(n) || (sc_type_is_integral(n) && n->id <= SC_T_INT);
+    const bool ansi = c->f->an->types.ansi;
+    bool fits = n->id == SC_T_VOID || (sc_type_is_string(n) && (ansi || sc_an_is_constant(c->args[1].e))) || (sc_type_is_integral(n) && n->id <= SC_T_INT);
     if (!fits && c->fn != SC_F_ADD_MONTHS) return unexpected(c, 1, "(\"INT\" or \"SMALLINT\" or \"TINYINT\")");
-    SC_TRY(sc_an_want(c, 1, SC_WANT_TYPE, of(SC_T_INT)));
-    if (sc_type_is_string(n) && !c->f->an->types.ansi && c->fn != SC_F_ADD_MONTHS && sc_an_is_constant(c->args[1].e)) { /* a wrong text would be null unseen */
+    if (sc_type_is_string(n) && !ansi && c->fn != SC_F_ADD_MONTHS) { /* a wrong text would be null unseen */
+        SC_TRY(sc_an_explicit_cast(c->f, &c->args[1], of(SC_T_INT), SC_TRY, c->label));
         SC_TRY(sc_an_fold(c->f->an, c->args[1].e, &c->args[1].e));
         if (c->args[1].e->value->null) return sc_error_at(SC_ERR(DAYS_NOT_INTEGER, {"functionName", sc_fn_info(c->fn)->name}), c->ast->at);
     }
+    SC_TRY(sc_an_want(c, 1, SC_WANT_TYPE, of(SC_T_INT)));
     return sc_an_build(c, of(SC_T_DATE));
 }
 
