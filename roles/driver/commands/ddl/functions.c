@@ -10,6 +10,8 @@
 #include "roles/driver/session/variables.h"
 #include "roles/driver/tables/objects.h"
 
+#define READS_DATA SC_PATH_PART "spark.sparkc.readsData=true" /* ends the settings of a function that is declared READS SQL DATA */
+
 /* The type of a parameter or a result as the function has it; NULL: none was said. */
 static struct sc_error *declared(struct sc_run *x, struct sc_error_place at, const struct sc_type **t) {
     if (!*t) return NULL;
@@ -47,7 +49,8 @@ static struct sc_error *check_defaults(struct sc_run *x, const struct sc_ast_fun
         if (!v[i].default_sql.n) continue;
         if (sc_ast_has_query(f->params[i].default_value))
             return sc_error_at(SC_ERR(FUNCTION_DEFAULT, {"functionName", name}, {"parameterName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(v[i].name))}), f->params[i].at);
-        const char *sql = sc_arena_printf(x->a, "SELECT " SC_STR_FMT, SC_STR_ARG(v[i].default_sql));
+        const char *type = sc_type_sql(x->a, v[i].type);
+        const char *sql = type ? sc_arena_printf(x->a, "SELECT CAST(" SC_STR_FMT " AS %s)", SC_STR_ARG(v[i].default_sql), type) : NULL;
         SC_TRY_ALLOC(sql);
         SC_TRY(sc_parse(x->a, &x->s->conf, sc_str_c(sql), 0, &s, &end));
         SC_TRY(sc_run_analyze(x, s->query, &plan));
@@ -82,6 +85,16 @@ static bool calls_itself(const struct sc_run *x, const struct sc_routine *r) {
     return false;
 }
 
+/* Has the body come by a table, a view, or a function that says it reads them? */
+static bool reads_data(const struct sc_run *x) {
+    for (size_t i = 0; i < x->facts.n; i++) {
+        const struct sc_fact *f = &x->facts.v[i];
+        if (f->kind == SC_FACT_RELATION || f->kind == SC_FACT_VIEW) return true;
+        if (f->kind == SC_FACT_ROUTINE && sc_str_ends(f->routine->settings, SC_STR(READS_DATA))) return true;
+    }
+    return false;
+}
+
 static bool has_unnamed(const struct sc_logical *plan) {
     for (uint32_t i = 0; i < plan->n_out; i++)
         if (plan->out[i].unnamed) return true;
@@ -90,7 +103,8 @@ static bool has_unnamed(const struct sc_logical *plan) {
 
 /* Analyses a call with columns for arguments: what is wrong in the body is told now, and the types that were left out are learnt. The function
  * has another name meanwhile: its body cannot call it. */
-static struct sc_error *try_out(struct sc_run *x, struct sc_routine *r, bool replaces, struct sc_error_place at) {
+static struct sc_error *try_out(struct sc_run *x, struct sc_routine *r, const struct sc_ast_function *declaration) {
+    const struct sc_error_place at = declaration->name.at;
     const struct sc_logical *plan;
     struct sc_ast_statement *s;
     size_t end;
@@ -118,8 +132,9 @@ static struct sc_error *try_out(struct sc_run *x, struct sc_routine *r, bool rep
     if (!e && !r->is_table && is_complex(plan)) e = sc_error_at(SC_ERR(FUNCTION_TOO_COMPLEX, {"queryText", SC_F(SC_STR_FMT, SC_STR_ARG(r->body))}), at);
     const char *shown = SC_F("`" SC_STR_FMT "`", SC_STR_ARG(r->name));
     if (!e && r->is_table && has_unnamed(plan)) e = sc_error_at(SC_ERR(TABLE_FUNCTION_COLUMNS, {"functionName", shown}), at);
-    if (!e && replaces && calls_itself(x, r)) e = sc_error_at(SC_ERR(FUNCTION_CYCLE, {"path", shown}), at);
+    if (!e && declaration->or_replace && calls_itself(x, r)) e = sc_error_at(SC_ERR(FUNCTION_CYCLE, {"path", shown}), at);
     if (!e && r->schema.n) e = sc_run_check_lasting(x, "FUNCTION", shown, at);
+    if (!e && declaration->contains_sql && reads_data(x)) e = sc_error_at(SC_ERR(ROUTINE_DATA_ACCESS), at);
     x->facts.n = 0; /* the function is not what it was tried as */
     SC_TRY(e);
     if (!r->is_table && !r->returns) r->returns = plan->out[0].type;
@@ -167,6 +182,7 @@ struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_st
     else SC_TRY(sc_run_schema(x, &(struct sc_ast_name){.n = 1, .parts = &r.schema, .at = f->name.at}, &r.schema));
     x->env.collation = f->collation;
     SC_TRY(sc_run_settings(x, &r.settings));
+    if (f->reads_data) SC_TRY_ALLOC((r.settings = sc_str_c(sc_arena_printf(x->a, SC_STR_FMT READS_DATA, SC_STR_ARG(r.settings)))).p);
     SC_TRY(declared(x, f->name.at, &r.returns));
     SC_TRY(columns(x, s, f->params, f->n_params, name, true, &r.params));
     SC_TRY(columns(x, s, f->columns, f->n_columns, name, false, &r.columns));
@@ -174,7 +190,7 @@ struct sc_error *sc_run_create_function(struct sc_run *x, const struct sc_ast_st
     if (!f->temporary) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, r.schema, r.name, &there));
     if (there && f->if_not_exists) return NULL;
     SC_TRY_ALLOC((r.name = there ? there->name : sc_name_lower(x->a, r.name)).p); /* an older entry keeps its spelling */
-    SC_TRY(f->java_class.p ? java_routine(x, f, &r) : try_out(x, &r, f->or_replace, f->name.at));
+    SC_TRY(f->java_class.p ? java_routine(x, f, &r) : try_out(x, &r, f));
     if (f->temporary) return sc_error_at(store(x, &r, f->or_replace), f->name.at);
     SC_TRY(sc_txn_lock(&x->txn)); /* what was checked above may have changed */
     SC_TRY(sc_run_schema(x, &(struct sc_ast_name){.n = 1, .parts = &r.schema, .at = f->name.at}, &r.schema));

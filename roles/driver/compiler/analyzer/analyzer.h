@@ -275,6 +275,7 @@ struct sc_frame {
     bool in_filter;                /* of that aggregate */
     bool in_window;                /* in a call with OVER, or in its window */
     bool in_pivot;                 /* whose groups are the columns that no aggregate names */
+    const char *routine;           /* set when a SQL function was called: its quoted name */
     bool has_aggregate;            /* set when one was resolved */
     bool has_lateral;              /* set when a select item named another */
     uint32_t n_items;              /* select list so far: aliases */
@@ -336,6 +337,10 @@ bool sc_an_name_eq(const struct sc_an *an, struct sc_str x, struct sc_str y);
 /* Whether `name` means position i: as above, unless that yields to another (sc_names_yield). */
 bool sc_an_name_means(const struct sc_an *an, struct sc_names names, uint32_t i, struct sc_str name);
 struct sc_error_place sc_an_place(const struct sc_frame *f, struct sc_error_place at); /* for errors while running */
+
+/* ---- functions/routines.c ---- */
+/* The error for a SQL function in a place where Spark takes none; NULL if `routine`, a frame's, is NULL. */
+struct sc_error *sc_an_no_routine(const char *routine, const char *place, struct sc_error_place at);
 
 /* ---- needs.c ---- */
 /* Collects into an->needs every table whose facts are missing, through views too. */

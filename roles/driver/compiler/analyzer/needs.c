@@ -27,6 +27,7 @@ const struct sc_cte_scope *sc_an_find_cte(const struct sc_an *an, const struct s
     for (const struct sc_cte_scope *c = around->ctes; c; c = c->up) {
         if (!sc_an_name_eq(an, c->cte->alias.name, name->parts[0]) || (found && !is_apart(found, c))) continue;
         if (!has_policy(an, "LEGACY")) return c;
+        if (around->cte_depth > c->around.cte_depth) continue; /* not from a definition inside a later one */
         if (found && found->around.cte_depth != c->around.cte_depth) return c; /* out of one definition only */
         found = c;
     }

@@ -716,6 +716,7 @@ struct sc_ast_function { /* CREATE FUNCTION */
     struct sc_str comment, body;         /* the expression or query as written */
     struct sc_error_place body_at;
     struct sc_str java_class;            /* AS 'class'; .p NULL: it is written in SQL */
+    bool contains_sql, reads_data;       /* CONTAINS SQL; READS SQL DATA */
     uint32_t n_jars;
     const struct sc_str *jars;           /* USING JAR */
 };

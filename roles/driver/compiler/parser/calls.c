@@ -147,6 +147,9 @@ static struct sc_error *unit_call(struct sc_parser *p, uint32_t from, const stru
         return sc_error_at(SC_ERR(DATETIME_UNIT, {"functionName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name->parts[0]))}, {"parameter", "`unit`"},
                                   {"invalidValue", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(unit->value.s))}), sc_p_place(p, from));
     if (unit->kind != SC_A_COLUMN || unit->name.n != 1 || !is_unit(unit->name.parts[0])) return NULL;
+    if (p->v[from + 2].kind == SC_TK_NAMED) /* a unit is a keyword, and no function of that name takes a column for it */
+        return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name->parts[0]))},
+                                  {"searchPath", "[`system`.`builtin`, `system`.`session`]"}), sc_p_place(p, from));
     struct sc_ast_expr *s;
     SC_TRY(sc_p_str_literal(p, from, unit->name.parts[0], &s));
     s->at = unit->at;
@@ -212,6 +215,7 @@ static struct sc_error *extract(struct sc_parser *p, struct sc_ast_expr **ret) {
     struct sc_str field;
     struct sc_ast_expr *f, *e;
     p->at += 2;
+    if (sc_p_is(p, SC_TK_NAMED)) return sc_p_unexpected(p);
     SC_TRY(sc_p_ident(p, &field));
     SC_TRY(sc_p_str_literal(p, from + 2, field, &f));
     SC_TRY(sc_p_expect_kw(p, SC_KW_FROM));

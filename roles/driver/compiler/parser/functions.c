@@ -65,6 +65,10 @@ static struct sc_error *characteristic_list(struct sc_parser *p, struct sc_ast_f
             return sc_error_at(SC_ERR(OPERATION_NOT_ALLOWED, {"message", SC_F("%s is not allowed in the definition of a SQL function", c->words)}), sc_p_place(p, from));
         said |= 1u << c->kind;
         p->at += n;
+        if (c->kind == DATA_ACCESS) {
+            f->contains_sql = strcmp(c->words, "CONTAINS SQL") == 0;
+            f->reads_data = !f->contains_sql;
+        }
         if (c->kind == COMMENT) SC_TRY(sc_p_string(p, &f->comment));
         if (c->kind == COLLATION) SC_TRY(sc_p_collation(p, from, &f->collation));
     }

@@ -2,6 +2,7 @@
  *
  *   a JOIN LATERAL (SELECT * EXCEPT (d) FROM (SELECT *, d FROM b) WHERE d IS NOT NULL ORDER BY d LIMIT 3) */
 #include "parser.h"
+#include "roles/common/conf/flag.h"
 
 enum { RESULTS_MAX = 100000 };
 
@@ -84,6 +85,7 @@ struct sc_error *sc_p_nearest(struct sc_parser *p, const struct sc_ast_rel *join
     if (join->join.natural || join->join.cross || (join->join.type != SC_JOIN_INNER && join->join.type != SC_JOIN_LEFT))
         return sc_error_at(SC_ERR(NEAREST_JOIN_TYPE, {NULL, NULL}), sc_p_place(p, from));
     if ((*right)->lateral) return sc_error_at(SC_ERR(NEAREST_LATERAL), sc_p_place(p, from));
+    if (!sc_conf_flag(p->conf, "spark.sql.crossJoin.enabled", true)) return sc_error_at(SC_ERR(NEAREST_CROSS_JOIN), sc_p_place(p, from));
     if (!sc_p_is_kw(p, SC_KW_BY)) SC_TRY(sc_p_uint(p, INT64_MAX, &n));
     if (n < 1 || n > RESULTS_MAX) return sc_error_at(SC_ERR(NEAREST_RESULTS, {"numResults", SC_F("%" PRIu64, n)}, {"max", SC_F("%d", RESULTS_MAX)}), sc_p_place(p, from));
     SC_TRY(sc_p_expect_kw(p, SC_KW_BY));

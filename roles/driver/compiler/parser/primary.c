@@ -147,6 +147,13 @@ static bool is_pattern(const struct sc_parser *p, const struct sc_ast_name *n) {
     return p->name_patterns && p->in_items && quoted && !sc_p_is_plain(n->parts[n->n - 1]);
 }
 
+/* IDENTIFIER('a') is a whole column, so .b behind it is a field. It qualifies only a function or a star. */
+static bool is_named_column(const struct sc_parser *p) {
+    uint32_t i = 1;
+    while (sc_p_ahead(p, i)->kind == SC_TK_DOT && sc_p_ahead(p, i + 1)->kind != SC_TK_STAR) i += 2;
+    return sc_p_is(p, SC_TK_NAMED) && sc_p_ahead(p, i)->kind != SC_TK_DOT && sc_p_ahead(p, i)->kind != SC_TK_LPAREN;
+}
+
 /* a, a.b.c, a.*, a.f(…) */
 static struct sc_error *name(struct sc_parser *p, struct sc_ast_expr **ret) {
     uint32_t from = p->at;
@@ -154,8 +161,9 @@ static struct sc_error *name(struct sc_parser *p, struct sc_ast_expr **ret) {
     if ((sc_p_is_kw(p, SC_KW_IDENTIFIER) && sc_p_ahead(p, 1)->kind == SC_TK_LPAREN) || (p->whole_names && sc_p_is(p, SC_TK_NAMED))) {
         SC_TRY(sc_p_name(p, &n));
     } else {
+        const bool is_whole = is_named_column(p);
         SC_TRY(sc_p_push_parts(p, &n));
-        while (sc_p_is(p, SC_TK_DOT)) {
+        while (!is_whole && sc_p_is(p, SC_TK_DOT)) {
             sc_p_next(p);
             n.at = sc_p_place(p, from);
             if (sc_p_is(p, SC_TK_STAR)) return star(p, from, n, ret);
@@ -276,7 +284,7 @@ static struct sc_error *suffix(struct sc_parser *p, uint32_t from, sc_expr_ref e
     }
     if (sc_p_is(p, SC_TK_DOT) && sc_p_is_name(p, sc_p_ahead(p, 1))) {
         sc_p_next(p);
-        bool column = e->kind == SC_A_COLUMN && e->name.n; /* (a).b is a.b */
+        bool column = e->kind == SC_A_COLUMN && e->name.n && p->v[from].kind != SC_TK_NAMED; /* (a).b is a.b */
         if (column) field = e->name;
         SC_TRY(sc_p_push_part(p, &field));
         SC_TRY(sc_p_node(p, column ? SC_A_COLUMN : SC_A_FIELD, from, &e, !column, ret));

@@ -8,6 +8,7 @@ static struct sc_error *hints(struct sc_parser *p, struct sc_ast_select *s) {
         while (!sc_p_take(p, SC_TK_HINT_END)) {
             struct sc_ast_hint h = {0};
             sc_expr_list args = {0};
+            if (sc_p_is(p, SC_TK_NAMED)) return sc_p_unexpected(p);
             SC_TRY(sc_p_ident(p, &h.name));
             if (sc_p_take(p, SC_TK_LPAREN)) {
                 SC_TRY(sc_p_exprs(p, &args));

@@ -230,13 +230,13 @@ static struct sc_error *in_block(struct sc_frame *f, const struct sc_ast_expr *x
     }
     if (!*found) SC_TRY(sc_an_shadowing_arg(f, x, ret, found));
     if (!*found) SC_TRY(sc_an_niladic(f, x, ret, found));
-    if (!*found) SC_TRY(sc_an_arg(f, x, ret, found));
     if (!*found && x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "grouping__id")) { /* Hive's name for grouping_id() */
         const struct sc_expr *e = sc_expr_call(f->an->a, SC_F_GROUPING_ID, sc_an_grouping_id_type(f->an), NULL, 0);
         SC_TRY_ALLOC(e);
         *ret = (struct sc_typed){.e = e, .label = sc_label_text(f->an->a, SC_STR("grouping_id()")), .at = x->at, .shown = sc_label_text(f->an->a, x->name.parts[0])};
         f->has_aggregate = *found = true;
     }
+    if (!*found) SC_TRY(sc_an_arg(f, x, ret, found));
     if (*found) return NULL;
     if (f->clause == SC_CL_SELECT) return alias_before(f, x, true, ret, found);
     bool aliases = f->clause == SC_CL_QUALIFY || (f->clause == SC_CL_GROUP && sc_conf_bool(f->an->env->conf, SC_K_GROUP_BY_ALIASES));
@@ -344,7 +344,7 @@ static bool has_table(const struct sc_frame *f, const struct sc_ast_expr *x) {
     return false;
 }
 
-/* t.* or s.* where t or s belongs to a block around this one */
+/* t.* or s.* where t or s belongs to the block around this one, and to none further out */
 static struct sc_error *outer_star(struct sc_frame *f, const struct sc_ast_expr *x, uint32_t *n, struct sc_typed **ret, bool *found) {
     struct sc_frame *outer = f->around.outer;
     if (!outer) return NULL;
@@ -358,8 +358,11 @@ static struct sc_error *outer_star(struct sc_frame *f, const struct sc_ast_expr 
             SC_TRY_ALLOC((*ret)[i].e);
         }
         *found = true;
-    } else
-        SC_TRY(sc_an_struct_star(outer, x, n, ret, found));
+    } else {
+        struct sc_frame alone = *outer;
+        alone.around.outer = NULL;
+        SC_TRY(sc_an_struct_star(&alone, x, n, ret, found));
+    }
     for (uint32_t i = 0; *found && i < *n; i++) {
         struct sc_typed there = (*ret)[i];
         SC_TRY(sc_an_outer(outer, &there, &(*ret)[i]));

@@ -111,20 +111,10 @@ bool sc_an_visit_kind(const struct sc_expr *e, void *ctx) {
     return true;
 }
 
-static bool visit_mixed(const struct sc_expr *e, void *ctx) {
-    (void)ctx;
-    uint32_t kinds = 0;
-    if (e->kind == SC_X_AGG) sc_an_walk(e, sc_an_visit_kind, &kinds);
-    return (kinds & (1u << SC_X_OUTER | 1u << SC_X_COLUMN)) != (1u << SC_X_OUTER | 1u << SC_X_COLUMN);
-}
-
 struct sc_error *sc_an_no_outer(struct sc_an *an, const struct sc_typed *x) {
     uint32_t kinds = 0;
     sc_an_walk(x->e, sc_an_visit_kind, &kinds);
-    if (!(kinds & 1u << SC_X_OUTER)) return NULL;
-    const char *sql = sc_an_sql(an, x->label);
-    if (!sc_an_walk(x->e, visit_mixed, NULL)) return sc_error_at(SC_ERR(MIXED_AGGREGATE, {"function", sql}), x->at);
-    return sc_error_at(SC_ERR(CORRELATED_REFERENCE, {"sqlExprs", sql}), x->at);
+    return kinds & 1u << SC_X_OUTER ? sc_error_at(SC_ERR(CORRELATED_REFERENCE, {"sqlExprs", sc_an_sql(an, x->label)}), x->at) : NULL;
 }
 
 bool sc_an_is_correlated(const struct sc_an *an, const struct sc_expr *e) {

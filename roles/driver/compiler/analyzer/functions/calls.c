@@ -177,6 +177,9 @@ static struct sc_error *check_inputs(const struct sc_call *c) {
         if (sc_an_has_grouping(x->e)) return sc_an_unsupported("grouping() inside an aggregate function", x->at);
         if (!sc_expr_walk(x->e, visit_repeatable, NULL)) return sc_error_at(SC_ERR(AGG_RANDOM, {"sqlExpr", sc_an_sql(c->f->an, x->label)}), x->at);
     }
+    uint32_t kinds = 0;
+    sc_an_walk(c->e, sc_an_visit_kind, &kinds);
+    if (kinds & 1u << SC_X_OUTER && kinds & 1u << SC_X_COLUMN) return sc_error_at(SC_ERR(MIXED_AGGREGATE, {"function", sc_an_sql(c->f->an, c->label)}), c->ast->at);
     return sc_an_no_vars(c);
 }
 
@@ -281,7 +284,7 @@ static struct sc_error *misplaced(const struct sc_call *c) {
 
 /* Made of other functions, whose arguments change unseen. */
 static bool is_replaced(struct sc_str name) {
-    static const char *const all[] = {"between", "btrim", "decode", "equal_null", "ifnull", "like", "nullif", "nvl", "nvl2"};
+    static const char *const all[] = {"between", "btrim", "decode", "encode", "equal_null", "ifnull", "like", "nullif", "nvl", "nvl2", "to_binary"};
     for (size_t i = 0; i < SC_COUNTOF(all); i++)
         if (sc_str_ieqc(name, all[i])) return true;
     return false;

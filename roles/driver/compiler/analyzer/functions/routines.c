@@ -207,6 +207,10 @@ static const struct sc_ast_expr *innermost(const struct sc_ast_expr *x) {
     return x;
 }
 
+struct sc_error *sc_an_no_routine(const char *routine, const char *place, struct sc_error_place at) {
+    return routine ? sc_error_at(SC_ERR(ROUTINE_PLACE, {"functionName", routine}, {"nodeName", place}), at) : NULL;
+}
+
 struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_typed *ret, bool *found) {
     struct sc_an *an = f->an;
     const struct sc_routine *r = sc_an_find_routine(an, &f->around, &x->name);
@@ -218,13 +222,19 @@ struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr
     if (sc_routine_is_java(r)) return sc_an_java_routine(f, x, find_fact(an, &f->around, &x->name), ret);
     const char *name = sc_an_quote(an, x->name.parts, x->name.n);
     if (r->is_table) return sc_error_at(SC_ERR(NOT_A_SCALAR_FUNCTION, {"functionName", name}), x->at);
+    f->routine = name;
+    if (f->clause == SC_CL_ORDER) return sc_an_no_routine(name, "a sort or partitioning key", x->at);
     SC_TRY(sc_an_check_clauses(an, x, 0));
     SC_TRY(bind(f, r, x, &args));
     SC_TRY(enter(f, r, &in, &args));
     SC_TRY(sc_an_routine_body(an, r, &s));
+    const struct sc_ast_expr *written = s->query->body->select->items[0], *body = innermost(written);
+    const bool is_nested = body != written && body != written->query->body->select->items[0];
+    if (f->clause == SC_CL_ON && is_nested && body->kind == SC_A_COLUMN && r->n_params) /* a correlated subquery, as written */
+        return sc_error_at(SC_ERR(SCALAR_SUBQUERY_PLACE, {"treeNode", name}), x->at);
     struct sc_an_mode was;
     struct sc_error *e = sc_an_enter_settings(an, r->settings, &was);
-    if (!e) e = sc_an_expr(&in, innermost(s->query->body->select->items[0]), ret);
+    if (!e) e = sc_an_expr(&in, body, ret);
     if (!e && r->returns) e = sc_an_explicit_cast(&in, ret, r->returns, an->types.ansi ? SC_ANSI : SC_LEGACY, ret->label);
     sc_an_leave_settings(an, &was);
     if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, s->text.p, s->text.n);

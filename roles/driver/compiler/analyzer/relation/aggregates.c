@@ -113,6 +113,8 @@ struct sc_error *sc_an_groups(struct sc_frame *f, const struct sc_ast_select *s,
     *sets = (struct sc_sets){0};
     if (s->group_all) {
         if (s->n_groups) SC_TRY(sc_an_in_from(f, s->groups[0].expr, &column, &found));
+        const bool sees_aliases = s->n_groups && sc_conf_bool(f->an->env->conf, SC_K_GROUP_BY_ALIASES);
+        for (uint32_t i = 0; sees_aliases && i < f->n_items; i++) found |= sc_str_ieqc(f->items[i].name, "all");
         if (!found) return all_items(f, ret, ret_n);
     }
     for (uint32_t i = 0; i < s->n_groups; i++) plain &= s->groups[i].kind == SC_G_EXPR;

@@ -125,6 +125,7 @@ struct sc_error *sc_an_generator(struct sc_frame *f, const struct sc_ast_expr *x
     *ret = (struct sc_generated){.at = x->at};
     sc_fn_find(x->name.parts[0], &c.fn);
     SC_TRY(sc_an_call_args(&c));
+    if (!f->select) SC_TRY(sc_an_no_routine(f->routine, "the arguments of a generator", x->at)); /* select.c checks its own */
     if (x->more && x->more->over) return sc_error_at(SC_ERR(GENERATOR_NESTED, {"expression", sc_an_sql(f->an, c.label)}), x->at);
     SC_TRY(sc_an_check_clauses(f->an, x, 0));
     switch (c.fn) {

@@ -197,6 +197,22 @@ static struct sc_error *check_on(struct sc_an *an, size_t before, const struct s
     return NULL;
 }
 
+/* These two are volatile only so that the optimizer leaves them in their place. */
+static bool visit_deterministic(const struct sc_expr *e, void *ctx SC_UNUSED) {
+    return e->kind != SC_X_CALL || sc_node_is_deterministic(e) || e->fn == SC_F_RAISE_ERROR || e->fn == SC_F_AES_ENCRYPT;
+}
+
+static bool visit_uncorrelated(const struct sc_expr *e, void *an) {
+    return e->kind != SC_X_SUBQUERY || e->sub->kind != SC_SUB_SCALAR || !sc_an_is_correlated(an, e);
+}
+
+/* What Spark refuses in the condition of a query's join. MERGE has rules of its own. */
+static struct sc_error *check_written_on(struct sc_an *an, const struct sc_typed *on) {
+    if (!sc_an_walk(on->e, visit_deterministic, NULL)) return sc_error_at(SC_ERR(JOIN_ON_RANDOM, {"sqlExprs", sc_an_sql(an, on->label)}), on->at);
+    if (!sc_an_walk(on->e, visit_uncorrelated, an)) return sc_error_at(SC_ERR(SCALAR_SUBQUERY_PLACE, {"treeNode", sc_an_sql(an, on->label)}), on->at);
+    return NULL;
+}
+
 /* Inside a correlated subquery the side of a join that may be missing cannot depend on the outer row. */
 static struct sc_error *check_side(bool optional, size_t before, const struct sc_around *around, struct sc_error_place at) {
     if (!optional || sc_an_count_outer_refs(around) == before) return NULL;
@@ -246,6 +262,7 @@ struct sc_error *sc_an_join(struct sc_an *an, const struct sc_around *around, co
         SC_TRY(sc_an_condition(&f, condition, &on));
         SC_TRY(sc_an_no_aggregates(an, &on, SC_CL_ON));
         if (r->join.right->lateral && !sc_expr_is_deterministic(on.e)) return sc_error_at(SC_ERR(LATERAL_ON_RANDOM, {"condition", sc_an_sql(an, on.label)}), on.at);
+        if (r->at.set || r->plan_id) SC_TRY(check_written_on(an, &on));
         SC_TRY(check_on(an, subs, &left, &right, r->at));
     }
     if (r->join.match) SC_TRY(sc_an_asof(&f, r->join.match, left.plan, &right.plan, &on.e));

@@ -115,6 +115,7 @@ static struct sc_error *count(struct sc_an *an, const struct sc_around *around, 
     struct sc_typed t;
     SC_TRY(sc_an_source_of(an, plan, &s));
     SC_TRY(sc_an_expr(&f, x, &t));
+    SC_TRY(sc_an_no_routine(f.routine, "LIMIT or OFFSET", x->at));
     const char *sql = sc_an_sql(an, t.label);
     if (!sc_an_is_constant(t.e)) return sc_error_at(SC_ERR(LIMIT_UNFOLDABLE, {"name", name}, {"expr", sql}), x->at);
     if (t.e->type->id != SC_T_INT)

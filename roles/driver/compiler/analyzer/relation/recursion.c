@@ -169,8 +169,10 @@ struct sc_error *sc_an_recursive(struct sc_an *an, const struct sc_cte_scope *c,
                                   {"invalidNumColumns", SC_F("%u", parts[1].n)}), c->cte->at);
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_type *t = parts[1].plan->out[i].type;
-        const bool is_parsed = an->types.ansi && sc_type_is_string(t) && types[i]->id < SC_T_ARRAY;
-        if (!is_parsed && !sc_co_same_shape(&an->types, types[i], t) && !sc_up_casts(t, types[i])) return sc_error_at(SC_ERR(RECURSIVE_TYPE, {"left", sc_an_type(an, types[i])}, {"right", sc_an_type(an, t)}), c->cte->at);
+        const bool parses = an->types.ansi && sc_type_is_string(t) != sc_type_is_string(types[i]); /* a UNION gives a string the other's type */
+        const struct sc_type *both = parses ? sc_co_wider(&an->types, types[i], t) : NULL;
+        const bool fits = parses ? both && both->id == types[i]->id : sc_co_same_shape(&an->types, types[i], t) || sc_up_casts(t, types[i]);
+        if (!fits) return sc_error_at(SC_ERR(RECURSIVE_TYPE, {"left", sc_an_type(an, types[i])}, {"right", sc_an_type(an, t)}), c->cte->at);
     }
     SC_TRY(sc_an_cast_columns(an, &in, &parts[1], types, c->cte->at));
     struct sc_logical *l = sc_an_node(an, SC_L_RECURSE, (const struct sc_logical *const[]){parts[0].plan, parts[1].plan}, 2, out, n);

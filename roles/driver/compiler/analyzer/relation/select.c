@@ -24,6 +24,7 @@ struct block {
     size_t first_sub;               /* of an->subs */
     struct sc_order_key *keys;      /* n_sort to sort by, then those to partition by */
     uint32_t n_keys, n_sort;
+    const char *generator_routine; /* a SQL function in a generator's arguments, which only an aggregation can compute */
     bool aggregated;
     struct sc_time_window time;     /* that rows are grouped by */
     SC_VEC(struct sc_generated) made; /* the select list's generators */
@@ -185,6 +186,7 @@ static struct sc_error *items(struct block *b) {
         }
         if (sc_an_is_generator(x)) {
             SC_TRY(generator(b, &f, x));
+            if (f.routine) b->generator_routine = f.routine;
             b->aggregated |= f.has_aggregate;
             continue;
         }
@@ -268,10 +270,14 @@ static struct sc_error *groups(struct block *b) {
     return index_columns(b->an, &b->grouped);
 }
 
+/* GROUPING SETS ((), ()): Spark finds grouping_id() only in the select list. */
+static bool has_only_empty_sets(const struct block *b) { return b->sets.n > 1 && !b->n_groups; }
+
 static struct sc_error *having(struct block *b) {
     struct sc_frame f = frame(b, SC_CL_HAVING);
     if (!b->s->having) return NULL;
     SC_TRY(truth(&f, b->s->having, &b->having));
+    if (has_only_empty_sets(b)) SC_TRY(sc_an_no_grouping(&b->having));
     return b->aggregated ? NULL : sc_an_no_aggregates(b->an, &b->having, SC_CL_WHERE);
 }
 
@@ -293,29 +299,28 @@ static struct sc_error *distinct_only(const struct block *b, struct sc_source *r
 /* Does e have an aggregate or a column that the select list has not? */
 static bool takes_more(const struct block *b, const struct sc_expr *e) {
     for (size_t i = 0; i < b->items.n; i++)
-        if (sc_expr_eq(b->items.v[i].x.e, e)) return false;
+        if (sc_expr_eq(b->items.v[i].x.e, e) || sc_an_alike(b->items.v[i].x.e, e)) return false;
     if (e->kind == SC_X_AGG || e->kind == SC_X_COLUMN) return true;
     for (uint32_t i = 0; i < e->n_args; i++)
         if (takes_more(b, e->args[i])) return true;
     return false;
 }
 
-static bool reads_only(const struct sc_source *s, const struct sc_expr *e) {
-    for (uint32_t i = 0; e->kind == SC_X_COLUMN && i < s->n; i++)
-        if (s->cols[i].attr.id == e->col) return true;
-    for (uint32_t i = 0; i < e->n_args; i++)
-        if (!reads_only(s, e->args[i])) return false;
-    return e->kind != SC_X_COLUMN;
+/* Behind window functions, or a HAVING that takes more than the select list has, Spark's ORDER BY no longer reaches the aggregation:
+ * it sees the select list and the columns that are grouped by, and can compute no aggregate. */
+static bool hides_aggregation(const struct block *b) {
+    return b->aggregated && (any_window(b) || (b->having.e && takes_more(b, b->having.e)));
 }
 
-/* When HAVING takes more than the select list has, Spark's ORDER BY no longer sees what lies below: neither aggregates nor their columns.
- * Behind DISTINCT it never does. */
-static struct sc_error *check_behind_having(const struct block *b) {
-    bool more = b->s->distinct || (b->having.e && takes_more(b, b->having.e));
-    for (uint32_t i = 0; more && i < b->n_keys; i++) {
+static struct sc_error *no_aggregate_keys(const struct block *b) {
+    for (uint32_t i = 0; i < b->n_keys; i++) /* grouping() counts as an aggregate, so the others may come from aliases */
+        if (sc_an_has_grouping(b->keys[i].x.e)) return NULL;
+    for (uint32_t i = 0; i < b->n_keys; i++) {
         const struct sc_typed *x = &b->keys[i].x;
         if (i >= b->q->n_order || b->q->order[i].expr->kind == SC_A_COLUMN || b->q->order[i].expr->kind == SC_A_LITERAL || !sc_an_has_aggregate(x->e)) continue;
-        if (b->s->distinct ? reads_only(&(struct sc_source){0}, x->e) : reads_only(&b->grouped, x->e)) return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, x->label)}), x->at);
+        uint32_t kinds = 0;
+        sc_an_walk(x->e, sc_an_visit_kind, &kinds);
+        if (!b->s->distinct || !(kinds & 1u << SC_X_COLUMN)) return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, x->label)}), x->at);
         return sc_error_at(SC_ERR(COLUMN_NOT_FOUND, {"objectName", sc_an_sql(b->an, x->label)}, {"proposal", "the select list's columns"}), x->at);
     }
     return NULL;
@@ -330,11 +335,13 @@ static struct sc_error *order(struct block *b) {
         f.from = &shown;
         f.grouped = NULL;
     }
+    const bool is_hidden = b->s->distinct || hides_aggregation(b);
+    if (is_hidden && !b->s->distinct) f.from = &b->grouped;
     SC_TRY(sc_an_order_keys(&f, b->q, &b->keys, &b->n_keys));
-    for (uint32_t i = 0; i < b->n_keys && !b->sets.n; i++) SC_TRY(sc_an_no_grouping(&b->keys[i].x));
+    for (uint32_t i = 0; i < b->n_keys && (!b->sets.n || has_only_empty_sets(b)); i++) SC_TRY(sc_an_no_grouping(&b->keys[i].x));
     if (f.has_aggregate && !b->aggregated)
         return sc_error_at(SC_ERR(NOT_IN_OPERATOR, {"invalidExprSqls", sc_an_sql(b->an, b->keys[0].x.label)}), b->keys[0].x.at);
-    return f.has_aggregate ? check_behind_having(b) : NULL;
+    return f.has_aggregate && is_hidden ? no_aggregate_keys(b) : NULL;
 }
 
 static struct sc_error *partition_keys(struct block *b) {
@@ -441,7 +448,7 @@ static struct sc_error *keep_where(struct block *b, const struct sc_typed *condi
 
 static struct sc_error *aggregate(struct block *b) {
     struct sc_grouping g = {.an = b->an, .above = b->made.v, .sets = b->sets.n ? &b->sets : NULL, .time = &b->time};
-    if (!b->aggregated) return NULL;
+    if (!b->aggregated) return b->made.n ? sc_an_no_routine(b->generator_routine, "the arguments of a generator", b->made.v[0].at) : NULL;
     SC_TRY(sc_an_no_rounds(b->an, b->plan, b->items.n ? b->items.v[0].x.at : (struct sc_error_place){0}));
     SC_TRY(sc_an_group_by(&g, b->groups, b->n_groups));
     if (b->made.n > 1) {
@@ -449,6 +456,9 @@ static struct sc_error *aggregate(struct block *b) {
         return sc_error_at(SC_ERR(GENERATOR_SEVERAL, {"num", SC_F("%zu", b->made.n)}, {"generators", both}), b->made.v[1].at);
     }
     for (size_t i = 0; i < b->items.n; i++) {
+        const struct sc_item *item = &b->items.v[i];
+        if (!item->list && !sc_an_walk(item->x.e, visit_not_generated, b)) /* Spark computes the other items before the generator */
+            return sc_an_not_found(b->an, &b->from, &(struct sc_ast_expr){.name = {.n = 1, .parts = &b->made.v[0].cols.v[0].name}, .at = item->x.at});
         struct sc_error *e = sc_an_regroup(&g, &b->items.v[i].x);
         if (e && (e->cls == SC_E_NO_GROUP_BY || e->cls == SC_E_SCALAR_SUBQUERY_UNGROUPED) && b->s->group_all && !b->n_groups) { /* a + sum(b): is a a group? */
             sc_error_free(e);

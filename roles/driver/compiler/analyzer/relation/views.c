@@ -53,12 +53,22 @@ static struct sc_error *as_promised(struct sc_an *an, const struct sc_fact *f, u
     return NULL;
 }
 
+/* A view WITH SCHEMA EVOLUTION takes whatever columns its query has by now, but no name twice. */
+static struct sc_error *check_names(struct sc_an *an, const struct sc_source *s) {
+    const struct sc_names names = SC_NAMES(s->cols, s->n, attr.name);
+    struct sc_hash_index index = {0};
+    for (uint32_t i = 0; i < s->n; i++)
+        for (uint32_t k = sc_names_first(an->a, &index, names, s->cols[i].attr.name); k < i; k = sc_names_next(&index, names, k))
+            if (sc_an_name_means(an, names, k, s->cols[i].attr.name)) return SC_ERR(COLUMN_EXISTS, {"columnName", sc_an_quote(an, &s->cols[i].attr.name, 1)});
+    return NULL;
+}
+
 struct sc_error *sc_an_promise(struct sc_an *an, const struct sc_fact *f, struct sc_source *s) {
     uint32_t n = f->n_view_columns;
     const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, n);
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, n);
     const struct sc_logical *plan;
-    if (f->view_mode == SC_VIEW_EVOLUTION) return NULL;
+    if (f->view_mode == SC_VIEW_EVOLUTION) return check_names(an, s);
     if (!exprs || !out) return sc_error_no_memory();
     bool same = s->n == n;
     bool in_order = true; /* so far, the query's columns have the names that they had */
