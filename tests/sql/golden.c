@@ -1,4 +1,4 @@
-/* Spark's own golden files against the whole engine: schema, rows and error classes, strictly.
+/* Spark's own golden files against the whole engine: schema, rows and error classes. README.md lists what is not compared.
  *
  *   golden [-v] [-x FILE] [-w FILE] DIR [GLOB]      one line a file: name, statements passed, statements failed
  *
@@ -32,8 +32,15 @@ static struct {
     bool verbose;
     SC_VEC(char *) files;
     struct sc_arena a;
+    bool last_values;   /* the file runs with the last value of each --CONFIG_DIM, not the first */
     char warehouse[32]; /* of the file at hand; removed after it */
 } g;
+
+/* Results may have NUL bytes, which would end the text. Both sides get DEL for them. */
+static void replace_nul(char *s, size_t n) {
+    for (size_t i = 0; i < n; i++)
+        if (!s[i]) s[i] = '\x7f';
+}
 
 static char *read_file(struct sc_arena *a, const char *path) {
     FILE *f = fopen(path, "rb");
@@ -41,7 +48,9 @@ static char *read_file(struct sc_arena *a, const char *path) {
     char *s = n >= 0 ? sc_arena_alloc(a, (size_t)n + 1) : NULL;
     if (s) {
         rewind(f);
-        s[fread(s, 1, (size_t)n, f)] = 0;
+        const size_t got = fread(s, 1, (size_t)n, f);
+        replace_nul(s, got);
+        s[got] = 0;
     }
     if (f) fclose(f);
     return s;
@@ -103,14 +112,22 @@ static void make_tables(struct sc_client *c, const char *statements) {
     }
 }
 
-/* --SET k=v[,k=v] and the first value of every --CONFIG_DIM. What --IMPORT names stands in the results already. */
+static char *read_input(struct sc_arena *a, const char *name) { return read_file(a, sc_arena_printf(a, "%s/sql-tests/inputs/%s", g.root, name)); }
+
+/* Of the settings that have several values in a --CONFIG_DIM, sparkc heeds only this one. */
+static bool has_heeded_dimension(const char *name) {
+    const char *input = read_input(&g.a, name);
+    return input && strstr(input, "--CONFIG_DIM1 spark.sql.autoBroadcastJoinThreshold=");
+}
+
+/* --SET k=v[,k=v] and one value of every --CONFIG_DIM. What --IMPORT names stands in the results already. */
 static void configure(struct sc_client *c, struct sc_arena *a, const char *name) {
-    char *input = read_file(a, sc_arena_printf(a, "%s/sql-tests/inputs/%s", g.root, name)), *save;
+    char *input = read_input(a, name), *save;
     char dims[256] = "";
     for (char *line = input ? strtok_r(input, "\n", &save) : NULL; line; line = strtok_r(NULL, "\n", &save)) {
         char *settings = strncmp(line, "--SET ", 6) == 0 ? line + 6 : NULL, *save2;
-        if (strncmp(line, "--CONFIG_DIM", 12) == 0 && !strchr(dims, line[12])) {
-            dims[strlen(dims)] = line[12];
+        if (strncmp(line, "--CONFIG_DIM", 12) == 0 && (g.last_values || !strchr(dims, line[12]))) {
+            if (!strchr(dims, line[12])) dims[strlen(dims)] = line[12];
             settings = strchr(line, ' ');
         }
         for (char *kv = settings ? strtok_r(settings, ",", &save2) : NULL; kv; kv = strtok_r(NULL, ",", &save2)) {
@@ -164,9 +181,19 @@ static void mask_json(char *line) {
     }
 }
 
-/* What the files leave out: times, owners, places. */
+/* Of a line that begins with `word`, removes what stands between that and the end of `until`. */
+static void mask_until(char *line, const char *word, const char *until) {
+    const char *at = strncmp(line, word, strlen(word)) == 0 ? strstr(line + strlen(word), until) : NULL;
+    if (at) memmove(line + strlen(word), at + strlen(until), strlen(at + strlen(until)) + 1);
+}
+
+/* What the files leave out: times, owners, sizes in bytes, and where the warehouse is. */
 static void mask(char *line) {
-    static const char *const words[] = {"Created By", "Created Time", "Last Access", "Owner", "Location", "Statistics", "CatalogStatistics", "Partition Statistics"};
+    static const char *const words[] = {"Created By", "Created Time", "Last Access", "Owner"};
+    mask_until(line, "Location", "{warehouse_dir}");
+    mask_until(line, "Location", g.warehouse);
+    mask_until(line, "Statistics", " bytes");
+    mask_until(line, "Partition Statistics", " bytes");
     char *changed = strstr(line, "transient_lastDdlTime");
     if (strncmp(line, "{\"table_name\"", strlen("{\"table_name\"")) == 0) mask_json(line);
     else if (changed) *changed = 0;
@@ -213,6 +240,7 @@ static bool has_order(const char *sql) {
 /* Where Spark lets one of Java's exceptions through, it has no error class; every error of ours has one. */
 static bool stands_for(const char *exception, const char *class) {
     static const char *const pairs[][2] = {{"java.lang.ArithmeticException", "_OVERFLOW"},
+                                           {"java.lang.ArithmeticException\nRounding necessary", "INVALID_ARGUMENT"},
                                            {"java.lang.RuntimeException", "USER_RAISED_EXCEPTION"},
                                            {"java.util.MissingFormatArgumentException", "INVALID_ARGUMENT"}};
     for (size_t i = 0; i < SC_COUNTOF(pairs); i++)
@@ -229,6 +257,7 @@ static bool agrees(struct sc_client *c, struct sc_arena *a, const char *sql, con
     struct sc_error *e = sc_statement_run(c, sc_str_c(sql), 0, NULL, &(struct sc_print){.rows = f, .schema = t}, &end);
     fclose(f);
     fclose(t);
+    replace_nul(rows, n);
     bool fails = class && strcmp(schema, "struct<>") == 0, sorted = has_order(sql), same;
     if (fails) {
         want_class = sc_arena_strdup(a, class + strlen("\"errorClass\" : \""));
@@ -236,6 +265,8 @@ static bool agrees(struct sc_client *c, struct sc_arena *a, const char *sql, con
         same = e && strcmp(want_class, sc_error_name(e)) == 0;
     } else if (strcmp(schema, "struct<>") == 0 && strncmp(output, "java.", strlen("java.")) == 0) {
         same = e && stands_for(output, sc_error_name(e));
+    } else if (strncasecmp(sql, "explain", strlen("explain")) == 0) { /* the plan is sparkc's own, so only its existence counts */
+        same = strstr(output, "Error occurred during query planning") ? e != NULL : !e && n > 0;
     } else {
         same = !e && strcmp(type, schema) == 0 && strcmp(normal(a, rows, sorted), normal(a, output, sorted)) == 0;
     }
@@ -276,7 +307,7 @@ static void load(struct run *r, const char *name) {
         next = cut(sql, "\n-- !query\n");
         schema = cut(sql, "\n-- !query schema\n");
         output = cut(schema, "\n-- !query output\n");
-        if (!output || strncasecmp(sql, "explain", 7) == 0) continue;
+        if (!output) continue;
         if (!sc_vec_push(&g.a, &r->sql, sql) || !sc_vec_push(&g.a, &r->schema, schema) || !sc_vec_push(&g.a, &r->output, output)) abort();
     }
     r->state = sc_arena_zalloc(&g.a, r->sql.n + 1, sizeof *r->state);
@@ -290,7 +321,7 @@ static void run_file(struct run *r, int to) {
     start(&c, &a, r->name);
     for (uint32_t i = 0; i < r->sql.n; i++) {
         if (r->state[i] == CRASHED || r->state[i] == TOO_SLOW) continue;
-        g.verbose = verbose && r->state[i] == OPEN;
+        g.verbose = verbose && r->state[i] == (g.last_values ? PASSED : OPEN);
         char state = agrees(&c, &a, r->sql.v[i], r->schema.v[i], r->output.v[i]) ? PASSED : FAILED;
         fflush(stdout);
         if (write(to, &state, 1) != 1) break;
@@ -323,7 +354,7 @@ static bool follow(struct run *r, pid_t child, int from) {
         if (r->state[i] == CRASHED || r->state[i] == TOO_SLOW) continue;
         ready = await_answer(child, from);
         if (ready <= 0 || read(from, &state, 1) != 1) break;
-        r->state[i] = (unsigned char)state;
+        if (r->state[i] != FAILED) r->state[i] = (unsigned char)state;
     }
     if (i == r->sql.n) { /* all answered: only the end can hang now */
         if (await_answer(child, from) <= 0) checked_kill(child, SIGKILL);
@@ -338,8 +369,9 @@ static bool follow(struct run *r, pid_t child, int from) {
     return false;
 }
 
-static void run(struct run *r) {
+static void run_once(struct run *r, bool last_values) {
     const struct sc_storage *files = sc_storage_local();
+    g.last_values = last_values;
     for (int tries = 0; tries < RESTARTS_MAX; tries++) {
         int p[2];
         strcpy(g.warehouse, "/tmp/sc-golden-XXXXXX");
@@ -357,6 +389,11 @@ static void run(struct run *r) {
         sc_error_free(files->remove(files->self, sc_str_c(g.warehouse)));
         if (ended) break;
     }
+}
+
+static void run(struct run *r) {
+    run_once(r, false);
+    if (has_heeded_dimension(r->name)) run_once(r, true);
     for (uint32_t i = 0; i < r->sql.n; i++) {
         r->passed += r->state[i] == PASSED;
         r->lost += r->state[i] != PASSED && r->state[i] != FAILED;
