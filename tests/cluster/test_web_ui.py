@@ -15,7 +15,7 @@ from harness import WAIT_S, until
 from ports import reserved_port
 from processes import run_tests
 
-ENDLESS = "SELECT max(xxhash64(id)) FROM range(1000000000000000);"
+ENDLESS = "SELECT TRANSFORM (id) USING 'sleep 9999' FROM range(1);"
 
 
 class Driver:

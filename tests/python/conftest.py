@@ -1,5 +1,6 @@
 """Fixtures of the PySpark tests, and their results in the form that tests/run.py counts."""
 
+import collections
 import os
 
 import pytest
@@ -7,7 +8,7 @@ from clients import no_session_stays_open, pytest_fixture_setup  # noqa: F401
 from engines import anywhere, cluster, cluster_server, local, remote  # noqa: F401
 from programs import sandbox  # noqa: F401
 from server import connect_server
-from support.harness import usual_master
+from support.harness import IS_SAMPLE, usual_master
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +39,22 @@ def pytest_addoption(parser):
     parser.addoption("--only-programs", action="store_true", help="only the tests that run a program in a sandbox")
 
 
+def pytest_configure(config):
+    config.addinivalue_line("markers", "nightly(one_in): `make test` runs one case in so many, or else none")
+
+
+def sample(items):
+    turns = collections.Counter()
+    for item in items:
+        mark = item.get_closest_marker("nightly")
+        if not mark or (mark.kwargs and turns[item.originalname] % mark.kwargs["one_in"] == 0):
+            yield item
+        turns[item.originalname] += 1
+
+
 def pytest_collection_modifyitems(config, items):
+    if IS_SAMPLE:
+        items[:] = sample(items)
     if config.getoption("only_programs"):
         items[:] = [item for item in items if "sandbox" in item.fixturenames]
 

@@ -143,6 +143,7 @@ def test_the_loss_of_an_executor_changes_nothing(remote, cluster, tmp_path):
     assert dict(kept.collect()) == expected
 
 
+@pytest.mark.nightly
 def test_spills_change_nothing():
     groups = 300_000
     calls = "first(id) a, last(repeat(id, 5)) b, collect_list(id) c, sum(id / 8) d"

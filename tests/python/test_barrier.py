@@ -44,6 +44,7 @@ def two(spark):
     return spark.range(10, numPartitions=2)
 
 
+@pytest.mark.nightly
 def test_each_partition_is_one_task_even_if_empty(anywhere):
     assert sizes(two(anywhere)).collect() == [(0, "5,5"), (1, "5,5")]
     assert said(sizes(two(anywhere).where("id > 6"))) == ["0,3"] * 2
@@ -94,6 +95,7 @@ def test_concurrent_jobs_take_turns(anywhere):
         assert list(pool.map(lambda _: said(sizes(two(anywhere))), range(8))) == [["5,5"] * 2] * 8
 
 
+@pytest.mark.nightly(one_in=2)
 def test_tasks_out_of_step_fail(anywhere):
     for work, message in [
         (lambda context, _: context.partitionId() and context.barrier(), "finished without this call"),
@@ -137,6 +139,7 @@ def test_an_exception_reruns_all_tasks(remote):
     assert said(df) == ["1", "1"]
 
 
+@pytest.mark.nightly
 def test_a_killed_executor_reruns_all_tasks(remote, cluster, tmp_path):
     with ThreadPoolExecutor(1) as pool:
         job = pool.submit(said, stuck_once(remote, tmp_path))
@@ -175,6 +178,7 @@ def test_a_profile_occupies_slots(spark, tmp_path, monkeypatch):
             cpus_of_lone_tasks(spark, tmp_path / "lock", profile=profile(requests))
 
 
+@pytest.mark.nightly
 def test_task_cpus(tmp_path):
     with connect_server("--master", "local[3]", "--conf", "spark.task.cpus=2") as server:
         spark = SparkSession.builder.remote(server.url).create()
@@ -182,6 +186,7 @@ def test_task_cpus(tmp_path):
         spark.stop()
 
 
+@pytest.mark.nightly
 def test_sync_timeout(tmp_path):
     with connect_server("--master", "local[2]", "--conf", "spark.barrier.sync.timeout=1") as server:
         spark = SparkSession.builder.remote(server.url).create()

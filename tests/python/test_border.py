@@ -10,7 +10,8 @@ from test_hook import installed
 CASES = str(Path(__file__).with_name("border_cases.py"))
 
 
-@pytest.mark.parametrize(("zone", "cases"), [("UTC", ""), ("America/Sao_Paulo", "time")])
+@pytest.mark.parametrize(("zone", "cases"), [("America/Sao_Paulo", "time"), ("UTC", "")])
+@pytest.mark.nightly(one_in=2)
 def test_cases(sandbox, zone, cases):
     options = "-q --tb=short --noconftest -p no:cacheprovider -p sparkc.pytest_plugin --sparkc".split()
     command = [sandbox.python, "-m", "pytest", *options, "-k", cases, CASES]

@@ -76,6 +76,7 @@ def test_volatile_values_stay(anywhere):
     assert df.collect() == first
 
 
+@pytest.mark.nightly
 def test_order_and_partitions_are_kept(anywhere, tmp_path):
     ordered = anywhere.range(ROWS).orderBy(F.desc("id")).cache()
     assert ordered.toArrow()["id"].to_pylist() == list(range(ROWS))[::-1]
@@ -167,6 +168,7 @@ def test_checkpoints_cut_the_plan(anywhere, tmp_path, kind, eager):
     until("the files to go", lambda: not list(directory.glob("*")))
 
 
+@pytest.mark.nightly
 def test_large_local_data(anywhere):
     n = 70_000
     table = pa.table({"id": range(n), "text": pa.array([f"{i:01000}" for i in range(n)])})
@@ -179,6 +181,7 @@ def test_large_local_data(anywhere):
     assert cached.is_cached and cached.count() == 19_994
 
 
+@pytest.mark.nightly
 def test_a_cache_larger_than_memory():
     with connect_server("--master", "local[2]", "--driver-memory", "64m") as server:
         for spark in session_of(server):
@@ -241,6 +244,7 @@ def test_a_shared_subplan_follows_its_table(local, tmp_path):
     local.sql("DROP TABLE followed")
 
 
+@pytest.mark.nightly
 def test_a_statement_starts_over_when_shared_rows_are_lost(cluster, remote, tmp_path):
     started, go = tmp_path / "started", tmp_path / "go"
     (tmp_path / "gate.sh").write_text(f"touch {started}; while [ ! -e {go} ]; do sleep 0.05; done; cat")

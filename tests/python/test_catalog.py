@@ -174,6 +174,7 @@ def test_schemas_of_commands(spark):
     assert columns("USE default") == []
 
 
+@pytest.mark.nightly(one_in=1)
 def test_a_named_catalog(spark, tmp_path):
     session = spark.newSession()
     catalog = session.catalog

@@ -151,6 +151,7 @@ NUMBERS = itertools.count()
     ("kind", "namespace", "using", "action"),
     [(*table[:3], action) for table in TABLES for action in STATEMENTS if action not in table[3]],
 )
+@pytest.mark.nightly(one_in=4)
 def test_what_is_reported_is_true(sites, kind, namespace, using, action):
     server, process, directory = sites(kind)
     spark = SparkSession.builder.remote(process.url).create()

@@ -44,10 +44,12 @@ def play_all(catalog, prefix):
 
 
 @pytest.mark.parametrize("form", SESSION)
+@pytest.mark.nightly(one_in=3)
 def test_the_warehouse(spark, form):
     play_all(Catalog(spark, "spark_catalog", SESSION[form], f"USING {form}"), form)
 
 
+@pytest.mark.nightly
 def test_a_metastore(tmp_path):
     with MockMetastore(tmp_path) as mock:
         conf = {"spark.sql.catalogImplementation": "hive", "hive.metastore.uris": mock.uri}
@@ -80,6 +82,7 @@ def start(kind, stack, request, directory):
 
 
 @pytest.mark.parametrize("kind", NAMED)
+@pytest.mark.nightly(one_in=5)
 def test_a_named_catalog(spark, request, tmp_path, kind):
     with contextlib.ExitStack() as stack:
         for key, value in start(kind, stack, request, tmp_path).items():

@@ -114,12 +114,14 @@ def test_the_engine_refuses_each_blocker(sandbox):
     assert [(code, error) for (code, part), error in zip(REFUSED, errors, strict=True) if part not in error] == []
 
 
+@pytest.mark.nightly
 def test_the_engine_runs_what_is_accepted(sandbox):
     result = sandbox.submit(PRELUDE, ACCEPTED)
     assert output(result) == ["done"] and "WARN" not in result.stderr
     assert check(sandbox, "app.py") == []
 
 
+@pytest.mark.nightly
 def test_warnings_are_the_engines(sandbox):
     program = """
         spark.conf.set("spark.sql.shufle.partitions", 4)
@@ -357,6 +359,7 @@ def test_what_java_and_scala_cannot_do(sandbox):
         ("Pipfile", 'pyspark = {version = "==3.0.1"}', ["blocker"]),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_pinned_versions(sandbox, name, line, severities):
     sandbox.write(name, line)
     assert [f["severity"] for f in check(sandbox)] == severities

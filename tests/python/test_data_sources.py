@@ -106,6 +106,7 @@ def names(directory):
 # ---- reading ----
 
 
+@pytest.mark.nightly(one_in=2)
 def test_partitions_keep_their_numbers_and_order_also_when_empty(anywhere):
     sizes = [0, 25_000, 1, 0, 3]
     df = numbers(anywhere, sizes).load()
@@ -118,6 +119,7 @@ def test_partitions_keep_their_numbers_and_order_also_when_empty(anywhere):
     assert rows(numbers(anywhere, [0, 0]).load()) == []
 
 
+@pytest.mark.nightly(one_in=2)
 def test_many_partitions(anywhere):
     df = numbers(anywhere, [2] * 500).load()
     assert rows(df.agg(F.count("*"), F.count_distinct("part"), F.sum("id"))) == [(1000, 500, 500)]
@@ -277,6 +279,7 @@ def test_filters_have_python_values(spark):
 # ---- writing ----
 
 
+@pytest.mark.nightly(one_in=2)
 def test_append_and_overwrite(anywhere, tmp_path):
     source = directory_source(anywhere)
 
@@ -291,6 +294,7 @@ def test_append_and_overwrite(anywhere, tmp_path):
     assert len(names(tmp_path)) == 1  # write() was called even without rows
 
 
+@pytest.mark.nightly(one_in=2)
 def test_no_two_calls_of_write_have_the_same_partition_id(anywhere, tmp_path):
     anywhere.range(0, 400, 1, 40).write.parquet(str(tmp_path / "in"))
     files = anywhere.read.parquet(str(tmp_path / "in"))
@@ -385,6 +389,7 @@ def test_what_a_writer_cannot_do_is_refused(spark, tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["TABLE", "TEMPORARY VIEW"])
+@pytest.mark.nightly(one_in=4)
 def test_tables_and_views(anywhere, tmp_path, kind):
     def ids():
         return sorted(n for (n,) in anywhere.table("provided").collect())
@@ -458,6 +463,7 @@ def test_tables_of_files_and_of_a_source_replace_each_other(spark, tmp_path):
     spark.sql("DROP TABLE replaced")
 
 
+@pytest.mark.nightly
 def test_a_read_survives_the_loss_of_an_executor(remote, tmp_path):
     def read(self, partition):
         with contextlib.suppress(FileExistsError):

@@ -702,6 +702,7 @@ def test_threads_read_while_another_commits(spark, tmp_path):
             pending.result()
 
 
+@pytest.mark.nightly
 def test_two_executors(remote, tmp_path):
     small, large = with_checkpoint(tmp_path / "small"), with_vectors(tmp_path / "large", copies=16)
     assert ids(remote, small) == LEFT

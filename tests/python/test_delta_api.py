@@ -78,6 +78,7 @@ def test_builders_and_clones(spark, table, tmp_path):
     assert table.detail().first().minReaderVersion == 1
 
 
+@pytest.mark.nightly
 def test_classic_programs(sandbox):
     program = """
         from concurrent.futures import ThreadPoolExecutor
@@ -126,6 +127,7 @@ def test_classic_programs(sandbox):
     assert output(sandbox.submit(SESSION, program)) == ["done"]
 
 
+@pytest.mark.nightly
 def test_mocks_of_the_classic_classes_take_effect(sandbox):
     program = """
         from unittest import mock
@@ -146,6 +148,7 @@ def test_mocks_of_the_classic_classes_take_effect(sandbox):
     assert output(sandbox.submit(SESSION, program)) == ["mocked", "1 2 True"]
 
 
+@pytest.mark.nightly
 def test_merge_into_in_a_submitted_program(sandbox):
     program = """
         spark.sql("CREATE TABLE t USING delta AS SELECT id FROM range(3)")
@@ -157,6 +160,7 @@ def test_merge_into_in_a_submitted_program(sandbox):
     assert output(sandbox.submit(SESSION, program)) == ["[1, 3]"]
 
 
+@pytest.mark.nightly
 def test_what_spark_passes_over_is_a_warning(sandbox):
     program = """
         import os

@@ -75,6 +75,7 @@ def test_the_file_of_a_dead_spark_is_removed_so_that_it_cannot_be_renamed(tmp_pa
     assert not (tmp_path / temporary(1)).exists()
 
 
+@pytest.mark.nightly
 def test_a_stream_waits_for_a_commit_that_may_be_replaced(tmp_path):
     local(tmp_path).program(f"""
     import os, threading
@@ -122,6 +123,7 @@ def test_a_commit_that_is_overwritten_between_listing_and_reading_is_read_again(
 
 
 @pytest.mark.parametrize("reader", ["writer", "stream"])
+@pytest.mark.nightly(one_in=2)
 def test_commits_that_are_overwritten_under_several_reads_are_read_again(tmp_path, reader):
     store = shared(stores.s3(tmp_path))
     pending = [SPARK + "\n" * n for n in (4, 3, 2, 1)]
@@ -212,6 +214,7 @@ def test_the_next_writer_detects_that_the_newest_commit_is_replaced_on_s3(tmp_pa
 
 
 @pytest.mark.parametrize("version", [1, 3])
+@pytest.mark.nightly(one_in=2)
 def test_a_process_detects_that_its_own_commit_is_replaced(tmp_path, version):
     local(tmp_path).program(f"""
     import os

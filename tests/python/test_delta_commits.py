@@ -92,6 +92,7 @@ def test_eight_writers_lose_no_commit(tmp_path):
         (ONCE + append(5), ONCE + append(6), "ConcurrentTransactionException", "016"),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_conflicts(tmp_path, ours, winner, error, ids):
     store = stores.s3(tmp_path)
     store.sql(CREATE.format(""))
@@ -151,6 +152,7 @@ def test_a_feature_that_another_engine_uses_meanwhile_stays(tmp_path, feature, v
     assert len(actions(store, "protocol")) == 1
 
 
+@pytest.mark.nightly
 def test_a_dataframe_of_the_table_is_a_read(tmp_path):
     store = stores.s3(tmp_path)
     store.sql(CREATE.format(""))
@@ -209,6 +211,7 @@ def test_stores_that_cannot_order_commits_are_refused(tmp_path):
     assert not store.mock.objects
 
 
+@pytest.mark.nightly
 def test_a_store_is_probed_once_in_whatever_order_its_settings_come(tmp_path):
     store = stores.s3(tmp_path)
     text = """
@@ -223,6 +226,7 @@ def test_a_store_is_probed_once_in_whatever_order_its_settings_come(tmp_path):
     assert len({r.path for r in store.mock.server.requests if r.path.endswith(".tmp")}) == 1
 
 
+@pytest.mark.nightly
 def test_a_killed_writer_leaves_the_old_version_or_the_new(tmp_path):
     store, outcomes = local(tmp_path), set()
     store.sql(CREATE.format("TBLPROPERTIES (delta.checkpointInterval = 1, delta.logRetentionDuration = '1 day')"))

@@ -46,6 +46,7 @@ def assert_same(spark, query, other):
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("SC_SEEDS", 3))))
+@pytest.mark.nightly(one_in=3)
 def test_random_turns_with_deltalake(spark, tmp_path, seed):
     model = delta_model.Model(tmp_path, seed)
     model.play([engine_of(spark), delta_model.PEER], delta_model.PLAIN, 2)
@@ -54,6 +55,7 @@ def test_random_turns_with_deltalake(spark, tmp_path, seed):
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("SC_SEEDS", 1))))
+@pytest.mark.nightly(one_in=2)
 def test_random_changes_with_vectors(anywhere, tmp_path, seed):
     model = delta_model.Model(tmp_path, seed)
     model.play([engine_of(anywhere)], delta_model.VECTORS, 3)
@@ -61,6 +63,7 @@ def test_random_changes_with_vectors(anywhere, tmp_path, seed):
     assert Counter(peer_query(tmp_path, "SELECT id, v, p FROM t")) == Counter(model.rows.values())
 
 
+@pytest.mark.nightly(one_in=4)
 def test_many_files_and_row_groups(anywhere, tmp_path, layout):
     spark = anywhere
     t = create(spark, tmp_path, layout, "SELECT id, 0L v, array(string(id)) l FROM range(0, 900000, 1, 3)")
@@ -315,6 +318,7 @@ def upsert(n, on=""):
     ],
 )
 @pytest.mark.parametrize("has_vectors", [False, True])
+@pytest.mark.nightly(one_in=4)
 def test_conflicts(tmp_path, has_vectors, ours, winner, error, expected):
     store = stores.s3(tmp_path)
     store.sql(CREATE.format(f"TBLPROPERTIES (delta.enableDeletionVectors = {has_vectors})"))
@@ -351,6 +355,7 @@ def test_no_concurrent_increment_is_lost(spark, tmp_path, layout):
     assert sorted(spark.table(t).collect()) == [(0, 8), (1, 8), (2, 8)]
 
 
+@pytest.mark.nightly
 def test_it_goes_on_when_all_executors_are_lost(remote, cluster, tmp_path):
     t = create(remote, tmp_path / "t", "", "SELECT id, 0 n FROM range(0, 200, 2, 2)")
 

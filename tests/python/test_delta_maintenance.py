@@ -115,6 +115,7 @@ def test_a_grid_is_cut_into_squares(spark, tmp_path, partitioned):
 
 
 @pytest.mark.parametrize("columns", ["k", "k, s"])
+@pytest.mark.nightly(one_in=4)
 def test_sampled_and_skewed_rows_make_even_files(anywhere, tmp_path, columns):
     spark, query = (
         anywhere,
@@ -338,6 +339,7 @@ def test_object_stores(tmp_path, make):
         (overwrite(2, 0), VACUUM, f"RESTORE {T} VERSION AS OF 0", "MetadataChanged", "01"),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_conflicts(tmp_path, first, ours, winner, error, expected):
     store = stores.s3(tmp_path)
     store.sql(f"{CREATE.format('')}; {first}")

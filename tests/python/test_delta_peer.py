@@ -118,6 +118,7 @@ class Model:
 
 
 @pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.nightly(one_in=2)
 def test_random_operations(spark, tmp_path, seed):
     model, name = Model(tmp_path, seed), f"delta.`{tmp_path}`"
 
@@ -181,6 +182,7 @@ def random_filter(rng, depth=2):
 
 
 @pytest.mark.parametrize("statistics", ["json", "struct"])
+@pytest.mark.nightly(one_in=2)
 def test_random_filters_at_the_bounds_of_files(spark, tmp_path, statistics):
     """Files have three rows at most, so most values are a bound."""
     rng, path, columns = random.Random(statistics), tmp_path / "t", {"id": range(30)}

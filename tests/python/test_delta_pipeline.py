@@ -39,6 +39,7 @@ PROGRAM = """
 
 
 @pytest.mark.parametrize("has_vectors", [False, True])
+@pytest.mark.nightly(one_in=2)
 def test_each_change_is_made_once(spark, sandbox, cluster, tmp_path, has_vectors):
     create(spark, tmp_path / "events", "", f"SELECT id, id % {KEYS} k FROM range(0, {ROWS}, 1, {BATCHES})")
     create(

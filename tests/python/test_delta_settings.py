@@ -29,10 +29,12 @@ def test_command_line(sandbox):
     check_quiet(sandbox.submit(SESSION, SHOW, options=[*options, "--packages", PACKAGES, "--jars", JARS]))
 
 
+@pytest.mark.nightly
 def test_builder(sandbox):
     check_quiet(sandbox.submit(BUILDER, SHOW))
 
 
+@pytest.mark.nightly
 def test_a_running_session_keeps_its_packages(sandbox):
     avro = "spark.range(1).write.format('avro').save('out')"
     options = ["--packages", "org.apache.spark:spark-avro_2.13:4.2.0"]
@@ -51,6 +53,7 @@ def test_connect(server):
     spark.stop()
 
 
+@pytest.mark.nightly
 def test_another_extension_in_the_list_warns(sandbox):
     done = sandbox.submit(BUILDER.replace("SessionExtension", "SessionExtension,org.example.Other"))
     assert done.stderr.count("spark.sql.extensions is not implemented") == 1

@@ -395,6 +395,7 @@ def test_two_executors(remote, t, tmp_path):
     assert sorted(peer_query(tmp_path / "out", "SELECT id FROM t")) == [(i,) for i in range(11)]
 
 
+@pytest.mark.nightly
 def test_a_killed_driver_loses_and_repeats_nothing(spark, t, tmp_path):
     for run in range(4):
         append(t, *range(run * 30, run * 30 + 30))

@@ -34,6 +34,7 @@ def keep_only_the_last_checkpoint(spark, path):
 
 
 @pytest.mark.parametrize("title", SCENARIOS)
+@pytest.mark.nightly(one_in=4)
 def test_as_spark(spark, tmp_path, title):
     run = delta_scenarios.Run(spark, tmp_path / title.replace(" ", "_"))
     wrong = [(step, answer, run.message) for step, answer in run.answers(SCENARIOS[title]) if not step.accepts(answer)]
@@ -276,6 +277,7 @@ def test_random_writes_equal_a_model(spark, tmp_path, features):
     check_random_writes(spark, tmp_path, features)
 
 
+@pytest.mark.nightly
 def test_two_executors(remote, tmp_path):
     check_random_writes(remote, tmp_path, FEATURES)
     with pytest.raises(PySparkException, match="DELTA_NOT_NULL_CONSTRAINT_VIOLATED"):

@@ -97,6 +97,7 @@ def result_tasks(spark, query):
         "repeat('x', 1030) || text",
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_a_measured_sort_is_stable(wide, reference, keys):
     query = f"SELECT id FROM {MEASURED} ORDER BY {keys}"
     assert_same(wide, reference, query)
@@ -112,6 +113,7 @@ def test_a_measured_sort_is_stable(wide, reference, keys):
         "SELECT * FROM (SELECT * FROM {0} ORDER BY text) UNION ALL (SELECT * FROM {0} ORDER BY text DESC)",
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_operators_above_a_sort_stay_parallel_and_in_order(wide, reference, query, source):
     assert_same(wide, reference, query.format(source))
     assert result_tasks(wide, query.format(source)) >= 3
@@ -165,6 +167,7 @@ def windows(functions, order, frames=("",)):
 
 
 @pytest.mark.parametrize("order", ["ORDER BY k", "ORDER BY hot DESC", "ORDER BY real, text"])
+@pytest.mark.nightly
 def test_a_window_without_partitions_runs_by_ranges(wide, reference, order):
     summed = [f for f in AGGREGATES if f not in ("first(v)", "last(v)")]
     bounded = ["collect_list(v)", "nth_value(v, 2)", "avg(price)"]
@@ -188,6 +191,7 @@ def test_a_window_without_partitions_runs_by_ranges(wide, reference, order):
         "SELECT id, rank() OVER (ORDER BY k), median(v) OVER () FROM t ORDER BY text",
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_windows_without_keys_and_in_a_row_are_divided(wide, reference, query):
     assert_same(wide, reference, query)
     assert result_tasks(wide, query) > 1
@@ -278,6 +282,7 @@ SLICED_FRAMES = [
 
 
 @pytest.mark.parametrize("count", [90_000, 300_000], ids=["in memory", "spilled"])
+@pytest.mark.nightly(one_in=2)
 def test_threads_share_a_window_without_partitions(tight, serial, tmp_path, count):
     calls = [f"{f} OVER (ORDER BY k)" for f in SLICED]
     calls += [f"{f} OVER (ORDER BY k {frame})" for f in ("sum(id)", "max(text)") for frame in SLICED_FRAMES]
@@ -290,6 +295,7 @@ def test_threads_share_a_window_without_partitions(tight, serial, tmp_path, coun
 
 
 @pytest.mark.parametrize("how", ["repartition(7, k)", "repartition(k)", "rebalance(hot)", "coalesce(3)"])
+@pytest.mark.nightly(one_in=4)
 def test_spilled_partitions_are_read_by_several_threads(tight, tmp_path, how):
     tight.conf.set("spark.sql.adaptive.advisoryPartitionSizeInBytes", "2m")
     source = SPILLED.replace(", 1, 20)", ", 1)") if how.startswith("coalesce") else SPILLED

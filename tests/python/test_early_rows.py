@@ -47,10 +47,12 @@ def ids_around(gate, df, before_opening=lambda: None):
 
 
 @pytest.mark.parametrize("rows", [PARTITIONS, 200_000])  # in the task's status, and stored
+@pytest.mark.nightly(one_in=4)
 def test_first_rows_come_before_the_last_are_made(anywhere, tmp_path, rows):
     assert ids_around(tmp_path / "gate", gated(anywhere, tmp_path / "gate", rows)) == list(range(rows))
 
 
+@pytest.mark.nightly
 def test_all_rows_before_the_slow_partition_come(anywhere, tmp_path):
     gate, n = tmp_path / "gate", 200_000
     ids = []
@@ -71,6 +73,7 @@ def test_rows_keep_their_order_when_later_ones_finish_first(anywhere):
     assert parts[0].union(parts[1]).toArrow()["id"].to_pylist() == list(range(120_000))
 
 
+@pytest.mark.nightly
 def test_encrypted_results(tmp_path):
     with connect_server("--master", "local[2]", "--conf", "spark.io.encryption.enabled=true") as server:
         spark = SparkSession.builder.remote(server.url).create()
@@ -78,6 +81,7 @@ def test_encrypted_results(tmp_path):
         spark.stop()
 
 
+@pytest.mark.nightly(one_in=2)
 def test_an_error_follows_the_first_rows(anywhere, tmp_path):
     with pytest.raises(PythonException, match="ZeroDivisionError"):
         ids_around(tmp_path / "gate", gated(anywhere, tmp_path / "gate", 1000, lambda: 1 / 0))
@@ -117,6 +121,7 @@ def test_a_local_task_that_runs_again(local, tmp_path, is_repeatable):
             ids_around(gate, df)
 
 
+@pytest.mark.nightly
 def test_executors_are_lost_after_the_first_rows(remote, cluster, tmp_path):
     def lose_executors():
         until("the last task", (tmp_path / "gate.reached").exists)
@@ -147,6 +152,7 @@ def rows_wait_for_the_end(df, gate):
 
 
 @pytest.mark.parametrize("excluded", ["", "EarlyRows"])
+@pytest.mark.nightly(one_in=4)
 def test_switching_it_off(anywhere, tmp_path, excluded):
     anywhere.conf.set("spark.sql.optimizer.excludedRules", excluded)
     assert rows_wait_for_the_end(gated(anywhere, tmp_path / "gate", 1000), tmp_path / "gate") == bool(excluded)

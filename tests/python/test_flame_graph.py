@@ -67,6 +67,7 @@ def uses_ebpf(app, request):
         return b'sparkc_ebpf_program_up{program="hrtimer_expire_entry"} 1' in page.read()
 
 
+@pytest.mark.nightly(one_in=2)
 def test_the_engines_functions_are_named(app, request):
     with running(app, endless(app).agg(F.max(F.xxhash64("id")))) as stage:
         assert f"flamegraph/?id={stage}&amp;seconds=5" in app.page(f"/stages/stage/?id={stage}")
@@ -77,6 +78,7 @@ def test_the_engines_functions_are_named(app, request):
     assert 'class="flames"' in page and "Sample for" not in page
 
 
+@pytest.mark.nightly
 def test_python_lines_are_named_and_waits_told_apart(app):
     def spin():
         end = time.process_time() + 0.2
@@ -99,6 +101,7 @@ def test_python_lines_are_named_and_waits_told_apart(app):
     assert "&#60;b&#62;spin" in page and "<b>spin" not in page
 
 
+@pytest.mark.nightly(one_in=2)
 def test_sampling_ends_with_its_stage(app):
     with ThreadPoolExecutor() as pool:
         with running(app, endless(app).agg(F.max(F.xxhash64("id")))) as stage:
@@ -108,6 +111,7 @@ def test_sampling_ends_with_its_stage(app):
         assert "Flame graph" in page.result(WAIT_S)
 
 
+@pytest.mark.nightly
 def test_sampling_changes_no_result(app):
     df = (
         app.spark.range(0, 4_000_000, 1, 8)

@@ -73,6 +73,7 @@ def test_page_rank_converges_and_is_personalized(spark):
         assert {row.id: row.pageranks[i] for row in rows} == pytest.approx(fixed_ranks(graph, 5, source, 0.3))
 
 
+@pytest.mark.nightly
 def test_edges_are_those_of_classic_graphframes(sandbox):
     program = """
 from graphframes import GraphFrame
@@ -255,6 +256,7 @@ def test_invalid_graphs_and_methods(spark, friends):
         friends.svdPlusPlus()[0].collect()
 
 
+@pytest.mark.nightly
 def test_graphframes_under_the_hook(sandbox):
     program = """
         spark.sparkContext.setCheckpointDir("checkpoints")

@@ -22,6 +22,7 @@ def run(sandbox, *parts):
 
 
 @pytest.mark.parametrize("step", STEPS)
+@pytest.mark.nightly(one_in=4)
 def test_chain_of_self_joins(sandbox, step):
     ask = "print(df.agg(F.sum('v')).first()[0])\ndf.explain()"
     lines = run(sandbox, chain(step, 40), ask)
@@ -29,6 +30,7 @@ def test_chain_of_self_joins(sandbox, step):
     assert sum("Join" in line or "Union" in line for line in lines) <= 3 * 40
 
 
+@pytest.mark.nightly
 def test_sharing_of_chains_can_be_turned_off(sandbox):
     off = "spark.conf.set('spark.sql.optimizer.excludedRules', 'ShareSelfJoins,ReuseSubplans')\n"
     ask = "print(df.agg(F.sum('v')).first()[0])\ndf.explain()"
@@ -52,6 +54,7 @@ def test_chain_follows_its_table_and_can_be_cached(sandbox):
     ]
 
 
+@pytest.mark.nightly
 def test_columns_of_earlier_steps_are_found(sandbox):
     program = """
 df = first = spark.range(4).selectExpr('id', 'id * 10 kept', 'id + 1 dropped')
@@ -63,6 +66,7 @@ print(*df.select(first.kept, middle.c12, df.c32).filter(first.dropped == 3).firs
     assert run(sandbox, program) == ["20 12 32"]
 
 
+@pytest.mark.nightly
 def test_linear_models_ignore_unused_features(sandbox):
     """The summary of 2^22 features alone would take 200 MB for each thread."""
     program = """
@@ -77,6 +81,7 @@ for estimator in (LogisticRegression, LinearSVC, LinearRegression):
     assert run(sandbox, program) == ["600"] * 3
 
 
+@pytest.mark.nightly
 def test_a_chain_of_unions_still_knows_its_files(sandbox):
     program = """
 spark.range(3).coalesce(1).write.parquet('t')

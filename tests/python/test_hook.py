@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import pytest
 from programs import SESSION, output
 from server import ROOT, SPARKC
 
@@ -14,6 +15,7 @@ def installed(sandbox):
     return {"PYTHONPATH": path, "SPARKC_BINARY": SPARKC, "PYTHONDONTWRITEBYTECODE": "1"}
 
 
+@pytest.mark.nightly
 def test_classic_behaviour_through_the_pytest_plugin(sandbox):
     options = "-q --tb=short --noconftest -p no:cacheprovider -p sparkc.pytest_plugin --sparkc".split()
     assert " passed" in output(sandbox.run(sandbox.python, "-m", "pytest", *options, CASES, **installed(sandbox)))[-1]
@@ -34,6 +36,7 @@ def test_install_after_the_import_of_pyspark(sandbox):
     assert output(result) == ["3 yes"] and "SPARK_REMOTE is ignored" in result.stderr
 
 
+@pytest.mark.nightly
 def test_what_the_program_patches_before_its_session_stays_patched(sandbox):
     program = """
         from unittest import mock
@@ -49,6 +52,7 @@ def test_what_the_program_patches_before_its_session_stays_patched(sandbox):
     assert output(sandbox.submit(program)) == ["3"]
 
 
+@pytest.mark.nightly
 def test_a_package_can_be_shown_spark_connect(sandbox):
     program = """
         from pyspark.sql import connect, is_remote
@@ -58,6 +62,7 @@ def test_a_package_can_be_shown_spark_connect(sandbox):
     assert output(sandbox.submit(SESSION, program)) == ["True True False"]
 
 
+@pytest.mark.nightly
 def test_the_base_classes_of_pyspark_testing(sandbox):
     program = """
         import unittest, pyspark
@@ -76,6 +81,7 @@ def test_the_base_classes_of_pyspark_testing(sandbox):
     assert output(result) == ["True"], result.stderr
 
 
+@pytest.mark.nightly
 def test_pyspark_may_be_replaced_for_a_while_and_imported_anew(sandbox):
     """Libraries that imitate PySpark do so, and so do their tests."""
     program = """

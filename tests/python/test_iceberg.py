@@ -59,6 +59,7 @@ def latest_metadata(table):
 
 @pytest.mark.parametrize("title", SCENARIOS)
 @pytest.mark.usefixtures("ice")
+@pytest.mark.nightly(one_in=4)
 def test_scenario(spark, title):
     errors = {}
     played = iceberg_scenarios.play(spark, title, SCENARIOS[title], errors)
@@ -76,6 +77,7 @@ def test_a_dataframe_of_a_dropped_column(spark, ice):
 
 
 @pytest.mark.parametrize("layout", iceberg_model.LAYOUTS)
+@pytest.mark.nightly
 def test_random_turns(ice, tmp_path, layout):
     """pyiceberg does not write version 3."""
     model = iceberg_model.Model(tmp_path, "t", layout)
@@ -146,6 +148,7 @@ def test_a_branch_of_an_empty_table(ice):
 
 
 @pytest.mark.parametrize("metrics", ["none", "truncate(1)"])
+@pytest.mark.nightly
 def test_skipping_loses_no_row(spark, ice, metrics):
     """Each append has other transforms. Without metrics, only the partitions decide."""
     rng, statements = random.Random(metrics), []

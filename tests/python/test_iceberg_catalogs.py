@@ -29,6 +29,7 @@ def newest(directory):
 
 
 @kinds("hadoop", "hive", "glue", "jdbc")
+@pytest.mark.nightly(one_in=4)
 def test_register_table(catalog):
     catalog.sql("CREATE TABLE @.t USING parquet AS SELECT id FROM range(0, 3, 1, 1)")
     ((file,),) = catalog.sql("SELECT max_by(file, timestamp) FROM @.t.metadata_log_entries")
@@ -48,6 +49,7 @@ def archive_and_create_anew(catalog, directory):
 
 
 @kinds("hive", "glue", "jdbc")
+@pytest.mark.nightly(one_in=3)
 def test_unique_table_locations(catalog, tmp_path):
     catalog.spark.conf.set("spark.sql.catalog.c.unique-table-location", "true")
     archive_and_create_anew(catalog, tmp_path)
@@ -85,6 +87,7 @@ def test_register_table_in_a_server(catalog, tmp_path):
 
 
 @kinds("jdbc")
+@pytest.mark.nightly
 def test_versions_and_dialects_of_a_view(catalog, tmp_path):
     for n in range(4):
         catalog.sql(f"CREATE OR REPLACE VIEW @.v TBLPROPERTIES ('version.history.num-entries' = 2) AS SELECT {n} AS n")
@@ -106,6 +109,7 @@ def test_versions_and_dialects_of_a_view(catalog, tmp_path):
 
 
 @kinds("jdbc", "hive")
+@pytest.mark.nightly(one_in=2)
 def test_concurrent_writers_lose_nothing(catalog):
     def play(c, first):
         for n in first, first + 4:

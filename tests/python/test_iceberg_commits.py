@@ -114,6 +114,7 @@ def test_eight_writers_lose_no_commit(tmp_path):
         ),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_conflicts(tmp_path, properties, ours, winner, error, ids):
     store = stores.s3(tmp_path)
     store.sql(CREATE.format(properties))
@@ -149,6 +150,7 @@ def test_a_commit_of_unknown_outcome_deletes_nothing(tmp_path, make_store):
 
 
 @pytest.mark.parametrize("properties", [PLAIN, "'write.update.mode' = 'merge-on-read'"])
+@pytest.mark.nightly
 def test_a_killed_writer_leaves_the_old_snapshot_or_the_new(tmp_path, properties):
     store, outcomes = local(tmp_path), set()
     store.sql(CREATE.format(properties))
@@ -169,6 +171,7 @@ def test_a_killed_writer_leaves_the_old_snapshot_or_the_new(tmp_path, properties
     assert outcomes == {"01239", "23569"}
 
 
+@pytest.mark.nightly
 def test_only_current_manifests_stay_in_memory(spark, tmp_path):
     """What is still in memory can be read without its file."""
     table = f"iceberg.`{tmp_path}/t`"

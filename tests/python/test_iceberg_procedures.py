@@ -251,6 +251,7 @@ def test_files_behind_links_are_no_orphans(call, tmp_path):
         ("days(p)", "DATE '2024-05-01'", "TIMESTAMP '2024-05-02'"),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_a_replaced_table_may_retype_its_partition_column(call, term, old, new):
     sql = call.sql
     sql(f"CREATE TABLE {T} USING iceberg PARTITIONED BY ({term}) AS SELECT 1 id, {old} p")

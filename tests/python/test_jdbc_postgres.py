@@ -96,6 +96,7 @@ def test_types_of_postgresql(spark, db):
         read(spark, db, query="SELECT 1e19 AS a", customSchema="a decimal(18, 0)").collect()
 
 
+@pytest.mark.nightly
 def test_partitions(spark, db):
     def sizes(df):
         return rows(df.groupBy(F.spark_partition_id()).count())
@@ -129,6 +130,7 @@ def test_partitions(spark, db):
         ("i % 50 = 1", False),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_pushed_filters_keep_the_answer(spark, db, condition, is_pushed):
     query = """SELECT *, (i / 100.0)::numeric(5, 2) n, (i / 10.0)::float4 f, DATE '2024-01-01' + i d,
         TIMESTAMP '2024-01-01' + i * INTERVAL '1 s' t, i = 7 b, i::numeric u,
@@ -278,6 +280,7 @@ def test_the_server_converts_types(spark, db):
     assert db.sql("SELECT sum(i), sum(n), min(j::text) FROM converted") == [["10", "10.0", "[1]"]]
 
 
+@pytest.mark.nightly
 def test_one_partition_is_one_transaction(spark, db):
     db.sql("CREATE TABLE checked (id bigint CHECK (id <> 399999))")
     with fails("check constraint"):
@@ -328,6 +331,7 @@ def test_a_write_that_has_committed_nothing_is_retried(db, tmp_path):
     assert db.sql("SELECT count(*), count(DISTINCT id), max(last_value) FROM flaky, tries") == [["3000", "3000", "2"]]
 
 
+@pytest.mark.nightly
 def test_scans_of_one_table_keep_their_own_filters(spark, db, tmp_path):
     bounds = {"partitionColumn": "i", "lowerBound": 0, "upperBound": 100, "numPartitions": 3}
     df = read(spark, db, dbtable="numbers", **bounds)
@@ -363,6 +367,7 @@ def executors_of(server):
                 yield int(process.name)
 
 
+@pytest.mark.nightly
 def test_on_a_cluster_no_row_is_written_twice(db, tmp_path):
     settings = {"eventLog.enabled": "true", "eventLog.compress": "false", "eventLog.dir": tmp_path}
     settings |= {"speculation": "true", "speculation.multiplier": 0, "speculation.quantile": 0}
@@ -464,6 +469,7 @@ def test_errors(spark, db, options, message):
     assert databases.PASSWORD not in str(caught.value)
 
 
+@pytest.mark.nightly
 def test_a_catalog_has_the_tables_of_the_database(spark, db):
     spark.conf.set("spark.sql.catalog.pg", "org.apache.spark.sql.execution.datasources.v2.jdbc.JDBCTableCatalog")
     for key, value in db.options.items():
@@ -494,6 +500,7 @@ def test_a_catalog_has_the_tables_of_the_database(spark, db):
     assert databases.PASSWORD not in str([spark.sql(statement).collect() for statement in (*shown, "SET")])
 
 
+@pytest.mark.nightly
 def test_names_that_the_database_would_cut_are_refused(spark, db):
     spark.conf.set("spark.sql.catalog.cut", "org.apache.spark.sql.execution.datasources.v2.jdbc.JDBCTableCatalog")
     for key, value in db.options.items():

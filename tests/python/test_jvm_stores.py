@@ -11,11 +11,13 @@ every_store = pytest.mark.parametrize("make", [s3, gcs, azure, hierarchical_azur
 
 @every_store
 @pytest.mark.parametrize("text", FILE_SYSTEM_CHECKS.values(), ids=FILE_SYSTEM_CHECKS)
+@pytest.mark.nightly(one_in=4)
 def test_file_system(tmp_path, make, text):
     make(tmp_path).program(FILE_SYSTEM + text)
 
 
 @pytest.mark.parametrize("make", [s3, readable_hdfs])
+@pytest.mark.nightly(one_in=2)
 def test_the_root_stays(tmp_path, make):
     store = make(tmp_path)
     store.mock.objects["d/a"] = b"1"
@@ -27,6 +29,7 @@ def test_the_root_stays(tmp_path, make):
     assert store.mock.objects == {"d/a": b"1"}
 
 
+@pytest.mark.nightly
 def test_a_failed_rename_keeps_its_source(tmp_path):
     store = s3(tmp_path)
     store.mock.objects |= (before := {f"d/{i}": b"x" for i in range(20)})
@@ -35,6 +38,7 @@ def test_a_failed_rename_keeps_its_source(tmp_path):
     assert before.items() <= store.mock.objects.items()
 
 
+@pytest.mark.nightly
 def test_a_rename_leaves_what_arrives_meanwhile(tmp_path):
     store = s3(tmp_path)
     store.mock.objects |= {"d": b"", "d/a": b"1", "d/x//y": b"2"}
@@ -51,6 +55,7 @@ def test_a_rename_on_hdfs_does_not_replace_what_arrives_meanwhile(tmp_path):
     assert store.mock.objects == {"a": b"1", "b": b"2"}
 
 
+@pytest.mark.nightly
 def test_a_rename_in_a_hierarchical_namespace_is_one_request(tmp_path):
     store = hierarchical_azure(tmp_path)
     store.mock.objects |= {"d": b"", "d/a b": b"1", "f": b"2"}
@@ -68,6 +73,7 @@ def test_a_rename_in_a_hierarchical_namespace_is_one_request(tmp_path):
 
 
 @pytest.mark.parametrize("make", [s3, azure])
+@pytest.mark.nightly(one_in=2)
 def test_only_one_client_creates_a_new_file(tmp_path, make):
     store = make(tmp_path)
 
@@ -80,6 +86,7 @@ def test_only_one_client_creates_a_new_file(tmp_path, make):
 
 
 @pytest.mark.parametrize("target", ["conf", "spark.conf", "(conf := jvm.org.apache.hadoop.conf.Configuration())"])
+@pytest.mark.nightly(one_in=3)
 def test_credentials_that_are_set_late(tmp_path, target):
     store = s3(tmp_path)
     text = f"""
@@ -92,6 +99,7 @@ def test_credentials_that_are_set_late(tmp_path, target):
     assert "Credential=late/" in store.mock.server.requests[-1].headers["Authorization"]
 
 
+@pytest.mark.nightly
 def test_the_default_file_system_of_the_site(tmp_path):
     store = readable_hdfs(tmp_path)
     setting = f"<property><name>fs.defaultFS</name><value>{store.url}</value></property>"
@@ -103,6 +111,7 @@ def test_the_default_file_system_of_the_site(tmp_path):
     assert store.mock.objects == {"unclosed": b"1"}
 
 
+@pytest.mark.nightly
 def test_the_options_of_for_path_reach_every_method_of_that_table_alone(tmp_path):
     store = s3(tmp_path)
     text = """
@@ -125,6 +134,7 @@ def test_the_options_of_for_path_reach_every_method_of_that_table_alone(tmp_path
     assert keys == {(True, False), (False, True)}
 
 
+@pytest.mark.nightly
 def test_sequence_files(tmp_path):
     text = """
     pairs = [(i, "x" * 50) for i in range(9000)]

@@ -20,6 +20,7 @@ WAIT = "print(executors(2), flush=True)\ninput()\nprint(executors(2))\n"
 OPTIONS = ["--master", "local-cluster[2,1,512]"]
 
 
+@pytest.mark.nightly
 def test_through_the_builder(sandbox):
     session = SESSION.replace("builder", "builder.master('local-cluster[2, 2, 512]')")
     result = sandbox.submit(session, MEET, "print(spark.sparkContext.defaultParallelism, executors(4))\nexecutors(5)")
@@ -33,12 +34,14 @@ def test_the_address_of_the_driver_is_a_setting(sandbox):
     assert output(sandbox.submit(SESSION, program, options=OPTIONS)) == ["127.0.0.1"]
 
 
+@pytest.mark.nightly
 def test_smaller_executors_divide_a_worker(sandbox):
     options = ["--master", "local-cluster[1,4,1024]", "--executor-cores", "1", "--executor-memory", "512m"]
     program = "print(spark.sparkContext.defaultParallelism, executors(2))"
     assert output(sandbox.submit(SESSION, MEET, program, options=options)) == ["2 2"]
 
 
+@pytest.mark.nightly
 def test_a_killed_executor_is_replaced(sandbox):
     with sandbox.started(SESSION, MEET, WAIT, options=OPTIONS) as process:
         first, _ = (pid for pid, words in sandbox.processes().items() if words[1:2] == ["executor"])
@@ -47,6 +50,7 @@ def test_a_killed_executor_is_replaced(sandbox):
 
 
 @pytest.mark.parametrize("victim", ["program", "driver"])
+@pytest.mark.nightly
 def test_executors_end_with_a_killed_application(sandbox, victim):
     with sandbox.started(SESSION, MEET, WAIT, options=OPTIONS) as process:
         os.kill(process.pid if victim == "program" else sandbox.server_pid(), signal.SIGKILL)

@@ -266,6 +266,7 @@ class Work:
     "job", [group_by, drop_duplicates, repartition, delta_merge, iceberg_merge] if IS_FULL else [drop_duplicates]
 )
 @pytest.mark.parametrize("layout", LAYOUTS if IS_FULL else ["many-tasks"])
+@pytest.mark.nightly
 def test_little_more_is_repeated_than_was_lost(job, layout, tmp_path):
     (logs := tmp_path / "events").mkdir()
     with started(logs, layout) as cluster, ThreadPoolExecutor(1) as pool:
@@ -296,6 +297,7 @@ def test_little_more_is_repeated_than_was_lost(job, layout, tmp_path):
     "job", [cached, cached_repartition, shared_aggregate, cached_of_cached] if IS_FULL else [shared_aggregate]
 )
 @pytest.mark.parametrize("layout", LAYOUTS if IS_FULL else ["few-tasks"])
+@pytest.mark.nightly
 def test_a_job_goes_on_while_its_cached_input_is_repaired(job, layout, tmp_path):
     (logs := tmp_path / "events").mkdir()
     n_kills, count = KILLS if IS_FULL else 3, Cluster.finished_tasks_of_readers

@@ -117,6 +117,7 @@ ALTER = ("alter_table_with_environment_context", "UpdateTable")
 
 
 @pytest.mark.parametrize("title", scenarios.load())
+@pytest.mark.nightly(one_in=4)
 def test_answers_are_sparks(site, title):
     if site.kind == "glue" and "renaming" in title:
         site.fails(f"{PARTITIONED}; ALTER TABLE t RENAME TO u", "RENAME in Glue")
@@ -129,6 +130,7 @@ def test_answers_are_sparks(site, title):
 
 
 @pytest.mark.parametrize("title", [title for title in scenarios.load() if not title.startswith("iceberg")])
+@pytest.mark.nightly(one_in=4)
 def test_hive_4s_translated_tables_are_managed(hms, title):
     hms.mock.translates = True
     with hms.session(scenarios.DELTA if title.startswith("delta") else None) as spark:
@@ -237,6 +239,7 @@ def test_sessions_share_connections(hms):
     assert [method for method, _ in hms.mock.calls].count("set_ugi") <= 4
 
 
+@pytest.mark.nightly(one_in=2)
 def test_a_cluster_and_an_object_store(site, cluster):
     s3 = MockS3()
     store = {"fs.s3a.endpoint": s3.url, "fs.s3a.path.style.access": "true", "spark.executor.memory": "512m"}
@@ -271,6 +274,7 @@ def add_partitions(site, count):
         known[key] = type(model)(model | {member: values})
 
 
+@pytest.mark.nightly
 def test_one_partition_of_many_takes_few_calls(site):
     site.sql("CREATE TABLE t USING parquet PARTITIONED BY (n, s) AS SELECT 1 AS a, 0 AS n, 'k0' AS s")
     statements = [f"SELECT n FROM t WHERE {condition}" for condition in ("n = 0", "s IN ('k0', 'x') AND n < 9")]
@@ -564,6 +568,7 @@ print(SparkSession.builder{}.getOrCreate().catalog.tableExists("t"))
 """
 
 
+@pytest.mark.nightly
 def test_hive_support_chooses_the_metastore(hms):
     hms.sql(PARTITIONED)
     program, named = hms.directory / "job.py", f".config('{URIS}', '{hms.mock.uri}')"
@@ -575,6 +580,7 @@ def test_hive_support_chooses_the_metastore(hms):
     assert done.stdout == "False\n" and "enableHiveSupport" in done.stderr
 
 
+@pytest.mark.nightly
 def test_the_shell_and_sql_files_choose_it_by_themselves(hms):
     hms.sql(PARTITIONED)
     (hms.directory / "job.sql").write_text("SELECT count(*) FROM t")

@@ -116,6 +116,7 @@ def test_malformed_libsvm(spark, tmp_path, line, message):
         spark.read.load(str(tmp_path / "bad"), "libsvm", numFeatures=3).collect()
 
 
+@pytest.mark.nightly
 def test_pipelines_under_the_hook(sandbox):
     program = """
         import concurrent.futures, glob, json

@@ -91,6 +91,7 @@ def two_executors(**more):
 
 
 @pytest.mark.parametrize("format", ["delta", "iceberg"])
+@pytest.mark.nightly(one_in=2)
 def test_on_an_object_store_with_the_credentials_of_the_table(tmp_path, format):
     """The source is readable only with the session's key, and the table only with its own."""
     store = stores.s3(tmp_path)

@@ -62,6 +62,7 @@ def test_case_sensitive_sessions_tell_them_apart(spark):
 
 
 @pytest.mark.parametrize("form", ["parquet", "orc", "avro", "xml"])
+@pytest.mark.nightly(one_in=4)
 def test_files_are_read_with_a_schema_in_another_case(sandbox, form):
     options = {"rowTag": "r"} if form == "xml" else {}
     program = f"""
@@ -128,6 +129,7 @@ def older(sandbox):
     return lambda program: output(sandbox.submit(SESSION, ROWS, program, options=OPTIONS))
 
 
+@pytest.mark.nightly
 def test_older_tables_with_namesakes_are_read_and_written(older):
     program = """
         for t in "poadi":

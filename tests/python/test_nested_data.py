@@ -114,6 +114,7 @@ CASES = [
 
 @pytest.mark.parametrize("excluded", ["", "SchemaPruning"])
 @pytest.mark.parametrize("condition", ["true", "id % 7 > 2"])
+@pytest.mark.nightly(one_in=4)
 def test_functions_of_arrays(spark, table, condition, excluded):
     rows, source = table
     spark.conf.set("spark.sql.optimizer.excludedRules", excluded)

@@ -1,5 +1,6 @@
 """Settings that reach classic Spark through its JVM or Hadoop act, and surprising answers come with a warning."""
 
+import pytest
 from programs import SESSION, output
 
 EPOCH = "print(*spark.sql('SELECT string(timestamp_seconds(0))').first(), spark.conf.get('spark.mine', None))"
@@ -7,6 +8,7 @@ OPTIONS = "-Duser.timezone=Asia/Tokyo -Dspark.mine=1 -Xss4m"
 IN_TOKYO = ["1970-01-01 09:00:00 1"]
 
 
+@pytest.mark.nightly
 def test_java_options(sandbox):
     in_builder = SESSION.replace("builder", f"builder.config('spark.driver.extraJavaOptions', '{OPTIONS}')")
     option = ["--conf", f"spark.driver.extraJavaOptions={OPTIONS}"]
@@ -19,6 +21,7 @@ def test_java_options(sandbox):
     assert output(done) == ["1970-01-01 00:00:00 1"]
 
 
+@pytest.mark.nightly
 def test_submit_arguments(sandbox):
     sandbox.write("lib/extra.py", "VALUE = 7")
     arguments = f"--master local[3] --py-files lib/extra.py --driver-java-options '{OPTIONS}' pyspark-shell"
@@ -28,6 +31,7 @@ def test_submit_arguments(sandbox):
     assert "Invalid PYSPARK_SUBMIT_ARGS: --cnof" in sandbox.submit(SESSION, PYSPARK_SUBMIT_ARGS="--cnof a=b").stderr
 
 
+@pytest.mark.nightly
 def test_record_delimiter(sandbox):
     program = r"""
         import gzip

@@ -37,6 +37,7 @@ def variants(query):
 
 
 @pytest.mark.parametrize("ansi", [True, False])
+@pytest.mark.nightly(one_in=2)
 def test_extreme_arguments(spark, ansi):
     spark.conf.set("spark.sql.ansi.enabled", ansi)
     checked, wrong = 0, []

@@ -40,6 +40,7 @@ def test_an_interruption_during_the_commit(spark, tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["rest", "hadoop"])
+@pytest.mark.nightly(one_in=2)
 def test_a_long_history_fits_a_small_driver(tmp_path, kind):
     """With a REST catalog also after lost races, each of which loads the metadata again."""
     lost = []

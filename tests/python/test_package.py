@@ -53,6 +53,7 @@ def venv(tmp_path_factory):
     shutil.rmtree(directory)
 
 
+@pytest.mark.nightly
 def test_the_command_uses_its_own_python_and_libraries(sandbox, venv):
     program = """
         import sys

@@ -26,6 +26,7 @@ def two_cores(request):
 
 
 @pytest.mark.parametrize("name", INPUTS)
+@pytest.mark.nightly(one_in=4)
 def test_two_calls_run_at_once_and_rows_keep_their_order(two_cores, tmp_path, name):
     def meet(value):
         (tmp_path / str(os.getpid())).touch()
@@ -77,12 +78,14 @@ def rows_by_partition(df):
 
 
 @pytest.mark.parametrize("name", SPARSE)
+@pytest.mark.nightly(one_in=4)
 def test_a_function_is_called_once_for_an_empty_partition(two_cores, name):
     make, rows = SPARSE[name]
     assert rows_by_partition(make(two_cores)) == list(enumerate(rows))
 
 
 @pytest.mark.parametrize("count", [2, 9, 12, 20, 37])
+@pytest.mark.nightly(one_in=4)
 def test_tasks_that_share_a_shuffle_have_each_partition_once(two_cores, count):
     for rows in (count // 2, 8 * count):
         found = rows_by_partition(two_cores.range(rows).repartition(count, "id"))
@@ -134,6 +137,7 @@ def users_by_call(df):
 
 
 @pytest.mark.parametrize("name", BY_USER)
+@pytest.mark.nightly(one_in=4)
 def test_stated_partitions_survive(two_cores, tmp_path, name):
     visits = two_cores.range(0, 60000, 1, 4).selectExpr("id % 50 user", "id page").repartition(3, "user")
     df = BY_USER[name](visits)
@@ -149,6 +153,7 @@ def test_one_partition_survives_a_join(two_cores, tmp_path):
     assert len(list(tmp_path.glob("out/*.parquet"))) == 1
 
 
+@pytest.mark.nightly(one_in=2)
 def test_sorts_keep_partitions_and_equal_keys(two_cores):
     visits = two_cores.range(0, 400000, 1, 4).selectExpr("id % 7 user", "id page")
     assert sum(users_by_call(visits.orderBy("user")), []) == list(range(7))
@@ -158,6 +163,7 @@ def test_sorts_keep_partitions_and_equal_keys(two_cores):
     assert visits.orderBy(F.desc("user")).dropDuplicates(["user"]).take(3) == [(6, 6), (5, 5), (4, 4)]
 
 
+@pytest.mark.nightly(one_in=2)
 def test_partitions_of_a_union_are_numbered_in_turn(two_cores):
     number = F.udf(lambda _: TaskContext.get().partitionId(), "int")("id")
     a, b = two_cores.range(0, 2, 1, 2), two_cores.range(2, 5, 1, 3)

@@ -58,6 +58,7 @@ def test_the_manual_installs_the_known_releases():
     assert found == {releases.requirement("pyspark[connect]")}
 
 
+@pytest.mark.nightly
 def test_a_missing_target_costs_its_feature(sandbox):
     program = """
         from pyspark.sql.connect.column import Column
@@ -69,6 +70,7 @@ def test_a_missing_target_costs_its_feature(sandbox):
     assert "goes without Column.outer: sparkc replaces pyspark.sql.connect.column.Column.outer" in warning
 
 
+@pytest.mark.nightly
 def test_a_missing_target_that_all_programs_need_is_named(sandbox):
     program = """
         from pyspark.sql.connect import session
@@ -103,6 +105,7 @@ def next_release(tmp_path_factory):
     return site
 
 
+@pytest.mark.nightly
 def test_an_unknown_release_loses_only_what_it_has_changed(sandbox, next_release):
     program = """
         import sys
@@ -123,6 +126,7 @@ def test_an_unknown_release_loses_only_what_it_has_changed(sandbox, next_release
     ]
 
 
+@pytest.mark.nightly
 def test_the_changes_of_a_release_are_listed(next_release):
     command = [sys.executable, ROOT / "tests/python/pyspark_changes.py", next_release]
     result = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_S)

@@ -44,6 +44,7 @@ def column(df):
 
 
 @pytest.mark.parametrize("is_cached", [False, True])
+@pytest.mark.nightly(one_in=2)
 def test_values_are_the_same_on_any_executors(local, remote, cluster, table, is_cached):
     def shapes(spark):
         spark.conf.set("spark.sql.adaptive.advisoryPartitionSizeInBytes", "100k")
@@ -72,6 +73,7 @@ def test_the_batches_of_local_data_change_no_value(local):
     )
 
 
+@pytest.mark.nightly
 def test_cached_values_survive_an_executor(remote, cluster, table):
     remote.conf.set("spark.sql.adaptive.advisoryPartitionSizeInBytes", "100k")
     rows = remote.read.parquet(table).distinct()
@@ -96,6 +98,7 @@ def test_no_consumer_changes_a_value(anywhere, table):
     assert train.union(test).distinct().count() == ROWS
 
 
+@pytest.mark.nightly
 def test_a_filter_on_a_dropped_column_changes_no_value(local, table):
     local.conf.set("spark.sql.adaptive.advisoryPartitionSizeInBytes", "100k")
     joined = local.read.parquet(table).join(local.range(9), "id", "full")

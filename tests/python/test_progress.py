@@ -11,6 +11,7 @@ from pathlib import Path
 from subprocess import Popen
 from typing import Any
 
+import pytest
 from programs import SESSION, Sandbox
 from support.harness import WAIT_S, until
 
@@ -104,6 +105,7 @@ def test_a_cancelled_job_on_a_cluster(sandbox: Sandbox) -> None:
     assert check_history(sandbox, app, logs)["status"] == "FAILED"
 
 
+@pytest.mark.nightly
 def test_a_local_driver_that_is_killed(sandbox: Sandbox) -> None:
     with blocked_job(sandbox, "local[1]") as (_, app, logs):
         check_history(sandbox, app, logs)  # waits for a record

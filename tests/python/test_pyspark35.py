@@ -8,12 +8,14 @@ CLASSIC = ROOT / "tests/python/classic"
 SITE = str(BUILD.resolve() / "pyspark35")
 
 
+@pytest.mark.nightly
 def test_sparks_answers(sandbox):
     program = CLASSIC / "answers.py", CLASSIC / "ml.txt", CLASSIC / "classes.txt"
     output(sandbox.run(SPARKC, "submit", "--master", "local[2]", *program, TZ="UTC", PYTHONPATH=SITE))
 
 
 @pytest.mark.parametrize("site", [SITE, ""], ids=["3.5", "4"])
+@pytest.mark.nightly
 def test_a_stopped_session_is_active_in_no_thread(sandbox, site):
     program = """
         from concurrent.futures import ThreadPoolExecutor

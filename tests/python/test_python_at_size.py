@@ -46,6 +46,7 @@ def test_attempts_on_a_cluster(remote, tmp_path):
 
 
 @pytest.mark.parametrize("use", ["collect", "cached input", "cached result", "write"])
+@pytest.mark.nightly(one_in=4)
 def test_a_retry_repeats_no_row(remote, tmp_path, use):
     df = remote.range(800, numPartitions=8)
     df = (df.cache() if use == "cached input" else df).select(failing(tmp_path, 2)("id").alias("id"))
@@ -66,6 +67,7 @@ KEYS = [
 
 
 @pytest.mark.parametrize("key", KEYS)
+@pytest.mark.nightly(one_in=4)
 def test_groups_across_batches(anywhere, key):
     anywhere.conf.set("spark.sql.execution.arrow.maxBytesPerBatch", 20000)
     df = anywhere.range(20000, numPartitions=4).selectExpr(f"{key} AS k", "id")
@@ -98,6 +100,7 @@ def test_strings_in_several_chunks(local):
 
 
 @pytest.mark.parametrize("rows", [300_000, 3_000_000])  # in ranges of keys, and by their hashes
+@pytest.mark.nightly(one_in=4)
 def test_rows_of_a_group_keep_their_order(anywhere, rows):
     df = anywhere.range(rows, numPartitions=4).withColumn("k", F.col("id") % 2)
     for keys, sizes in ([], [rows]), (["k"], [rows // 2] * 2):
@@ -116,6 +119,7 @@ def test_few_groups_come_in_the_order_of_their_keys(anywhere):
     assert [row.k for row in groups.cogroup(groups).applyInArrow(lambda g, h: h[:1], "k long").collect()] == keys
 
 
+@pytest.mark.nightly
 def test_groups_larger_than_memory(sandbox):
     program = """
         import pandas as pd
@@ -127,6 +131,7 @@ def test_groups_larger_than_memory(sandbox):
     assert output(done) == [f"21 480000 {sum(range(600000))}"]
 
 
+@pytest.mark.nightly
 def test_a_large_function(sandbox):
     program = """
         import pathlib

@@ -112,6 +112,7 @@ def test_ranges_within_other_plans(anywhere):
     assert anywhere.sql(f"WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL {step}) SELECT sum(n) FROM r").first()[0] == 10
 
 
+@pytest.mark.nightly
 def test_cached_ranges_survive_the_loss_of_an_executor(cluster, remote):
     df = remote.range(ROWS).cache().repartitionByRange(8, "id").cache()
     assert_even_and_ascending(ranges(df, "id"), 8)

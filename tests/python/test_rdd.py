@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import pytest
 from engines import executors, kill
 from programs import SESSION, output
 from support.harness import DEADLINE_S, until
@@ -30,6 +31,7 @@ def test_cases_in_local_mode(sandbox):
     run_cases(sandbox, "local[2]", PYTHONHASHSEED="0")
 
 
+@pytest.mark.nightly
 def test_cases_on_a_cluster(sandbox, cluster):
     run_cases(sandbox, cluster.url, PYTHONHASHSEED="0", STATE_DIRECTORY=str(cluster.folder))
 
@@ -43,6 +45,7 @@ def test_workers_start_without_pandas(sandbox):
     assert output(sandbox.submit(SESSION, program)) == ["['pyarrow', 'pyarrow']"]
 
 
+@pytest.mark.nightly
 def test_lineage_repairs_what_killed_executors_held(sandbox, cluster):
     """The first time between jobs, and then during one. The lineage of `doubled` is long enough to be cut."""
     program = """

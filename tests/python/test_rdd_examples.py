@@ -39,6 +39,7 @@ def running_python(cluster):
 
 
 @pytest.mark.parametrize("name", CASES)
+@pytest.mark.nightly(one_in=5)
 def test_example(sandbox, cluster, name):
     text, arguments, patterns = CASES[name]
     options = ["--conf", "spark.default.parallelism=4"] if name == "transitive_closure" else []  # or 65,534

@@ -61,6 +61,7 @@ def completes(request: Any, name: str) -> bool:
 
 
 @pytest.mark.parametrize("make", [disk, s3, azure, hierarchical_azure, gcs])
+@pytest.mark.nightly(one_in=4)
 def test_a_failed_job_leaves_nothing_and_a_save_only_its_files(sandbox: Sandbox, make: Make) -> None:
     store = make(sandbox.directory)
     program = """
@@ -75,6 +76,7 @@ def test_a_failed_job_leaves_nothing_and_a_save_only_its_files(sandbox: Sandbox,
 
 
 @pytest.mark.parametrize("make", [disk, s3])
+@pytest.mark.nightly
 def test_subdirectories_are_read_on_request(sandbox: Sandbox, make: Make) -> None:
     program = """
         for path in ("a", "b/c [1]/d", "b/_hidden"):
@@ -90,6 +92,7 @@ def test_subdirectories_are_read_on_request(sandbox: Sandbox, make: Make) -> Non
 
 
 @pytest.mark.parametrize("make", [disk, s3])
+@pytest.mark.nightly
 def test_codecs_checkpoints_and_no_partitions(sandbox: Sandbox, make: Make) -> None:
     store = make(sandbox.directory)
     program = """
@@ -106,6 +109,7 @@ def test_codecs_checkpoints_and_no_partitions(sandbox: Sandbox, make: Make) -> N
 
 
 @pytest.mark.parametrize("make", [disk, s3])
+@pytest.mark.nightly
 def test_retried_tasks_on_a_cluster(sandbox: Sandbox, cluster: Any, make: Make) -> None:
     """A first attempt writes enough to open an upload, and dies."""
     store = make(sandbox.directory)
@@ -127,6 +131,7 @@ def test_retried_tasks_on_a_cluster(sandbox: Sandbox, cluster: Any, make: Make) 
 
 @pytest.mark.parametrize("make", [disk, s3])
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGINT])
+@pytest.mark.nightly(one_in=4)
 def test_a_driver_that_ends_during_the_job_leaves_nothing(sandbox: Sandbox, make: Make, number: int) -> None:
     store = make(sandbox.directory)
     program = """
@@ -162,6 +167,7 @@ def halfway(sandbox: Sandbox, store: Store) -> Iterator[subprocess.Popen[str]]:
     await_end(sandbox)
 
 
+@pytest.mark.nightly
 def test_a_commit_outlives_the_driver(sandbox: Sandbox) -> None:
     store = s3(sandbox.directory)
     with halfway(sandbox, store) as app:
@@ -169,6 +175,7 @@ def test_a_commit_outlives_the_driver(sandbox: Sandbox) -> None:
     assert contents(store) == SAVED
 
 
+@pytest.mark.nightly
 def test_the_journal_completes_a_killed_commit(sandbox: Sandbox) -> None:
     store = s3(sandbox.directory)
     with halfway(sandbox, store) as app:
@@ -181,6 +188,7 @@ def test_the_journal_completes_a_killed_commit(sandbox: Sandbox) -> None:
     assert {name: data for name, data in contents(store).items() if "_sparkc-commit-" not in name} == SAVED
 
 
+@pytest.mark.nightly
 def test_a_failed_commit_is_rolled_back(sandbox: Sandbox) -> None:
     store = s3(sandbox.directory)
     store.mock.refuse = lambda r: completes(r, "a/part-00002") or (r.command == "PUT" and "b/_SUCCESS" in r.path)
@@ -192,6 +200,7 @@ def test_a_failed_commit_is_rolled_back(sandbox: Sandbox) -> None:
     assert not contents(store)
 
 
+@pytest.mark.nightly
 def test_a_journal_that_cannot_be_deleted_stops_no_reader(sandbox: Sandbox) -> None:
     store = s3(sandbox.directory)
     store.mock.refuse = lambda request: request.command == "DELETE" and request.path.endswith("/commit")
@@ -200,6 +209,7 @@ def test_a_journal_that_cannot_be_deleted_stops_no_reader(sandbox: Sandbox) -> N
     assert store.sql(read("out")) == ["0", "1", "2"]
 
 
+@pytest.mark.nightly
 def test_the_second_of_two_saves_fails(sandbox: Sandbox) -> None:
     store = s3(sandbox.directory)
     program = 'fails(lambda: numbers.map(gate).map(hex).saveAsTextFile(out), f"Output directory {out} already exists")'

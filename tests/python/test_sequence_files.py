@@ -79,6 +79,7 @@ def test_a_damaged_file_gives_records_or_an_error_with_its_name(tmp_path):
     assert refused > rounds / 2
 
 
+@pytest.mark.nightly
 def test_on_a_cluster_with_empty_partitions_and_mistakes(sandbox):
     program = """
         import os

@@ -197,6 +197,7 @@ def test_observations(spark):
 # ---- operations ----
 
 
+@pytest.mark.nightly
 def test_reattach_continues_after_the_last_response(client):
     operation, stream = client.execute(LARGE)
     first = [next(stream), next(stream)]
@@ -336,6 +337,7 @@ def test_idle_sessions_expire_with_their_files(tmp_path):
 
 
 @pytest.mark.skipif(IS_SANITIZED, reason="a sanitizer holds freed memory back")
+@pytest.mark.nightly
 def test_memory_is_flat_over_many_sessions():
     def sessions(n):
         for _ in range(n):

@@ -8,6 +8,7 @@ import signal
 import subprocess
 import textwrap
 
+import pytest
 from programs import ENDLESS, output
 from server import SPARKC, WAIT_S
 from support.harness import SLOTS
@@ -21,6 +22,7 @@ def test_names_options_and_the_users_startup_file(sandbox):
     assert "available as 'spark'" in result.stderr and "UNRESOLVED_COLUMN" in result.stderr
 
 
+@pytest.mark.nightly
 def test_a_failed_start_ends_the_shell(sandbox):
     result = sandbox.run(SPARKC, "shell", "--master", "nowhere", input="print('open')\n")
     assert (result.returncode, result.stdout) == (1, "") and "nowhere" in result.stderr
@@ -35,11 +37,13 @@ def test_another_front_end_gets_its_options(sandbox):
     assert output(result) == ["['--no-banner', '-x'] True"]
 
 
+@pytest.mark.nightly
 def test_remote(sandbox, server):
     result = sandbox.run(SPARKC, "shell", "--remote", server.url, input="print(spark.conf.get('spark.master'))\n")
     assert output(result) == [f"local[{SLOTS}]"]
 
 
+@pytest.mark.nightly
 def test_progress_bar_and_ctrl_c_on_a_terminal(sandbox):
     terminal, side = pty.openpty()
 
@@ -67,6 +71,7 @@ def test_progress_bar_and_ctrl_c_on_a_terminal(sandbox):
             os.close(terminal)
 
 
+@pytest.mark.nightly
 def test_an_error_and_ctrl_c_print_only_the_programs_frames(sandbox):
     lines = f"""
         import signal, traceback

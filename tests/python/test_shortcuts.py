@@ -85,6 +85,7 @@ def test_only_one_side_has_shortcuts(spark, stock):
 
 
 @pytest.mark.parametrize("returns", [*TYPES, "array<long>", "decimal(5,1)", "timestamp"])
+@pytest.mark.nightly(one_in=4)
 def test_results_of_row_functions(same, returns):
     class Color(str, enum.Enum):  # noqa: UP042  (its str() is not its value)
         RED = "red"
@@ -134,6 +135,7 @@ def series_cases():
 
 
 @pytest.mark.parametrize("returns", TYPES)
+@pytest.mark.nightly
 def test_results_of_pandas_functions(same, returns):
     for result in [*series_cases(), np.array([1, 2]), None]:
         function = F.pandas_udf(lambda _, r=result: r, returns)
@@ -151,6 +153,7 @@ def test_a_pandas_function_may_change_its_argument(spark):
 
 @pytest.mark.parametrize("columns", COLUMNS)
 @pytest.mark.parametrize("keys", [[], ["id % 40"], ["nullif(id % 40, 1)", "string(id % 2)", "id % 2 / 2"]])
+@pytest.mark.nightly(one_in=4)
 def test_groups_and_keys(same, columns, keys):
     def describe(key, frame):
         return pd.DataFrame({"text": [repr((key, frame.index, frame.dtypes, frame.to_dict()))]})
@@ -162,6 +165,7 @@ def test_groups_and_keys(same, columns, keys):
     assert len(same(query)) >= (40 if keys else 1)
 
 
+@pytest.mark.nightly
 def test_results_of_groups(same):
     good = pd.DataFrame({"n": [1, 2], "s": ["a", None]})
     cases = [
@@ -191,6 +195,7 @@ def test_results_of_groups(same):
         "spark.sql.legacy.execution.pythonUDF.pandas.conversion.enabled",
     ],
 )
+@pytest.mark.nightly(one_in=3)
 def test_settings(same, setting, request):
     by_row = F.udf(lambda x: repr(x), useArrow=True)
     by_batch = F.pandas_udf(lambda x: x.astype(str) + str(x.dtype), "string")
@@ -237,6 +242,7 @@ def test_a_few_groups_are_spread_over_the_cores(spark, tmp_path, partitions):
     assert rows(groups.applyInPandas(meet, "n long")) == [(100_000,)] * 10
 
 
+@pytest.mark.nightly
 def test_pandas_is_imported_on_demand_and_then_inherited():
     has_pandas = F.udf(lambda: str("pandas" in sys.modules))
     with connect_server() as server:

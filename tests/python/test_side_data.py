@@ -83,6 +83,7 @@ def submit(request, sandbox):
 # ---- under the hook; first, while no server holds the cluster's cores ----
 
 
+@pytest.mark.nightly(one_in=2)
 def test_files_of_a_program(sandbox, submit):
     sandbox.write("one.py", "N = 1")
     sandbox.write("late.py", "N = 3")
@@ -114,6 +115,7 @@ def test_files_of_a_program(sandbox, submit):
     assert submit(program, *options) == ["1 2 text packed 3 leaf ['two'] 5 2"]
 
 
+@pytest.mark.nightly
 def test_broadcast_variables(sandbox, submit):
     sandbox.write("counting.py", "loads = []\ndef load(value):\n    loads.append(1)\n    return value\n")
     program = """
@@ -147,6 +149,7 @@ def test_broadcast_variables(sandbox, submit):
     assert submit(program, "--py-files", "counting.py") == ["one"]
 
 
+@pytest.mark.nightly
 def test_shared_variables_survive_a_static_setting(sandbox):
     program = """
         from pyspark import SparkContext
@@ -158,6 +161,7 @@ def test_shared_variables_survive_a_static_setting(sandbox):
     assert output(sandbox.submit(program)) == ["word"]
 
 
+@pytest.mark.nightly
 def test_accumulators_in_every_action(submit):
     program = """
         import contextlib, io
@@ -207,6 +211,7 @@ def test_accumulators_in_every_action(submit):
     assert submit(program) == ["0 [-1, 0, 1]"]
 
 
+@pytest.mark.nightly
 def test_an_executor_is_killed_in_the_middle_of_a_task(sandbox, cluster):
     sandbox.write("data.txt", "text")
     program = f"""
@@ -236,6 +241,7 @@ def test_an_executor_is_killed_in_the_middle_of_a_task(sandbox, cluster):
 # ---- the stock client ----
 
 
+@pytest.mark.nightly(one_in=2)
 def test_artifacts_reach_functions(anywhere, tmp_path):
     (tmp_path / "added.py").write_text("N = 7")
     (tmp_path / "empty").write_text("")
@@ -263,6 +269,7 @@ def test_sessions_are_isolated(local, server):
     assert call(local.cloneSession(), reader("mine.py")) == "N = 1"
 
 
+@pytest.mark.nightly
 def test_each_executor_has_one_copy_while_it_is_used(remote, cluster, cluster_server):
     data = os.urandom(5 << 19)
     sessions = [SparkSession.builder.remote(cluster_server.url).create() for _ in range(2)]
@@ -311,6 +318,7 @@ def test_bad_archives(local, tmp_path, case):
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.nightly(one_in=2)
 def test_a_packed_environment(anywhere, tmp_path):
     venv.create(tmp_path / "env", symlinks=True)
     (packages,) = tmp_path.glob("env/lib/*/site-packages")

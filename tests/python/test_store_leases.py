@@ -115,6 +115,7 @@ def is_second_batch(request):
 
 
 @pytest.mark.parametrize("make", RIGHTS)
+@pytest.mark.nightly(one_in=3)
 def test_a_stream_outlasts_a_pause(tmp_path, make):
     store = make(tmp_path)
     has_ended = cut_off(store, is_second_batch)
@@ -124,6 +125,7 @@ def test_a_stream_outlasts_a_pause(tmp_path, make):
 
 @pytest.mark.parametrize("may_delete", [True, False])
 @pytest.mark.parametrize("moment", ["HEAD", "PUT"])
+@pytest.mark.nightly
 def test_a_stream_whose_lease_was_taken_ends(tmp_path, moment, may_delete):
     """The rival has come and gone, and renewals that were on their way arrive after that."""
     store = s3(tmp_path)

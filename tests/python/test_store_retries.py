@@ -150,6 +150,7 @@ def test_documents_that_are_cut_off(tmp_path, make, body):
 
 
 @pytest.mark.parametrize("moment", ["list-type", "partNumber", "/commit"])
+@pytest.mark.nightly(one_in=3)
 def test_cancelling_ends_the_retries(tmp_path, moment):
     """The program would otherwise outlast the test's wait."""
     store, down = s3(tmp_path), tmp_path / "down"
@@ -173,6 +174,7 @@ def test_cancelling_ends_the_retries(tmp_path, moment):
     """)
 
 
+@pytest.mark.nightly
 def test_stopping_a_stream_ends_the_retries_for_its_log(tmp_path):
     store, down = s3(tmp_path), tmp_path / "down"
 

@@ -54,6 +54,7 @@ def test_what_cannot_act_is_refused(tmp_path, make, key, value):
     assert [request.command for request in requests_of(store)] in ([], ["GET"] if "umask" in key else [])
 
 
+@pytest.mark.nightly
 def test_refusals_hold_for_every_source_and_only_their_bucket(tmp_path):
     store = s3(tmp_path)
     store.program("""
@@ -105,6 +106,7 @@ def test_gcs_encrypts_with_the_customers_key(tmp_path):
     store.refuses(read("out"), REFUSED, "SHA-256", conf=conf | {"fs.gs.encryption.key.hash": KEY})
 
 
+@pytest.mark.nightly
 def test_the_key_of_a_writer_is_not_that_of_its_source(tmp_path):
     store = gcs(tmp_path)
     store.program(f"""
@@ -183,6 +185,7 @@ def test_hdfs_follows_the_umask_and_privacy(tmp_path):
         assert f"op=MKDIRS&permission={permission}&unmaskedpermission=777" in requests_of(store)[-1].path
 
 
+@pytest.mark.nightly
 def test_variables_in_settings_are_expanded(tmp_path):
     store = s3(tmp_path)
     program = """

@@ -10,6 +10,7 @@ either_azure = pytest.mark.parametrize("make", [azure, hierarchical_azure])
 
 
 @either_azure
+@pytest.mark.nightly(one_in=2)
 def test_partition_values_that_end_with_a_dot(tmp_path, make):
     make(tmp_path).program("""
     def frame(*values):
@@ -60,6 +61,7 @@ def test_paths_that_azure_would_rename(tmp_path):
 
 
 @every_store
+@pytest.mark.nightly(one_in=3)
 def test_writing_to_a_file_fails(tmp_path, make):
     store = make(tmp_path)
     store.mock.objects.update(before := {"report.csv": b"5\n", "plain": b"5\n", "t/p=1": b"5\n"})
@@ -89,6 +91,7 @@ def test_an_empty_object_may_mark_a_directory(tmp_path):
 
 
 @every_store
+@pytest.mark.nightly(one_in=3)
 def test_a_folder_with_only_its_marker_exists(tmp_path, make):
     store = make(tmp_path)
     store.mock.objects["folder/"] = b""
@@ -116,6 +119,7 @@ def test_azure_removes_directories_but_no_snapshots(tmp_path, make):
     assert not [key for key in store.mock.objects if key.startswith("s/t")]
 
 
+@pytest.mark.nightly
 def test_a_stream_does_not_replace_the_log_entry_of_another_engine(tmp_path):
     store = s3(tmp_path)
 
@@ -167,6 +171,7 @@ def test_only_data_files_have_bytes(tmp_path, make):
     assert len(stamps) == 2
 
 
+@pytest.mark.nightly
 def test_success_can_be_left_out(tmp_path):
     store = s3(tmp_path)
     store.program("""
@@ -182,6 +187,7 @@ def test_success_can_be_left_out(tmp_path):
     assert [path.name[:5] for path in tmp_path.glob("out/*/*")] == ["part-", "part-"]
 
 
+@pytest.mark.nightly
 def test_conflict_modes_of_the_staging_committers(tmp_path):
     s3(tmp_path).program("""
     def append(committer, mode, *values):
@@ -298,6 +304,7 @@ def test_an_append_of_a_few_rows_that_fails(tmp_path, values, refused, status, e
         "iceberg TBLPROPERTIES ('format-version' = '3', 'write.delete.mode' = 'merge-on-read')",
     ],
 )
+@pytest.mark.nightly(one_in=3)
 def test_deletes_in_many_files_add_up(tmp_path, definition):
     found = s3(tmp_path).sql(f"""
         CREATE TABLE t (id BIGINT, p BIGINT) USING {definition} PARTITIONED BY (p) LOCATION '@/t';

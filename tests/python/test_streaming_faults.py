@@ -3,6 +3,7 @@
 import sys
 
 import pandas as pd
+import pytest
 from engines import executors, kill
 from pyspark.sql import functions as F
 from server import ROOT
@@ -63,6 +64,7 @@ def test_every_window_is_written_once_and_whole(remote, cluster, tmp_path):
     check_windows(remote, tmp_path, last_batch)
 
 
+@pytest.mark.nightly
 def test_a_join_and_a_python_function_count_every_pair_once(remote, cluster, tmp_path):
     def count(key, frames, state):
         state.update(((state.getOption or (0,))[0] + sum(map(len, frames)),))
@@ -97,6 +99,7 @@ def test_workers_are_killed_and_replaced(remote, cluster, tmp_path):
     check_windows(remote, tmp_path, last_batch)
 
 
+@pytest.mark.nightly
 def test_state_on_an_object_store_serves_any_number_of_executors(remote, cluster, local):
     s3 = MockS3()
     settings = {"endpoint": s3.url, "access.key": "id", "secret.key": "key", "path.style.access": "true"}

@@ -404,6 +404,7 @@ def test_an_archive_may_lie_beside_a_pattern_that_cannot_match_it(spark, tmp_pat
     assert (output(spark, tmp_path), len(list(archive.rglob("1.csv")))) == ([1], 1)
 
 
+@pytest.mark.nightly
 def test_files_that_are_replaced_under_a_running_query_are_read_as_they_are_now(spark, tmp_path):
     def replace_files(batch, number):
         batch.write.parquet(f"{tmp_path}/out", "append")

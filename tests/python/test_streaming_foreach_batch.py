@@ -1,5 +1,6 @@
 """foreachBatch in a program's own process: its session, its errors and lost executors."""
 
+import pytest
 from engines import executors, kill
 from programs import SESSION, output
 from support.harness import until
@@ -81,6 +82,7 @@ def test_the_views_of_a_function_are_its_own(sandbox):
     assert run(sandbox, program) == ["north0 False north1 False south0 False south1 False", "TABLE_OR_VIEW_NOT_FOUND"]
 
 
+@pytest.mark.nightly
 def test_a_restart_replaces_the_active_run_and_sessions_are_released(sandbox):
     program = """
         import gc, time
@@ -99,6 +101,7 @@ def test_a_restart_replaces_the_active_run_and_sessions_are_released(sandbox):
     assert run(sandbox, program) == ["['a']", "INVALID_HANDLE.SESSION_CLOSED"]
 
 
+@pytest.mark.nightly
 def test_the_function_gets_the_error_of_its_batch(sandbox):
     program = """
         numbers = lines("in", "1", "oops", "3").select(F.col("text").cast("int").alias("n"))
@@ -143,6 +146,7 @@ def test_the_function_gets_the_error_of_its_batch(sandbox):
     assert "has not read batch 1, which had failed: [CAST_INVALID_INPUT]" in result.stderr
 
 
+@pytest.mark.nightly
 def test_a_batch_knows_its_files_and_its_id(sandbox):
     program = """
         from pyspark import TaskContext
@@ -175,6 +179,7 @@ def test_a_batch_knows_its_files_and_its_id(sandbox):
     ]
 
 
+@pytest.mark.nightly
 def test_a_batch_is_computed_again_when_its_executors_are_lost(sandbox, cluster):
     program = """
         def load(batch, number):

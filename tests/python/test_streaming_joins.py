@@ -49,6 +49,7 @@ def at_once(feed, build):
         "lk = rk and cast(lt as long) <= cast(rt as long) + 3 and cast(rt as long) < cast(lt as long) + 9",
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_a_join_equals_the_batch_join_and_evicts_its_rows(feed, how, condition):
     def build(rows):
         return joined(rows, condition, how)

@@ -266,6 +266,7 @@ def test_a_stream_starts_without_a_topic_that_is_deleted_after_the_listing(kafka
     assert len(kafka.warnings("is gone")) == 2
 
 
+@pytest.mark.nightly
 def test_a_stream_waits_only_once_for_a_deleted_topic(kafka):
     with kafka.stream(**with_a_second_topic(kafka)) as query:
         kafka.broker.outage = Outage(kafka.topic, math.inf, LIST_OFFSETS)
@@ -299,6 +300,7 @@ def test_a_minimum_does_not_hold_back_the_step_to_a_shorter_log(kafka):
 
 
 @pytest.mark.parametrize(("at", "first"), [(METADATA, 0), (PRODUCE, 0), (PRODUCE, 1)])
+@pytest.mark.nightly(one_in=3)
 def test_a_write_outlasts_a_denial(kafka, at, first):
     kafka.broker.outage = Outage(kafka.topic, 3, at, first)
     headers = "array(named_struct('key', 'h', 'value', binary(string(id)))) headers"
@@ -336,6 +338,7 @@ def write_long_records(kafka, topic, **options):
         ("unanswered", 100_000, {}, 16384),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_batches_are_as_large_as_is_known_to_fit(local_driver, configs, limit, options, expected):
     with mock_broker() as broker:
         broker.configs = configs

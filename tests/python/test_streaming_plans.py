@@ -152,6 +152,7 @@ def test_a_join_resumes_after_its_source_has_gained_a_column(feed, spark):
     assert feed.resume(pairs("how string, k string, t long"), [("b", 1)]) == [("a", -1), ("b", -2)]
 
 
+@pytest.mark.nightly
 def test_update_mode_returns_more_changed_groups_than_it_can_list(spark, tmp_path):
     numbers = spark.readStream.format("rate-micro-batch").option("rowsPerBatch", 30000).load()
     spark.conf.set("spark.sql.shuffle.partitions", 1)

@@ -153,6 +153,7 @@ def test_values_expire(feed):
     assert feed.output() == [("a", 1), ("a", 1)]
 
 
+@pytest.mark.nightly(one_in=2)
 def test_state_and_initial_state_survive_restarts(anywhere, tmp_path):
     feed = Feed(anywhere, tmp_path)
     initial = anywhere.createDataFrame([("a", 10), ("b", 20), ("b", 30)], COUNTS).groupBy("k")
@@ -269,6 +270,7 @@ def advance(spark, checkpoint):
     return sorted(spark.read.schema(seen).json(f"{path}/*.json").collect())
 
 
+@pytest.mark.nightly
 def test_a_query_continues_from_the_sample(spark, tmp_path):
     stored = [(True, (n,), ((str(n),), (n,)), (1 << 50) + n) for n in (0, 1)]
     expected = [(str(n), repr((True, repr(stored[n])))) for n in (0, 1)]

@@ -196,6 +196,7 @@ def test_foreach_opens_a_writer_for_each_partition_and_batch(spark, tmp_path):
         assert sorted(rows) == [6 * epoch, 6 * epoch + 2, 6 * epoch + 4]
 
 
+@pytest.mark.nightly
 def test_foreach_batch_of_a_stock_client_runs_beside_the_server(spark, tmp_path):
     spark.range(0, 100, 2).toDF("value").createOrReplaceTempView("even")
     (tmp_path / "added_for_batches.py").write_text("LAST = 2")
@@ -317,6 +318,7 @@ def test_an_invalid_time_in_a_setting_is_refused(spark, key):
         spark.conf.unset(f"spark.sql.streaming.{key}")
 
 
+@pytest.mark.nightly
 def test_a_classic_program_runs_its_callbacks_itself(sandbox):
     program = """
         import queue, sys

@@ -190,6 +190,7 @@ def test_an_active_query_has_metrics():
         spark.stop()
 
 
+@pytest.mark.nightly
 def test_the_console_prints_as_spark_does(sandbox):
     output = sandbox.submit("""
 from pyspark.sql import SparkSession

@@ -155,6 +155,7 @@ def test_state_advances_when_its_rows_are_not_read(feed):
     assert feed.progress[1]["stateOperators"][0]["numRowsTotal"] == 2
 
 
+@pytest.mark.nightly
 def test_functions_of_groups_keep_no_state(feed):
     sizes = (
         feed.rows.select("k")

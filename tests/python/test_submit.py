@@ -23,12 +23,14 @@ def test_arguments_streams_and_exit_status(sandbox):
     assert not sandbox.leftovers()
 
 
+@pytest.mark.nightly
 def test_traceback_names_the_line_of_the_mistake(sandbox):
     result = sandbox.submit(SESSION, "df = spark.range(1).select('nope')\nprint('too late')\ndf.show()")
     assert (result.returncode, result.stdout) == (1, "")
     assert 'app.py", line 3' in result.stderr and "AnalysisException: [UNRESOLVED_COLUMN" in result.stderr
 
 
+@pytest.mark.nightly
 def test_precedence_of_settings(sandbox):
     sandbox.write("conf/spark-defaults.conf", "spark.a file\nspark.b file\nspark.c file\nspark.master local[5]\n")
     program = r"""
@@ -79,6 +81,7 @@ def test_choice_of_the_interpreter(sandbox):
     assert result.returncode == 1 and "absent" in result.stderr and "PYSPARK_PYTHON" in result.stderr
 
 
+@pytest.mark.nightly
 def test_pyspark_testing_works_without_jar_files(sandbox):
     program = """
         from pyspark.testing import assertDataFrameEqual
@@ -92,6 +95,7 @@ def test_pyspark_testing_works_without_jar_files(sandbox):
     assert output(sandbox.submit(SESSION, program, PYSPARK_PYTHON=client_only)) == ["DIFFERENT_ROWS"]
 
 
+@pytest.mark.nightly
 def test_errors_name_the_remedy(sandbox):
     def fails(result, *words):
         assert result.returncode and all(word in result.stderr for word in words), result.stderr
@@ -114,6 +118,7 @@ def test_errors_name_the_remedy(sandbox):
     fails(sandbox.submit(SESSION.replace("builder", "builder.master('nomad')")), "did not start", "expected local")
 
 
+@pytest.mark.nightly
 def test_warnings_reach_stderr_until_the_log_level_is_raised(sandbox):
     program = """
         spark.sql("SELECT /*+ FIRST_UNKNOWN */ 1").collect()
@@ -126,6 +131,7 @@ def test_warnings_reach_stderr_until_the_log_level_is_raised(sandbox):
         assert process.communicate("\n", WAIT_S) == ("", "")
 
 
+@pytest.mark.nightly
 def test_ctrl_c_cancels_the_query_and_keeps_the_session(sandbox):
     program = f"""
         spark.registerProgressHandler(lambda done, **rest: done or print("running"))
@@ -146,6 +152,7 @@ def test_ctrl_c_cancels_the_query_and_keeps_the_session(sandbox):
 
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM])
+@pytest.mark.nightly(one_in=2)
 def test_nothing_is_left_when_the_program_is_killed(sandbox, number):
     with sandbox.started(SESSION, "print(1)\n", ENDLESS) as process:
         assert sandbox.leftovers()
@@ -154,6 +161,7 @@ def test_nothing_is_left_when_the_program_is_killed(sandbox, number):
     until("cleanup", lambda: not sandbox.leftovers())
 
 
+@pytest.mark.nightly
 def test_a_killed_server_is_reported_and_replaced(sandbox):
     program = f"""
         try:
@@ -169,6 +177,7 @@ def test_a_killed_server_is_reported_and_replaced(sandbox):
         assert "killed by signal 9" in error and count == "4"
 
 
+@pytest.mark.nightly
 def test_links_act_as_sparks_scripts(sandbox):
     for name in ("spark-submit", "spark-sql", "pyspark"):
         Path(sandbox.directory, name).symlink_to(SPARKC)
@@ -178,6 +187,7 @@ def test_links_act_as_sparks_scripts(sandbox):
     assert output(sandbox.run("./spark-submit", "--version")) == output(sandbox.run(SPARKC, "version"))
 
 
+@pytest.mark.nightly
 def test_on_a_cluster(sandbox):
     cluster = Cluster(SPARKC, workers=2)
     try:

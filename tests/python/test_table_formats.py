@@ -43,6 +43,7 @@ def read_warnings(store, path, source="parquet"):
 
 @every_store
 @pytest.mark.parametrize(("marker", "remedy"), [(LOG, 'format("delta")'), (METADATA, 'format("iceberg")')])
+@pytest.mark.nightly(one_in=4)
 def test_reading_warns(tmp_path, make, marker, remedy):
     store = table(make(tmp_path), marker)
     below = ["t/k=1", "t/k=*", "t/*/*.parquet"] if marker == LOG else ["t/data", "t/data/k=1/*"]
@@ -55,6 +56,7 @@ def test_reading_warns(tmp_path, make, marker, remedy):
 
 @every_store
 @pytest.mark.parametrize("marker", ERRORS)
+@pytest.mark.nightly(one_in=4)
 def test_statements_are_refused(tmp_path, make, marker):
     store = table(make(tmp_path), marker)
     (tmp_path / "rows.txt").write_text("1\n")
@@ -114,6 +116,7 @@ def test_writers_are_refused(tmp_path, make):
     "make, marker",
     [(disk, LOG), (disk, "_catalog/lock"), (s3, METADATA), (azure, LOG), (hierarchical_azure, METADATA), (gcs, LOG)],
 )
+@pytest.mark.nightly
 def test_what_contains_a_table_is_not_removed(tmp_path, make, marker):
     store = make(tmp_path)
     put(store, f"a/x/_y/{marker}", f"d/t/{marker}")
@@ -149,6 +152,7 @@ def test_what_contains_a_table_is_not_removed(tmp_path, make, marker):
     assert files(store) == before
 
 
+@pytest.mark.nightly
 def test_a_model_or_an_iceberg_table_that_contains_a_table_is_not_removed(tmp_path):
     store = disk(tmp_path)
     put(store, f"model/t/{LOG}")
@@ -204,6 +208,7 @@ def test_a_link_to_a_table_is_removed_alone(tmp_path):
     assert (tmp_path / "disk/t" / LOG).exists() and not (tmp_path / "disk/out/link").exists()
 
 
+@pytest.mark.nightly
 def test_the_tables_of_a_derby_metastore_are_explained(tmp_path):
     store, conf = disk(tmp_path), {"spark.sql.catalogImplementation": "hive"}
     (tmp_path / "metastore_db").mkdir()
@@ -222,6 +227,7 @@ def test_the_tables_of_a_derby_metastore_are_explained(tmp_path):
     assert store.sql(f"CREATE TABLE t USING parquet LOCATION '{tmp_path}/spark-warehouse/t'; TABLE t", conf) == ["7"]
 
 
+@pytest.mark.nightly
 def test_a_managed_table_that_was_converted(tmp_path):
     disk(tmp_path).program(
         """
@@ -244,6 +250,7 @@ def test_metadata_beyond_the_first_page(tmp_path, marker):
 
 
 @every_store
+@pytest.mark.nightly(one_in=4)
 def test_other_directories_are_plain(tmp_path, make):
     store = table(make(tmp_path), LOG)
     put(store, "model/metadata/part-00000", "model/_delta_log_old/0.json", "model/a.metadata.json")

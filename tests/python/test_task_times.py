@@ -15,6 +15,7 @@ MS = 1_000_000
 MIB = 1 << 20
 
 
+@pytest.mark.nightly(one_in=2)
 def test_python_workers_count_for_their_task(app):
     @F.udf("long")
     def work(value):
@@ -101,6 +102,7 @@ def finding(app, cause, query):
     return found[cause]
 
 
+@pytest.mark.nightly
 def test_a_slow_function_is_named_with_what_it_does(app):
     def waiting(weight):
         @F.udf("long")
@@ -125,6 +127,7 @@ def test_a_slow_function_is_named_with_what_it_does(app):
 
 
 @pytest.mark.parametrize("app", ["cluster"], indirect=True)
+@pytest.mark.nightly
 def test_a_large_group_is_skew(app):
     def skewed(weight):
         def slow(group):

@@ -160,6 +160,7 @@ def test_by_default_other_users_of_the_machine_are_refused(transport):
             os.seteuid(0)
 
 
+@pytest.mark.nightly
 def test_connect_takes_the_same_tokens(users):
     path, ada, bob = users
     with connect_server("--users-file", path, env={"SPARK_CONNECT_AUTHENTICATE_TOKEN": "shared"}) as server:
@@ -295,6 +296,7 @@ def test_results_that_are_never_closed_are_evicted():
 
 
 @each_transport
+@pytest.mark.nightly(one_in=2)
 def test_a_client_that_stalls_is_disconnected(transport):
     with thrift_server(transport, {"hive.server2.thrift.login.timeout": "50ms"}) as server:
         assert b"HTTP" not in answer_to(server, b"") + answer_to(server, b"\1")

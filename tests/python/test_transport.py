@@ -80,6 +80,7 @@ def failure_to_start(directory, *options, env=None):
 
 
 @pytest.mark.parametrize("signum", [signal.SIGTERM, signal.SIGINT])
+@pytest.mark.nightly(one_in=2)
 def test_a_signal_stops_queries_and_leaves_nothing(tmp_path, signum):
     previous = signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job inherits SIG_IGN
     try:
@@ -209,6 +210,7 @@ def test_health_requires_no_token(server):
         assert refusal(lambda: ask_version(channel))[0] == grpc.StatusCode.UNAUTHENTICATED
 
 
+@pytest.mark.nightly
 def test_a_silent_stream_is_ended_and_its_query_goes_on():
     settings = ("spark.sparkc.connect.maxStreamSilence=1ms", "spark.sparkc.connect.reconnectTimeout=100ms")
     with connect_server(*(f"--conf={s}" for s in settings)) as server, channel_to(server) as channel:
@@ -320,6 +322,7 @@ def test_rapid_resets_end_the_connection(server):
     assert_serves(server)
 
 
+@pytest.mark.nightly
 def test_resetting_answered_calls_is_not_a_flood(server):
     with channel_to(server) as channel:
         states = []

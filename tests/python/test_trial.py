@@ -80,6 +80,7 @@ def verdicts(targets):
         (local, stores.azure, "local[2]"),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_a_job_is_tried_run_and_compared(tmp_path, make, make_own, master):
     (tmp_path / "own").mkdir()
     store, own = make(tmp_path), make_own(tmp_path / "own")
@@ -116,6 +117,7 @@ def test_a_job_is_tried_run_and_compared(tmp_path, make, make_own, master):
         ("rest", "ice.s", "USING iceberg"),
     ],
 )
+@pytest.mark.nightly(one_in=4)
 def test_the_tables_of_a_catalog_service_are_compared(tmp_path, mock, kind, schema, clauses):  # noqa: F811
     def create(name, query):
         return f"CREATE TABLE {schema}.{name} {clauses.replace('NAME', name)} AS {query}"
@@ -163,6 +165,7 @@ PROGRAM = """
 """
 
 
+@pytest.mark.nightly
 def test_rdds_models_and_streams(tmp_path):
     store = local(tmp_path)
     (tmp_path / "real/model").mkdir()
@@ -178,6 +181,7 @@ def test_rdds_models_and_streams(tmp_path):
 
 @pytest.mark.parametrize("make", [stores.s3, stores.readable_hdfs])
 @pytest.mark.parametrize("name", ["looking", "changing"])
+@pytest.mark.nightly
 def test_hadoops_file_system(tmp_path, make, name):
     store, text = make(tmp_path), FILE_SYSTEM_CHECKS[name]
     first, rest = text.lstrip("\n").split("\n", 1)
@@ -236,6 +240,7 @@ ONLY_IN_THE_TRIAL = """
 """
 
 
+@pytest.mark.nightly
 def test_sinks_get_no_rows(tmp_path, db):  # noqa: F811
     store, contents = local(tmp_path), "TABLE replaced; TABLE extended"
     db.sql("CREATE TABLE replaced AS SELECT 1::bigint AS id; CREATE TABLE extended AS TABLE replaced")
@@ -260,6 +265,7 @@ def test_sinks_get_no_rows(tmp_path, db):  # noqa: F811
         assert compared() == ["same"] * 3 + ["not compared"] * 2
 
 
+@pytest.mark.nightly
 def test_cluster_deploy_mode(cluster, tmp_path):
     store = local(tmp_path)
     (tmp_path / "job.py").write_text(f"{SESSION}spark.range(4).rdd.map(str).saveAsTextFile('{store.url}/out')")
@@ -270,6 +276,7 @@ def test_cluster_deploy_mode(cluster, tmp_path):
     assert store.sql("SELECT count(*) FROM text.`@/out`", SPARKC_TRIAL="trial") == ["4"]
 
 
+@pytest.mark.nightly
 def test_a_killed_trial_goes_on(sandbox):
     real = sandbox.directory / "real"
     output(sandbox.run(SPARKC, "sql", "-e", f"CREATE TABLE delta.`{real}` USING delta AS SELECT 0 AS id"))
@@ -303,6 +310,7 @@ def test_refusals(sandbox, words, message):
     assert done.returncode and message in done.stderr, done.stderr
 
 
+@pytest.mark.nightly
 def test_a_program_cannot_leave_the_trial(sandbox):
     text = """
         import contextlib, os
@@ -368,6 +376,7 @@ def test_a_csv_table_is_compared_as_it_was_written(tmp_path):
     assert verdicts(compare(store, "trial")) == {"changed": "different", "kept": "same"}
 
 
+@pytest.mark.nightly
 def test_saved_models_are_not_compared(tmp_path):
     store = local(tmp_path)
     (tmp_path / "train.py").write_text(f"""

@@ -44,6 +44,7 @@ def without_commits(lines):
 
 @pytest.mark.parametrize("share", SHARES)
 @pytest.mark.parametrize("title", some(DELTA, 4))
+@pytest.mark.nightly(one_in=4)
 def test_delta(real, tmp_path, title, share):
     with turning(real, tmp_path / "trial", int(len(DELTA[title]) * share), {}) as spark:
         run = delta_scenarios.Run(spark, real / title.replace(" ", "_"))
@@ -54,6 +55,7 @@ def test_delta(real, tmp_path, title, share):
 
 @pytest.mark.parametrize("share", SHARES)
 @pytest.mark.parametrize("title", some(ICEBERG, 3))
+@pytest.mark.nightly(one_in=4)
 def test_iceberg(real, tmp_path, title, share):
     steps, errors = ICEBERG[title], {}
     with turning(real, tmp_path / "trial", int(len(steps) * share), iceberg_scenarios.settings(real)) as spark:
@@ -66,6 +68,7 @@ def test_iceberg(real, tmp_path, title, share):
     ("kind", "title"),
     some(((k, t) for t in METASTORE for k in ("hive", "glue") if k == "hive" or "renaming" not in t), 5),
 )
+@pytest.mark.nightly(one_in=4)
 def test_metastore(real, tmp_path, kind, title, share):
     extra = {"delta": metastore_scenarios.DELTA, "iceberg": metastore_scenarios.iceberg(kind)}.get(title.split()[0], {})
     with (
@@ -100,6 +103,7 @@ def start(kind, stack, request, real):
     ("kind", "scenario"),
     some(((k, s) for k in [*SESSION, *NAMED] if k != "postgresql" for s in catalog_scenarios.SCENARIOS), 3),
 )
+@pytest.mark.nightly(one_in=4)
 def test_catalog(request, real, tmp_path, kind, scenario, n_real):
     clauses = f"USING {kind}" if kind in SESSION else f"USING delta LOCATION '{real}/NAME'" if kind == "unity" else ""
     with contextlib.ExitStack() as stack:

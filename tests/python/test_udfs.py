@@ -41,6 +41,7 @@ def is_running(pid):
 # ---- functions of columns ----
 
 
+@pytest.mark.nightly(one_in=2)
 def test_every_kind_of_scalar_function_keeps_rows_together(anywhere):
     @F.pandas_udf("long")
     def in_odd_pieces(batches: Iterator[pd.Series]) -> Iterator[pd.Series]:
@@ -179,6 +180,7 @@ def test_small_partitions_are_spread_over_a_cluster(remote, tmp_path):
     assert sorted(rows(df.mapInArrow(meet, "id long"))) == [(0,), (1,)]
 
 
+@pytest.mark.nightly
 def test_a_plan_may_be_larger_than_a_message(anywhere):
     large = bytes(range(251)) * 280_000
     places = [0, 1 << 20, len(large) - 1]
@@ -194,6 +196,7 @@ def test_a_limit_ends_an_endless_function(spark):
     assert spark.range(1).mapInPandas(endless, "x long").limit(5).count() == 5
 
 
+@pytest.mark.nightly
 def test_rows_that_wait_for_an_iterator_function_spill():
     @F.pandas_udf(LongType())
     def at_the_end(batches: Iterator[pd.Series]) -> Iterator[pd.Series]:
@@ -322,6 +325,7 @@ def test_workers_end_with_their_executor_and_the_query_goes_on(remote, cluster, 
     until("the worker to end", lambda: not is_running(pid))
 
 
+@pytest.mark.nightly(one_in=2)
 def test_no_two_calls_of_a_function_of_partitions_have_the_same_id(anywhere, tmp_path):
     def own_id(batches):
         rows = sum(batch.num_rows for batch in batches)

@@ -25,6 +25,7 @@ def counting(arrow):
 
 
 @both_conversions
+@pytest.mark.nightly(one_in=4)
 def test_lateral_results_stay_with_their_rows(anywhere, arrow):
     anywhere.udtf.register("up_to", counting(arrow))
     inner = anywhere.sql(f"SELECT id, a, i, s FROM (SELECT id, array(id) a FROM range({N})), LATERAL up_to(id % 3)")
@@ -94,6 +95,7 @@ def test_arrow_conversions_refuse_what_does_not_fit(spark, row):
         Unfit().collect()
 
 
+@pytest.mark.nightly(one_in=2)
 def test_each_partition_of_a_table_has_its_own_instance(anywhere):
     @F.udtf(returnType="key long, n long, is_sorted boolean", useArrow=False)
     class Summary:
@@ -199,6 +201,7 @@ def test_registered_table_functions_have_their_own_names(spark):
         spark.sql("CREATE VIEW lasting AS SELECT * FROM only(1)")
 
 
+@pytest.mark.nightly
 def test_cleanup_follows_an_exception(spark, tmp_path):
     @F.udtf(returnType="x long")
     class Failing:

@@ -15,6 +15,7 @@ from server import connect_server
 UDF = "spark.sql.execution.pyspark.udf"
 
 
+@pytest.mark.nightly
 def test_workers_draw_different_random_numbers(spark):
     @F.pandas_udf("string")
     def draw(ids):
@@ -66,6 +67,7 @@ def test_an_idle_worker_is_killed(spark):
 
 
 @pytest.mark.parametrize("is_local", [True, False])
+@pytest.mark.nightly(one_in=2)
 def test_a_group_that_must_fit_in_memory_is_named(cluster, is_local):
     def summarize(group):
         return group.head(1)
@@ -94,6 +96,7 @@ def test_registered_functions_are_in_the_catalog(spark):
         spark.sql("SELECT twice(1)").collect()
 
 
+@pytest.mark.nightly
 def test_the_executors_variables_reach_workers_in_local_mode(sandbox):
     program = """
         import os
@@ -107,6 +110,7 @@ def test_the_executors_variables_reach_workers_in_local_mode(sandbox):
     assert output(result) == ["a=b executor c 0 None driver"]
 
 
+@pytest.mark.nightly
 def test_the_default_parallelism_is_the_clusters_cores(sandbox, cluster):
     cluster.start_worker("worker-3")
     program = """
