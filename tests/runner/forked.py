@@ -3,6 +3,7 @@
 import atexit
 import gc
 import importlib
+import multiprocessing
 import os
 import sys
 import tempfile
@@ -31,6 +32,7 @@ def run_pytest(arguments, env):
         os.environ.clear()
         os.environ.update(env)
         tempfile.tempdir = None
+        multiprocessing.current_process().daemon = False  # tests may have children
         sys.stdout.reconfigure(write_through=True)
         status = int(importlib.import_module("pytest").main(arguments))
         atexit._run_exitfuncs()

@@ -130,7 +130,7 @@ def shards_divide_the_programs(scratch):
 
 def the_times_of_passes_are_recorded(scratch):
     runner = Runner(scratch, passes=PASSES, silent="").ends(1)
-    times = json.loads((runner.directory / "test-times.json").read_text())
+    times = json.loads((runner.directory / "test-times-full.json").read_text())
     assert [(Path(name).name, "cpu_s" in row) for name, row in times.items()] == [("passes.py", True)], times
 
 
