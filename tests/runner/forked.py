@@ -31,6 +31,7 @@ def run_pytest(arguments, env):
     try:
         os.environ.clear()
         os.environ.update(env)
+        del sys.modules["support"], sys.modules["support.harness"]  # it has read the runner's environment
         tempfile.tempdir = None
         multiprocessing.current_process().daemon = False  # tests may have children
         sys.stdout.reconfigure(write_through=True)
