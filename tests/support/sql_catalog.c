@@ -54,7 +54,7 @@ static struct sc_error *analyse(struct sql_catalog *c, const struct sc_ast_state
 
 static struct sc_error *create_view(struct sql_catalog *c, const struct sc_ast_statement *s) {
     const struct sc_ast_create *v = &s->create;
-    struct sc_fact f = {.kind = SC_FACT_VIEW, .view_text = v->query_text, .view_schema = c->env.schema, .n_view_columns = v->n_columns};
+    struct sc_fact f = {.kind = SC_FACT_VIEW, .view.text = v->query_text, .view.schema = c->env.schema, .n_view_columns = v->n_columns};
     const struct sc_logical *plan;
     if (!v->query) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "views of files, in this test"});
     SC_TRY(analyse(c, s, &plan));

@@ -25,6 +25,7 @@ KNOW_FORMATS += ("roles/driver/tables/files/hive_avro.c", "roles/driver/catalog/
 KINDS = r"txn(?:\.|->)external|sc_external_\w+|in_metastore|catalog\.n\b|(?<!conf)_is_named\w*|_is_vended"
 KINDS += r"|(?i:\w*iceberg_\w+)|DELTA_\w+"
 DELTA_STATEMENTS = ("roles/driver/commands/ddl/maintain.c", "roles/driver/commands/modify/")
+RELATION_HEADER = "roles/driver/compiler/relation.h"
 
 
 def known_kinds(sources):
@@ -51,6 +52,11 @@ def tested_names(sources):
     test = rf'{comparison}(?:SC_STR\()?(?:"(?:{names})"|SC_(?:{names})_FORMAT)'
     outside = (path for path in sources if not path.startswith(KNOW_FORMATS))
     return [f"{path}: {found}" for path in outside for found in re.findall(test, sources[path], re.I)]
+
+
+def read_backing(sources):
+    compiler = (path for path in sources if path.startswith("roles/driver/compiler/") and path != RELATION_HEADER)
+    return [path for path in compiler if re.search(r"(?:\.|->)backing\b", sources[path])]
 
 
 def rows(table):
@@ -90,11 +96,17 @@ def commands_know_no_kind_of_catalog_or_format(_):
     assert not (found := known_kinds(SOURCES)), f"use sc_catalog_ops, or a capability: {found}"
 
 
+def the_compiler_does_not_look_into_the_backing_of_a_relation(_):
+    assert read_backing({"roles/driver/compiler/a.c": "if (r->backing.stream)"})
+    assert not (found := read_backing(SOURCES)), f"use the functions of {RELATION_HEADER}: {found}"
+
+
 sys.exit(
     run_tests(
         constants_have_rows,
         a_tag_names_one_type,
         nothing_tests_the_name_of_a_provider_or_format,
         commands_know_no_kind_of_catalog_or_format,
+        the_compiler_does_not_look_into_the_backing_of_a_relation,
     )
 )

@@ -55,21 +55,21 @@ static struct sc_error *use_cached_files(struct sc_rewriter *r, const struct sc_
     struct sc_file_index *index = NULL;
     struct sc_fingerprint f;
     *ret = NULL;
-    if (!own || !own->table)
+    if (!own || !own->backing.table)
         return NULL;
     SC_TRY(sc_fingerprint(n, NULL, NULL, &f));
-    l->versions += own->is_versioned ? own->deferred_hash : 0;
-    l->files += own->index || own->deferred ? 0 : f.files;
-    for (size_t i = 0; i < l->entry->inputs.n && index != own->index; i++)
+    l->versions += own->is_versioned ? own->backing.hash : 0;
+    l->files += own->backing.index || own->backing.deferred ? 0 : f.files;
+    for (size_t i = 0; i < l->entry->inputs.n && index != own->backing.index; i++)
         if (sc_digest_eq(l->entry->inputs.v[i].scan, f.plan))
             index = l->entry->inputs.v[i].index;
-    if (!index || index == own->index)
+    if (!index || index == own->backing.index)
         return NULL;
     struct sc_relation *cached = SC_NEW(r->a, struct sc_relation);
     SC_TRY_ALLOC(cached);
     *cached = *own;
-    cached->index = index;
-    l->has_other_files |= sc_file_index_differs(index, own->index);
+    cached->backing.index = index;
+    l->has_other_files |= sc_file_index_differs(index, own->backing.index);
     return scan_of(r->a, n, cached, n->relation.columns, ret);
 }
 
@@ -120,7 +120,7 @@ static struct sc_error *use_dataset(struct sc_rewriter *r, const struct sc_logic
         SC_TRY(read_cached(w, m, &rel));
     if (rel)
         return scan_of(w->x->a, n, rel, NULL, ret);
-    if (n->op == SC_L_RELATION && n->relation.rel->index)
+    if (n->op == SC_L_RELATION && n->relation.rel->backing.index)
         return sc_file_index_scan(w->x, n, ret);
     if (leaf)
         SC_TRY(sc_dataset_read(w->x, leaf, NULL, w->mode, &rel));

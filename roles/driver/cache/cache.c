@@ -117,14 +117,14 @@ static struct sc_error *note_subplan(const struct sc_logical *n, const struct sc
     struct sc_cache_entry *entry = arg;
     struct sc_arena *a = &entry->shared.mem;
     SC_TRY_ALLOC(sc_vec_push(a, &entry->subplans, f->plan));
-    const struct sc_table *table = n->op == SC_L_RELATION ? n->relation.rel->table : NULL;
+    const struct sc_table *table = n->op == SC_L_RELATION ? n->relation.rel->backing.table : NULL;
     if (!table)
         return NULL;
-    struct sc_cached_input input = {f->plan, .index = n->relation.rel->index};
+    struct sc_cached_input input = {f->plan, .index = n->relation.rel->backing.index};
     if (input.index)
         SC_TRY(sc_hold_add(&entry->hold, sc_shared_ref(input.index)));
-    for (uint32_t i = 0; i <= table->n_more_paths; i++)
-        SC_TRY(add_roots(a, n->relation.rel, i ? table->more_paths[i - 1] : table->path, &input));
+    for (uint32_t i = 0; i <= table->dataframe.n_more_paths; i++)
+        SC_TRY(add_roots(a, n->relation.rel, sc_table_path_at(table, i), &input));
     SC_TRY_ALLOC(sc_vec_push(a, &entry->inputs, input));
     return NULL;
 }

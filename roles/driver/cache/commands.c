@@ -60,7 +60,7 @@ struct sc_error *sc_session_storage_level(struct sc_session *s, const struct sc_
 /* ---- tables and views ---- */
 
 static bool is_sql_view(const struct sc_table *t) {
-    return t->is_view && !t->resolved;
+    return t->is_view && !t->dataframe.resolved;
 }
 
 static enum sc_cache_scope scope_of(const struct sc_table *t) {
@@ -68,15 +68,15 @@ static enum sc_cache_scope scope_of(const struct sc_table *t) {
 }
 
 static struct sc_error *table_plan(struct sc_run *x, const struct sc_table *t, struct sc_cached_plan *ret) {
-    *ret = t->resolved ? plan_of(t->resolved) : sc_plan_of_statement(x, NULL);
-    return t->resolved ? NULL : sc_run_analyze_whole(x, t, &ret->root);
+    *ret = t->dataframe.resolved ? plan_of(t->dataframe.resolved) : sc_plan_of_statement(x, NULL);
+    return t->dataframe.resolved ? NULL : sc_run_analyze_whole(x, t, &ret->root);
 }
 
 /* After table_plan. Adds the views that its analysis has looked up. */
 static struct sc_error *name_views(struct sc_run *x, const struct sc_table *t, struct sc_cached_plan *plan) {
     SC_VEC(struct sc_str) views = {0};
     plan->root_view = t->name;
-    if (t->resolved)
+    if (t->dataframe.resolved)
         return NULL;
     for (size_t i = 0; i < x->facts.n; i++) {
         const struct sc_fact *f = &x->facts.v[i];
@@ -102,7 +102,7 @@ static struct sc_error *cache_table(struct sc_run *x, const struct sc_ast_name *
     SC_TRY(sc_cache_add(x->s, plan, sc_str_c(text), level));
     if (is_lazy)
         return NULL;
-    if (t->resolved) /* with the files that its tables have now */
+    if (t->dataframe.resolved) /* with the files that its tables have now */
         SC_TRY(sc_run_analyze_whole(x, t, &plan.root));
     return sc_datasets_bind(x, plan.root, SC_READ_FILL, &plan.root);
 }
@@ -170,8 +170,8 @@ struct sc_error *sc_run_uncache(struct sc_run *x, const struct sc_ast_statement 
 static struct sc_error *refresh_files(const struct sc_logical *n, const struct sc_fingerprint *f, void *arg) {
     (void)f;
     (void)arg;
-    if (n->op == SC_L_RELATION && n->relation.rel->index)
-        sc_file_index_refresh(n->relation.rel->index);
+    if (n->op == SC_L_RELATION && n->relation.rel->backing.index)
+        sc_file_index_refresh(n->relation.rel->backing.index);
     return NULL;
 }
 

@@ -38,7 +38,7 @@ struct sc_file_index *sc_file_index_of(struct sc_shared *s) {
 
 /* A temporary view USING a format has another index in each statement, so those are refreshed all at once. */
 static uint64_t generation_of(struct sc_file_index *index) {
-    const bool is_of_view = index->first->relation->table->name.n != 0;
+    const bool is_of_view = index->first->relation->backing.table->name.n != 0;
     return atomic_load(&index->n_refreshes) + (is_of_view ? atomic_load(&index->cache->n_view_refreshes) : 0);
 }
 
@@ -49,15 +49,15 @@ void sc_file_index_refresh(struct sc_file_index *index) {
 
 static void take_last_read(const struct sc_run *x, struct listing *l) {
     l->read = x->txn.reads.v[x->txn.reads.n - 1];
-    l->read.table = *l->relation->table;
+    l->read.table = *l->relation->backing.table;
 }
 
 struct sc_error *sc_file_index_attach(struct sc_run *x, uint32_t first_held, const struct sc_relation **rel) {
-    const struct sc_table *t = (*rel)->table;
+    const struct sc_table *t = (*rel)->backing.table;
     struct sc_hold *held = &x->r->hold;
     if (!t || (t->schema.n && !t->temporary) || !x->s->env.runner->cache || !x->scope.txn || !x->txn.reads.n)
         return NULL;
-    if (!(*rel)->provider->list)
+    if (!(*rel)->backing.provider->list)
         return NULL;
     struct sc_file_index *index = sc_shared_new(sizeof *index, release);
     SC_TRY_ALLOC(index);
@@ -69,7 +69,7 @@ struct sc_error *sc_file_index_attach(struct sc_run *x, uint32_t first_held, con
     struct sc_relation *indexed = SC_NEW(&index->shared.mem, struct sc_relation);
     SC_TRY_ALLOC(indexed);
     *indexed = **rel;
-    indexed->index = index;
+    indexed->backing.index = index;
     index->cache = x->s->env.runner->cache;
     index->latest = sc_shared_ref(index->first);
     index->first->relation = *rel;
@@ -114,13 +114,13 @@ static struct sc_error *declare_columns(struct sc_arena *a, const struct sc_rela
 
 /* Files that would give other columns are read with those that the plans have. */
 static struct sc_error *list(struct sc_run *x, const struct sc_relation *was, struct listing *l) {
-    struct sc_table t = sc_table_borrow(was->table);
+    struct sc_table t = sc_table_borrow(was->backing.table);
     const size_t n_reads = x->txn.reads.n;
-    struct sc_error *e = was->provider->list(x, &l->hold, &t, &l->relation);
+    struct sc_error *e = was->backing.provider->list(x, &l->hold, &t, &l->relation);
     if (e ? e->cls == SC_E_UNABLE_TO_INFER_SCHEMA : !has_columns_of(l->relation, was)) {
         sc_error_free(e);
         SC_TRY(declare_columns(x->a, was, &t));
-        e = was->provider->list(x, &l->hold, &t, &l->relation);
+        e = was->backing.provider->list(x, &l->hold, &t, &l->relation);
     }
     if (!e)
         take_last_read(x, l);
@@ -177,10 +177,10 @@ struct sc_error *sc_file_index_scan(struct sc_run *x, const struct sc_logical *n
     const struct sc_relation *was = n->relation.rel;
     const struct sc_relation *now;
     *ret = NULL;
-    SC_TRY(sc_file_index_relation(x, was->index, &now));
-    if (now->files == was->files && now->deferred == was->deferred)
+    SC_TRY(sc_file_index_relation(x, was->backing.index, &now));
+    if (now->files == was->files && now->backing.deferred == was->backing.deferred)
         return NULL;
-    if (was->schema.n > was->index->first->relation->schema.n)
+    if (was->schema.n > was->backing.index->first->relation->schema.n)
         SC_TRY(sc_relation_append_origin(x->a, was->schema.fields[was->schema.n - 1], &now));
     struct sc_logical *scan = SC_NEW(x->a, struct sc_logical);
     SC_TRY_ALLOC(*ret = scan);

@@ -158,7 +158,7 @@ static struct sc_error *put_expr(const struct sc_expr *e, void *scope, const str
 /* ---- operators ---- */
 
 static uint64_t hash_files(const struct sc_relation *r) {
-    uint64_t h = r->n_files + r->deferred_hash;
+    uint64_t h = r->n_files + r->backing.hash;
     for (const struct sc_file_facts *f = r->files; r->n_files && f < r->files + r->n_files; f++) {
         if (!f->n_splits)
             continue;
@@ -180,11 +180,12 @@ static void put_relation(struct scope *s) {
     if (!sc_str_eqc(r->format, SC_DATASET_FORMAT)) /* a dataset is identified by an option */
         sc_put_str(&s->bytes, r->name);
     s->files = hash_files(r);
-    sc_put_u64(&s->bytes, r->table ? 0 : s->files); /* only its splits tell one micro-batch from the next */
-    for (uint32_t i = 0; r->table && i <= r->table->n_more_paths; i++) { /* views of two sessions may have one name */
-        const struct sc_str path = i ? r->table->more_paths[i - 1] : r->table->path;
+    const struct sc_table *t = r->backing.table;
+    sc_put_u64(&s->bytes, t ? 0 : s->files); /* only its splits tell one micro-batch from the next */
+    for (uint32_t i = 0; t && i <= t->dataframe.n_more_paths; i++) { /* views of two sessions may have one name */
+        const struct sc_str path = sc_table_path_at(t, i);
         sc_put_str(&s->bytes, path);
-        sc_put_u64(&s->bytes, !r->table->name.n && sc_glob_has(path) ? s->files : 0);
+        sc_put_u64(&s->bytes, !t->name.n && sc_glob_has(path) ? s->files : 0);
     }
     sc_put_str(&s->bytes, r->format);
     sc_put_varint(&s->bytes, r->n_options);

@@ -20,7 +20,7 @@ static struct sc_error *new_dataset(struct sc_run *x, const struct sc_schema *sc
     SC_TRY(sc_hold_add(&m->df->hold, m->dataset));
     atomic_store(&c->has_leaves, true);
     m->dataset->lineage = SC_LINEAGE_OWNER;
-    m->dataset->leaf.holds_origin = has_origin;
+    m->dataset->leaf.hidden.holds_origin = has_origin;
     return sc_session_analyze_leaf(x->s, m->df, &m->dataset->leaf, x->r->cancel);
 }
 

@@ -330,13 +330,9 @@ void sc_catalog_swap(struct sc_catalog *c, struct sc_catalog *other) {
 
 static struct sc_error *view_fact(struct sc_arena *a, const struct sc_table *t, struct sc_fact *ret) {
     ret->kind = SC_FACT_VIEW;
-    ret->view_text = t->view_text;
-    ret->resolved = t->resolved;
-    ret->view_schema = t->view_schema;
-    ret->view_settings = t->view_settings;
-    ret->view_mode = t->view_mode;
+    ret->view = t->view;
+    ret->resolved = t->dataframe.resolved;
     ret->lasting = !t->temporary;
-    ret->is_metric = t->metric_text.n > 0;
     ret->n_view_columns = t->n_columns;
     struct sc_view_column *v = SC_NEW_N(a, struct sc_view_column, t->n_columns);
     SC_TRY_ALLOC(v);

@@ -11,6 +11,7 @@
 
 #include <stdatomic.h>
 
+#include "roles/driver/compiler/bucketing.h"
 #include "roles/driver/compiler/compile.h"
 
 #define SC_CATALOG_NAME "spark_catalog"
@@ -88,10 +89,42 @@ enum sc_catalog_capability {
     SC_CATALOG_VIEW_MODES = 1 << 12,  /* its views keep WITH SCHEMA, WITH METRICS and DEFAULT COLLATION */
 };
 
+/* The partitions that the catalog records for a table (partitions.h). */
+struct sc_partition_list {
+    bool is_tracked;            /* the table has exactly these; else, as in release 0.1.0, the directories under its path decide */
+    bool is_pending;            /* they are tracked by a metastore, and none of them has been listed */
+    uint32_t n;
+    struct sc_partition *v;     /* sorted by name */
+    const struct sc_external_listing *listing; /* what they were when a metastore listed them; no copy of the table has it */
+};
+
+/* What ANALYZE TABLE found. That of columns is in sc_table_column. */
+struct sc_table_statistics {
+    bool analyzed;              /* it has counted the rows */
+    uint64_t n_rows, n_bytes;   /* of the table's files; it counts as long as they have this size */
+    bool parts_counted;         /* CREATE TABLE … AS SELECT counted the files of its partitions */
+    uint32_t n_parts;
+    struct sc_option *parts;    /* what ANALYZE TABLE … PARTITION found: of a folder "445 bytes, 1 rows" */
+};
+
+/* The columns or transforms of a clause: a, s.x, days(t). */
+struct sc_table_terms {
+    uint32_t n;
+    const struct sc_str *v;
+};
+
+/* What only the files or the temporary view of a DataFrame have. It is never stored. */
+struct sc_table_dataframe {
+    uint32_t n_more_paths;
+    const struct sc_str *more_paths; /* after the table's own */
+    const struct sc_resolved *resolved; /* of a view, whose text is then only for display */
+    struct sc_shared *owner;    /* of `resolved`; each counted copy of the table holds it */
+};
+
 /* A table over files, or a view. */
 struct sc_table {
     struct sc_shared shared;
-    bool is_view;               /* has `view_text`; else files */
+    bool is_view;               /* has `view`; else files */
     bool temporary;
     bool external;              /* tables: LOCATION or a path was given */
     struct sc_str schema;       /* empty: a session's temporary view. In a named catalog: sc_table_namespace */
@@ -104,44 +137,24 @@ struct sc_table {
     struct sc_table_column *columns;
     uint32_t n_properties;
     struct sc_option *properties;
+    uint16_t collation;         /* DEFAULT COLLATION, which the columns have already; 0: none */
+    bool in_metastore;          /* it is a table of external/external.h */
+    struct sc_view_definition view;
+    struct sc_table_dataframe dataframe;
     /* files */
     struct sc_str format;
     struct sc_str path;
-    uint32_t n_more_paths;      /* only of a DataFrame's files, which are never stored: those after `path` */
-    struct sc_str *more_paths;
     uint32_t n_options;         /* without the path */
     struct sc_option *options;
-    bool analyzed;              /* ANALYZE TABLE found this: */
-    uint64_t n_rows, n_bytes;   /* of its files; it counts as long as they have this size */
-    uint32_t n_partition;       /* the last so many columns stand in the names of folders */
-    uint32_t n_partition_names; /* only of a table format's description, which is never stored: its partition columns */
-    const struct sc_str *partition_names;
-    bool tracks_partitions;     /* it has exactly those below; else, as in release 0.1.0, the directories under `path` decide */
-    uint32_t n_partitions;
-    struct sc_partition *partitions; /* sorted by name */
-    bool in_metastore;          /* it is a table of external/external.h, which has the next two */
-    bool partitions_pending;    /* it tracks partitions, and none of them has been listed */
-    const struct sc_external_listing *listing; /* what `partitions` were when they were listed; no copy has it */
     bool hive;                  /* a Hive-format table, whose INSERT OVERWRITE keeps the partitions that it does not write */
     bool may_be_hive;           /* release 0.1.0 created it, and did not record that */
     bool may_share_files;       /* it is managed, but they may be those of the warehouse that this one is a copy of */
-    bool parts_counted;         /* CREATE TABLE … AS SELECT counted the files of its partitions */
-    uint32_t n_part_facts;
-    struct sc_option *part_facts; /* what ANALYZE TABLE … PARTITION found: of a folder "445 bytes, 1 rows" */
-    uint32_t n_buckets, n_bucket_columns, n_sort_columns; /* how the rows are spread over files */
-    struct sc_str *bucket_columns, *sort_columns;
-    uint32_t n_cluster;         /* CLUSTER BY: a, s.x, as they are written */
-    struct sc_str *cluster;
-    /* views */
-    struct sc_str view_text;
-    const struct sc_resolved *resolved; /* of a DataFrame's temporary view, whose text is then only for display */
-    struct sc_shared *resolved_owner;   /* which each stored copy of the table holds */
-    struct sc_str view_schema;  /* where its names are looked up */
-    struct sc_str view_settings; /* of the session that created it (compile.h, sc_routine) */
-    bool names_given;           /* the user named the columns */
-    uint8_t view_mode;          /* enum sc_view_mode */
-    struct sc_str metric_text;  /* of a metric view: the YAML that view_text was made of; empty: it is none */
-    uint16_t collation;         /* DEFAULT COLLATION, which the columns have already; 0: none */
+    uint32_t n_partition;       /* the last so many columns stand in the names of folders */
+    struct sc_table_terms partition_names; /* in place of that, in a table format's description; never stored */
+    struct sc_table_terms cluster;         /* CLUSTER BY, as it is written */
+    struct sc_bucketing buckets;
+    struct sc_partition_list partitions;
+    struct sc_table_statistics statistics;
 };
 
 /* A shallow copy that is not counted. Copying the whole struct would race with other threads' references. */
@@ -149,6 +162,11 @@ static inline struct sc_table sc_table_borrow(const struct sc_table *t) {
     struct sc_table copy = {0};
     memcpy((char *)&copy + sizeof t->shared, (const char *)t + sizeof t->shared, sizeof *t - sizeof t->shared);
     return copy;
+}
+
+/* Its own path for 0, and then those of a DataFrame, up to dataframe.n_more_paths. */
+static inline struct sc_str sc_table_path_at(const struct sc_table *t, size_t i) {
+    return i ? t->dataframe.more_paths[i - 1] : t->path;
 }
 
 /* Names as the catalog writes them in messages: `spark_catalog`.`s`.`t`, or `t`. In `a`; NULL when memory is exhausted. */

@@ -64,7 +64,7 @@ static struct sc_error *views(struct rows *r, const struct sc_table *t) {
     if (!t->is_view) return NULL;
     row(r, t->schema);
     text(r, t->name);
-    text(r, t->metric_text.n ? t->metric_text : t->view_text);
+    text(r, t->view.metric_text.n ? t->view.metric_text : t->view.text);
     return NULL;
 }
 
@@ -183,14 +183,14 @@ static struct sc_error *put_query(struct rows *r, const struct view *v, const st
 static struct sc_error *make(struct rows r, const struct view *v, const struct sc_table **ret) {
     struct sc_table_column cols[COLUMNS_MAX];
     struct sc_table t = {.is_view = true, .schema = SC_STR(SC_INFORMATION_SCHEMA), .name = sc_str_c(v->name), .columns = cols,
-                         .view_schema = SC_STR(SC_INFORMATION_SCHEMA), .view_settings = SC_STR("spark.sql.ansi.enabled=true")};
+                         .view.schema = SC_STR(SC_INFORMATION_SCHEMA), .view.settings = SC_STR("spark.sql.ansi.enabled=true")};
     struct sc_table_set copy = {0};
     for (const char *const *c = v->columns; *c; c++) {
         struct sc_str name = sc_str_c(*c + (**c == '#'));
         cols[t.n_columns++] = (struct sc_table_column){name, sc_type_of(**c == '#' ? SC_T_INT : SC_T_STRING), true, .source = name};
     }
     struct sc_error *e = put_query(&r, v, &t);
-    t.view_text = (struct sc_str){(const char *)r.sql.p, r.sql.n};
+    t.view.text = (struct sc_str){(const char *)r.sql.p, r.sql.n};
     if (!e) e = sc_table_set_put(&copy, &t, false, false);
     if (!e) e = sc_hold_add(r.hold, sc_shared_ref(copy.v[0]));
     if (!e) *ret = copy.v[0];

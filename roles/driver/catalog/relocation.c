@@ -246,9 +246,9 @@ static struct sc_error *relocate_table(const struct relocation *r, const struct 
             SC_TRY(translate(r, &t->options[i].value, &is_inside));
     SC_TRY(follow(r, &t->path, &outside));
     const bool has_own_directory = !outside.n;
-    for (uint32_t i = 0; i < t->n_partitions; i++) {
-        SC_TRY(follow(r, &t->partitions[i].location, &outside));
-        has_far_partitions |= sc_path_is_absolute(t->partitions[i].location);
+    for (uint32_t i = 0; i < t->partitions.n; i++) {
+        SC_TRY(follow(r, &t->partitions.v[i].location, &outside));
+        has_far_partitions |= sc_path_is_absolute(t->partitions.v[i].location);
     }
     if (outside.n && !t->external)
         SC_TRY(has_original(r, r->from, e, &is_shared));

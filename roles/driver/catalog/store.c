@@ -67,10 +67,11 @@ static bool get_options(struct sc_arena *a, struct sc_reader *r, struct sc_optio
     return true;
 }
 
-static bool get_names(struct sc_arena *a, struct sc_reader *r, struct sc_str **ret, uint32_t *ret_n) {
+static bool get_names(struct sc_arena *a, struct sc_reader *r, const struct sc_str **ret, uint32_t *ret_n) {
     size_t n = sc_get_count(r, 1);
-    if (!(*ret = SC_NEW_N(a, struct sc_str, n))) return false;
-    for (*ret_n = 0; *ret_n < n; ++*ret_n) (*ret)[*ret_n] = sc_get_str(r);
+    struct sc_str *v = SC_NEW_N(a, struct sc_str, n);
+    if (!(*ret = v)) return false;
+    for (*ret_n = 0; *ret_n < n; ++*ret_n) v[*ret_n] = sc_get_str(r);
     return true;
 }
 
@@ -158,9 +159,9 @@ static bool has_json_defaults(const struct sc_table *t) {
 }
 
 static void put_table(struct sc_buf *b, const struct sc_table *t, bool has_home) {
-    const struct sc_str texts[] = {t->schema, t->name, t->comment, t->format, t->path, t->view_text, t->view_schema};
-    sc_put_u8(b, (uint8_t)((t->is_view ? IS_VIEW : 0) | (t->external ? EXTERNAL : 0) | (t->names_given ? NAMES_GIVEN : 0)));
-    sc_put_u8(b, t->view_mode);
+    const struct sc_str texts[] = {t->schema, t->name, t->comment, t->format, t->path, t->view.text, t->view.schema};
+    sc_put_u8(b, (uint8_t)((t->is_view ? IS_VIEW : 0) | (t->external ? EXTERNAL : 0) | (t->view.names_given ? NAMES_GIVEN : 0)));
+    sc_put_u8(b, t->view.mode);
     sc_put_varint(b, t->collation);
     sc_put_svarint(b, t->created_us);
     for (size_t i = 0; i < SC_COUNTOF(texts); i++) put_text(b, texts[i]);
@@ -177,26 +178,26 @@ static void put_table(struct sc_buf *b, const struct sc_table *t, bool has_home)
         put_text(b, c->source);
         put_facts(b, &c->facts);
     }
-    sc_put_u8(b, t->analyzed);
-    sc_put_varint(b, t->n_rows);
-    sc_put_varint(b, t->n_bytes);
+    sc_put_u8(b, t->statistics.analyzed);
+    sc_put_varint(b, t->statistics.n_rows);
+    sc_put_varint(b, t->statistics.n_bytes);
     sc_put_varint(b, t->n_partition);
-    sc_put_varint(b, t->n_buckets);
-    sc_put_strs(b, t->bucket_columns, t->n_bucket_columns);
-    sc_put_strs(b, t->sort_columns, t->n_sort_columns);
-    put_text(b, t->view_settings);
+    sc_put_varint(b, t->buckets.n);
+    sc_put_strs(b, t->buckets.columns, t->buckets.n_columns);
+    sc_put_strs(b, t->buckets.sort, t->buckets.n_sort);
+    put_text(b, t->view.settings);
     for (uint32_t i = 0; i < t->n_columns; i++) put_text(b, t->columns[i].missing);
-    sc_put_u8(b, t->parts_counted);
-    put_options(b, t->part_facts, t->n_part_facts);
+    sc_put_u8(b, t->statistics.parts_counted);
+    put_options(b, t->statistics.parts, t->statistics.n_parts);
     for (uint32_t i = 0; i < t->n_columns; i++) put_text(b, t->columns[i].facts.histogram);
-    put_text(b, t->metric_text);
-    sc_put_strs(b, t->cluster, t->n_cluster);
-    sc_put_u8(b, (uint8_t)((t->tracks_partitions ? TRACKS_PARTITIONS : 0) | (t->hive ? HIVE : 0) | (t->may_be_hive ? MAY_BE_HIVE : 0) |
+    put_text(b, t->view.metric_text);
+    sc_put_strs(b, t->cluster.v, t->cluster.n);
+    sc_put_u8(b, (uint8_t)((t->partitions.is_tracked ? TRACKS_PARTITIONS : 0) | (t->hive ? HIVE : 0) | (t->may_be_hive ? MAY_BE_HIVE : 0) |
                            (t->may_share_files ? MAY_SHARE_FILES : 0) | (has_json_defaults(t) ? WRITES_NULLS : 0)));
-    sc_put_varint(b, t->n_partitions);
-    for (uint32_t i = 0; i < t->n_partitions; i++) {
-        sc_put_str(b, t->partitions[i].name);
-        sc_put_str(b, t->partitions[i].location);
+    sc_put_varint(b, t->partitions.n);
+    for (uint32_t i = 0; i < t->partitions.n; i++) {
+        sc_put_str(b, t->partitions.v[i].name);
+        sc_put_str(b, t->partitions.v[i].location);
     }
     if (!is_annotated(t) && !has_home) return;
     for (uint32_t i = 0; i < t->n_columns; i++) sc_store_put_annotations(b, t->columns[i].metadata, t->columns[i].type);
@@ -205,31 +206,31 @@ static void put_table(struct sc_buf *b, const struct sc_table *t, bool has_home)
 static bool get_partitions(struct sc_arena *a, struct sc_reader *r, struct sc_table *t, bool *ret_writes_nulls) {
     unsigned flags = sc_get_u8(r);
     *ret_writes_nulls = flags & WRITES_NULLS;
-    t->tracks_partitions = flags & TRACKS_PARTITIONS;
+    t->partitions.is_tracked = flags & TRACKS_PARTITIONS;
     t->hive = flags & HIVE;
     t->may_be_hive = flags & MAY_BE_HIVE;
     t->may_share_files = flags & MAY_SHARE_FILES;
     size_t n = sc_get_count(r, 2);
-    t->partitions = SC_NEW_N(a, struct sc_partition, n);
-    if (!t->partitions)
+    t->partitions.v = SC_NEW_N(a, struct sc_partition, n);
+    if (!t->partitions.v)
         return false;
-    for (; t->n_partitions < n; t->n_partitions++) {
-        struct sc_partition *p = &t->partitions[t->n_partitions];
+    for (; t->partitions.n < n; t->partitions.n++) {
+        struct sc_partition *p = &t->partitions.v[t->partitions.n];
         p->name = sc_get_str(r);
         p->location = sc_get_str(r);
-        if (!p->name.n || (t->n_partitions && sc_str_cmp(p[-1].name, p->name) >= 0))
+        if (!p->name.n || (t->partitions.n && sc_str_cmp(p[-1].name, p->name) >= 0))
             r->failed = true;
     }
     return true;
 }
 
 static bool get_members(struct sc_arena *a, struct sc_reader *r, struct sc_table *t, bool *ret_writes_nulls) {
-    struct sc_str *texts[] = {&t->schema, &t->name, &t->comment, &t->format, &t->path, &t->view_text, &t->view_schema};
+    struct sc_str *texts[] = {&t->schema, &t->name, &t->comment, &t->format, &t->path, &t->view.text, &t->view.schema};
     unsigned flags = sc_get_u8(r);
     t->is_view = flags & IS_VIEW;
     t->external = flags & EXTERNAL;
-    t->names_given = flags & NAMES_GIVEN;
-    t->view_mode = sc_get_u8(r);
+    t->view.names_given = flags & NAMES_GIVEN;
+    t->view.mode = sc_get_u8(r);
     t->collation = (uint16_t)sc_get_varint(r);
     t->created_us = sc_get_svarint(r);
     for (size_t i = 0; i < SC_COUNTOF(texts); i++) *texts[i] = get_text(r);
@@ -246,25 +247,25 @@ static bool get_members(struct sc_arena *a, struct sc_reader *r, struct sc_table
         c->source = get_text(r);
         get_facts(r, &c->facts);
     }
-    t->analyzed = sc_get_u8(r) != 0;
-    t->n_rows = sc_get_varint(r);
-    t->n_bytes = sc_get_varint(r);
+    t->statistics.analyzed = sc_get_u8(r) != 0;
+    t->statistics.n_rows = sc_get_varint(r);
+    t->statistics.n_bytes = sc_get_varint(r);
     uint64_t partition = sc_get_varint(r), buckets = sc_get_varint(r);
     if (partition > n || buckets > INT32_MAX) r->failed = true;
     t->n_partition = (uint32_t)partition;
-    t->n_buckets = (uint32_t)buckets;
+    t->buckets.n = (uint32_t)buckets;
     t->may_be_hive = partition > 0; /* unless the flags of version 2 follow */
-    if (!get_names(a, r, &t->bucket_columns, &t->n_bucket_columns) || !get_names(a, r, &t->sort_columns, &t->n_sort_columns)) return false;
+    if (!get_names(a, r, &t->buckets.columns, &t->buckets.n_columns) || !get_names(a, r, &t->buckets.sort, &t->buckets.n_sort)) return false;
     if (!sc_get_left(r)) return true; /* written before there was more */
-    t->view_settings = get_text(r);
+    t->view.settings = get_text(r);
     for (uint32_t i = 0; i < t->n_columns; i++) t->columns[i].missing = get_text(r);
     if (!sc_get_left(r)) return true;
-    t->parts_counted = sc_get_u8(r) != 0;
-    if (!get_options(a, r, &t->part_facts, &t->n_part_facts)) return false;
+    t->statistics.parts_counted = sc_get_u8(r) != 0;
+    if (!get_options(a, r, &t->statistics.parts, &t->statistics.n_parts)) return false;
     for (uint32_t i = 0; i < t->n_columns; i++) t->columns[i].facts.histogram = get_text(r);
     if (!sc_get_left(r)) return true;
-    t->metric_text = get_text(r);
-    if (!get_names(a, r, &t->cluster, &t->n_cluster))
+    t->view.metric_text = get_text(r);
+    if (!get_names(a, r, &t->cluster.v, &t->cluster.n))
         return false;
     if (sc_get_left(r) && !get_partitions(a, r, t, ret_writes_nulls)) return false;
     if (!sc_get_left(r)) return true;

@@ -2,7 +2,7 @@
  * or the new one. Private to the folder.
  *
  * Each is a record (../commit/record.h) of the object's members; docs/compatibility.md has the layout. A table has the mark "SCT3" if a column
- * has metadata or a user-defined type, else "SCT2", or "SCT1" without the members from `tracks_partitions` on; schemas and functions have "SCT1".
+ * has metadata or a user-defined type, else "SCT2", or "SCT1" without the members from `partitions.is_tracked` on; schemas and functions have "SCT1".
  *
  * Files are named by a hash of the names: those may hold anything. */
 #ifndef SC_CATALOG_STORE_H

@@ -104,7 +104,7 @@ static bool copy_columns(struct sc_arena *a, struct sc_table_column **v, uint32_
     return true;
 }
 
-static bool copy_names(struct sc_arena *a, struct sc_str **v, uint32_t n) {
+static bool copy_names(struct sc_arena *a, const struct sc_str **v, uint32_t n) {
     struct sc_str *copy = SC_NEW_N(a, struct sc_str, n);
     if (!copy) return false;
     for (uint32_t i = 0; i < n; i++) {
@@ -133,27 +133,27 @@ static bool lower(struct sc_arena *a, struct sc_str *s) {
     return s->p != NULL;
 }
 
-static void release_table(struct sc_shared *s) { sc_shared_unref(((struct sc_table *)s)->resolved_owner); }
+static void release_table(struct sc_shared *s) { sc_shared_unref(((struct sc_table *)s)->dataframe.owner); }
 
 struct sc_table *sc_table_copy(const struct sc_table *from) {
     struct sc_arena a = {0};
     struct sc_table *t = SC_NEW(&a, struct sc_table);
     if (!t) return NULL;
     *t = *from;
-    t->listing = NULL;
+    t->partitions.listing = NULL;
     bool (*copy_name)(struct sc_arena *, struct sc_str *) = t->catalog.n ? copy_str : lower;
     if (t->temporary) t->name = sc_name_lower(&a, t->name); /* a stored name keeps other capitals: its file is named after it */
     if ((t->temporary && !t->name.p) || !copy_name(&a, &t->schema) || !copy_name(&a, &t->name) || !copy_str(&a, &t->catalog) || !copy_str(&a, &t->comment) || !copy_str(&a, &t->format) || !copy_str(&a, &t->path) ||
-        !copy_str(&a, &t->view_text) || !copy_str(&a, &t->view_schema) || !copy_str(&a, &t->view_settings) || !copy_str(&a, &t->metric_text) || !copy_options(&a, &t->options, t->n_options) ||
-        !copy_options(&a, &t->properties, t->n_properties) || !copy_options(&a, &t->part_facts, t->n_part_facts) || !copy_columns(&a, &t->columns, t->n_columns) ||
-        !copy_names(&a, &t->bucket_columns, t->n_bucket_columns) || !copy_names(&a, &t->sort_columns, t->n_sort_columns) ||
-        !copy_names(&a, &t->cluster, t->n_cluster) || !copy_names(&a, &t->more_paths, t->n_more_paths) || !copy_partitions(&a, &t->partitions, t->n_partitions)) {
+        !copy_str(&a, &t->view.text) || !copy_str(&a, &t->view.schema) || !copy_str(&a, &t->view.settings) || !copy_str(&a, &t->view.metric_text) || !copy_options(&a, &t->options, t->n_options) ||
+        !copy_options(&a, &t->properties, t->n_properties) || !copy_options(&a, &t->statistics.parts, t->statistics.n_parts) || !copy_columns(&a, &t->columns, t->n_columns) ||
+        !copy_names(&a, &t->buckets.columns, t->buckets.n_columns) || !copy_names(&a, &t->buckets.sort, t->buckets.n_sort) ||
+        !copy_names(&a, &t->cluster.v, t->cluster.n) || !copy_names(&a, &t->dataframe.more_paths, t->dataframe.n_more_paths) || !copy_partitions(&a, &t->partitions.v, t->partitions.n)) {
         sc_arena_free(&a);
         return NULL;
     }
     t->shared.mem = a;
     t->shared.release = release_table;
-    if (t->resolved_owner) sc_shared_ref(t->resolved_owner);
+    if (t->dataframe.owner) sc_shared_ref(t->dataframe.owner);
     atomic_init(&t->shared.refs, 1);
     return t;
 }

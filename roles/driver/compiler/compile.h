@@ -142,6 +142,17 @@ enum sc_view_mode {
     SC_VIEW_EVOLUTION,      /* columns too */
 };
 
+/* The query of a view, and what it is analyzed under. */
+struct sc_view_definition {
+    struct sc_str text;
+    struct sc_str schema;      /* where its names are looked up */
+    struct sc_str settings;    /* of the session that created it, as a routine's */
+    struct sc_str metric_text; /* of a metric view: the YAML that `text` was made of; empty: it is none. The query then has the
+                                  dimensions, by which it is grouped, and behind them the measures */
+    uint8_t mode;              /* enum sc_view_mode */
+    bool names_given;          /* the user named the columns */
+};
+
 struct sc_view_column {
     struct sc_str name;
     const struct sc_type *type;
@@ -158,18 +169,14 @@ struct sc_fact {
     const struct sc_relation *relation;
     const struct sc_routine *routine;
     struct sc_str bytes;
-    struct sc_str view_text;     /* the view's query, to be parsed and analysed under view_schema */
-    const struct sc_resolved *resolved; /* in place of that text, for the view of a DataFrame */
-    struct sc_str view_schema;
-    struct sc_str view_settings; /* as a routine's */
+    struct sc_view_definition view;
+    const struct sc_resolved *resolved; /* in place of its text, for the view of a DataFrame */
     struct sc_str *view_columns; /* NULL: as the query names them */
     uint32_t n_view_columns;
     const struct sc_view_column *promise; /* in place of view_columns: what the view had when it was created; NULL: unknown */
-    uint8_t view_mode;           /* enum sc_view_mode */
     bool lasting;                /* the view outlives the session */
     bool of_session;             /* a temporary view that is not global: it is in no schema */
     struct sc_name_parts full_name; /* of a table of a named catalog or of Iceberg, which is asked for by name again; else none */
-    bool is_metric;              /* a metric view: its query has the dimensions, by which it is grouped, and behind them the measures */
 };
 
 struct sc_facts {

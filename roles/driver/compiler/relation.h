@@ -34,6 +34,27 @@ struct sc_pinned_splits {
     uint32_t n_partitions, n_numbered; /* as its Pin, and as its physical plan counted them */
 };
 
+/* The columns that a query has only where it names them (analyzer/relation/origin.h). */
+struct sc_hidden_columns {
+    const struct sc_type *origin_type; /* of the column _metadata; NULL: that of the relation's format */
+    bool holds_origin;                 /* the last column is hidden, and says which files its rows came from */
+    struct sc_schema metadata; /* computed by the provider. Where a query names one, all follow the relation's own */
+    bool shows_metadata;       /* the relation's schema has them … */
+    uint32_t first_metadata;   /* … from this ordinal on */
+};
+
+/* How the layers above the compiler get a relation's rows. The compiler only copies it, which `make tidy` checks. It is
+ * not a pointer, because providers copy a relation and then change this part. Any member may be zero. */
+struct sc_relation_backing {
+    const struct sc_table *table;         /* whose files these are, for listing them again */
+    const struct sc_provider *provider;   /* chooses the splits of each scan; NULL: all those of `files` */
+    struct sc_str state;                  /* whatever it needs for that beyond the relation */
+    const void *deferred;                 /* the provider's, if it lists the files only when a scan is planned */
+    uint64_t hash;                        /* changes when those are known to have; it identifies a table's version */
+    const struct sc_stream_input *stream; /* of a streaming source */
+    struct sc_file_index *index;          /* has the files that a statement reads in place of `files` */
+};
+
 /* A table as the catalog knows it: made outside the compiler, immutable, shared between queries by reference. */
 struct sc_relation {
     struct sc_str name; /* qualified, for messages */
@@ -47,30 +68,23 @@ struct sc_relation {
     const uint64_t *distinct;      /* per column, from there too; 0: unknown. NULL: none */
     uint32_t n_files;
     struct sc_file_facts *files; /* splits and statistics, in order of path */
-    const struct sc_table
-        *table; /* whose files these are, for listing them again; opaque to the compiler; may be NULL */
-    const struct sc_provider
-        *provider;                /* chooses the splits of each scan; opaque likewise. NULL: all those of `files` */
-    struct sc_str provider_state; /* whatever it needs for that beyond the members above */
-    /* Set if the files are not listed until a scan is planned: `files` is then empty, and `analyzed_rows` an estimate.
-     */
-    const void *deferred;    /* the provider's */
-    uint64_t deferred_hash;  /* changes when they are known to have */
-    uint64_t deferred_bytes; /* their size; 0: unknown */
-    bool is_versioned;       /* it is a version of a table with a log, which deferred_hash identifies */
-    const struct sc_fact_request
-        *latest; /* how a plan that is kept asks for its newest version, if not by name; NULL: it keeps this one */
-    const struct sc_type *origin_type; /* of its column _metadata; NULL: that of its format */
-    /* Hidden columns that its provider computes. Where a query names one, all follow the relation's own in `schema`. */
-    struct sc_schema metadata_columns;
-    bool shows_metadata_columns;    /* `schema` has them (analyzer/relation/origin.h) … */
-    uint32_t first_metadata_column; /* … from this ordinal on */
-    /* Set if it is a streaming source, which has rows only in a micro-batch; opaque to the compiler. */
-    const struct sc_stream_input *stream;
+    uint64_t deferred_bytes;     /* the size of files that are not listed yet; 0: unknown */
+    bool is_versioned;           /* it is a version of a table with a log */
+    /* How a plan that is kept asks for its newest version, if not by name; NULL: it keeps this one. */
+    const struct sc_fact_request *latest;
     const struct sc_pinned_splits *pinned; /* may be NULL */
-    struct sc_file_index *index; /* has the files that a statement reads in place of `files`; opaque; may be NULL */
-    bool holds_origin;           /* its last column is hidden, and says which files its rows came from
-                                    (analyzer/relation/origin.h) */
+    struct sc_hidden_columns hidden;
+    struct sc_relation_backing backing;
 };
+
+/* Its files are not listed until a scan is planned: `files` is empty, and `analyzed_rows` an estimate. */
+static inline bool sc_relation_is_deferred(const struct sc_relation *r) {
+    return r->backing.deferred;
+}
+
+/* It has rows only in a micro-batch. */
+static inline bool sc_relation_is_stream(const struct sc_relation *r) {
+    return r->backing.stream;
+}
 
 #endif

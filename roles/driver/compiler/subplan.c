@@ -140,7 +140,7 @@ static bool reads_stream(const struct sc_logical *n, struct sc_arena *a, struct 
     for (uint32_t i = 0; i < n->n_children; i++)
         if (reads_stream(n->children[i], a, seen))
             return true;
-    return n->op == SC_L_RELATION && n->relation.rel->stream;
+    return n->op == SC_L_RELATION && sc_relation_is_stream(n->relation.rel);
 }
 
 bool sc_reads_stream(const struct sc_logical *n) {

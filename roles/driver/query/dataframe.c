@@ -42,9 +42,9 @@ static struct sc_error *create_view(struct sc_run *x, struct sc_dataframe *df, s
                          .schema = scope == SC_VIEW_GLOBAL ? SC_STR(SC_GLOBAL_TEMP) : SC_STR(""),
                          .name = name,
                          .created_us = x->env.now_us,
-                         .view_text = SC_STR("<DataFrame>"),
-                         .resolved = df->resolved,
-                         .resolved_owner = &df->shared};
+                         .view.text = SC_STR("<DataFrame>"),
+                         .dataframe.resolved = df->resolved,
+                         .dataframe.owner = &df->shared};
     SC_TRY(sc_run_view_columns(x, NULL, df->plan, (struct sc_error_place){0}, &t));
     for (uint32_t i = 0; i < t.n_columns; i++)
         t.columns[i].comment = df->schema.fields[i].comment;

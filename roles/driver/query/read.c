@@ -100,12 +100,13 @@ struct sc_error *sc_session_list_files(struct sc_session *s, struct sc_arena *a,
     struct sc_result statement = {.hold = *hold, .cancel = cancel};
     const struct sc_relation *listed = NULL;
     struct sc_run x;
-    if (!(*relation)->deferred && !(*relation)->index)
+    if (!(*relation)->backing.deferred && !(*relation)->backing.index)
         return NULL;
     SC_TRY(sc_run_begin(s, &statement, a, SC_STR(""), &x));
-    struct sc_error *e = (*relation)->index ? sc_file_index_relation(&x, (*relation)->index, relation) : NULL;
-    if (!e && (*relation)->deferred)
-        e = (*relation)->provider->list_deferred(&x, &statement.hold, *relation, &listed);
+    struct sc_error *e =
+        (*relation)->backing.index ? sc_file_index_relation(&x, (*relation)->backing.index, relation) : NULL;
+    if (!e && (*relation)->backing.deferred)
+        e = (*relation)->backing.provider->list_deferred(&x, &statement.hold, *relation, &listed);
     *hold = statement.hold;
     *relation = !e && listed ? listed : *relation;
     return e;

@@ -15,7 +15,7 @@ struct census {
 
 static bool has_files(const struct sc_logical *n) {
     const struct sc_relation *r = n->op == SC_L_RELATION ? n->relation.rel : NULL;
-    return r && (r->deferred || r->n_files);
+    return r && (r->backing.deferred || r->n_files);
 }
 
 /* `n` has its splits. */

@@ -118,7 +118,7 @@ struct sc_error *sc_run_view_columns(struct sc_run *x, const struct sc_ast_colum
         sc_conf_bool(&x->s->conf, SC_K_CASE_SENSITIVE) ? sc_str_eq : sc_name_lower_eq;
     t->columns = SC_NEW_N(x->a, struct sc_table_column, plan->n_out);
     SC_TRY_ALLOC(t->columns);
-    t->names_given = given != NULL;
+    t->view.names_given = given != NULL;
     for (t->n_columns = 0; t->n_columns < plan->n_out; t->n_columns++) {
         const struct sc_attr *o = &plan->out[t->n_columns];
         const struct sc_ast_column *as = given ? &given[t->n_columns] : NULL;

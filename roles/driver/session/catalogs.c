@@ -204,7 +204,7 @@ struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, c
 
 struct sc_error *sc_run_list_partitions(struct sc_run *x, const struct sc_str *names, size_t n, struct sc_table *t) {
     const struct sc_open_catalog *catalog;
-    if (!t->partitions_pending)
+    if (!t->partitions.is_pending)
         return NULL;
     SC_TRY(sc_run_catalog(x, t->catalog, &catalog));
     return catalog->ops->list_partitions(x, names, n, t);

@@ -107,19 +107,19 @@ struct binding {
 static struct sc_error *bind_source(struct sc_rewriter *w, const struct sc_logical *n, const struct sc_logical **ret) {
     const struct sc_stream_trigger *t = SC_CONTAINER_OF(w, struct binding, rewriter)->trigger;
     *ret = NULL;
-    if (n->op != SC_L_RELATION || !n->relation.rel->stream)
+    if (n->op != SC_L_RELATION || !n->relation.rel->backing.stream)
         return NULL;
     uint32_t i = 0;
-    while (t->query->sources[i].context.input != n->relation.rel->stream)
+    while (t->query->sources[i].context.input != n->relation.rel->backing.stream)
         i++;
     struct sc_logical *scan = SC_NEW(w->a, struct sc_logical);
     SC_TRY_ALLOC(*ret = scan);
     *scan = *n;
     scan->relation.rel = t->sources[i].relation;
     const struct sc_schema *analyzed = &n->relation.rel->schema;
-    if (n->relation.rel->shows_metadata_columns) {
+    if (n->relation.rel->hidden.shows_metadata) {
         SC_TRY(sc_relation_show_metadata_columns(w->a, &scan->relation.rel));
-        if (!scan->relation.rel->shows_metadata_columns)
+        if (!scan->relation.rel->hidden.shows_metadata)
             return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "metadata columns of this streaming source"});
     }
     if (analyzed->n > scan->relation.rel->schema.n) /* the query asks for `_metadata` */
@@ -256,8 +256,8 @@ static struct sc_error *refresh_files(struct sc_rewriter *w, const struct sc_log
                                       const struct sc_logical **ret) {
     (void)w;
     *ret = NULL;
-    if (n->op == SC_L_RELATION && n->relation.rel->index)
-        sc_file_index_refresh(n->relation.rel->index);
+    if (n->op == SC_L_RELATION && n->relation.rel->backing.index)
+        sc_file_index_refresh(n->relation.rel->backing.index);
     return NULL;
 }
 

@@ -68,8 +68,8 @@ struct sc_error *sc_session_read_stream(struct sc_session *s, struct sc_datafram
     if (!input->relation.format.n)
         input->relation.format = SC_STR("stream");
     input->relation.analyzed_rows = ASSUMED_ROWS;
-    input->relation.provider = &unbound;
-    input->relation.stream = input;
+    input->relation.backing.provider = &unbound;
+    input->relation.backing.stream = input;
     return sc_session_analyze_leaf(s, df, &input->relation, cancel);
 }
 
@@ -91,7 +91,7 @@ static struct sc_error *probe_output(struct sc_run *x, void *arg) {
 
 struct sc_error *sc_session_reads_stream_output(struct sc_session *s, const struct sc_dataframe *df,
                                                 const struct sc_cancel *cancel, bool *ret) {
-    struct output_probe probe = {df->tree->kind == SC_R_RELATION ? df->tree->relation->table : NULL, ret};
+    struct output_probe probe = {df->tree->kind == SC_R_RELATION ? df->tree->relation->backing.table : NULL, ret};
     *ret = false;
     return probe.table ? sc_session_statement(s, cancel, SC_STR(""), probe_output, &probe) : NULL;
 }

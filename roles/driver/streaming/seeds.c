@@ -46,8 +46,8 @@ static struct sc_error *reseed_node(struct sc_rewriter *w, const struct sc_logic
     struct reseeding *r = SC_CONTAINER_OF(w, struct reseeding, rewriter);
     const struct sc_subplan *subplan = sc_subplan_of(n);
     const uint64_t before = r->n_streams;
-    r->n_streams +=
-        n->op == SC_L_RELATION && (n->relation.rel->stream || sc_map_get(&r->streaming, SC_ADDRESS_KEY(subplan)));
+    r->n_streams += n->op == SC_L_RELATION &&
+                    (n->relation.rel->backing.stream || sc_map_get(&r->streaming, SC_ADDRESS_KEY(subplan)));
     SC_TRY(sc_rewrite_below(w, n, ret));
     if (r->n_streams == before)
         return NULL;

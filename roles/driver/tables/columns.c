@@ -96,11 +96,12 @@ static struct sc_error *transforms(struct sc_run *x, const struct sc_ast_create 
             names[(*n)++] = last->name.parts[0];
             continue;
         }
-        t->n_buckets = (uint32_t)SC_MIN(SC_MAX(e->args[0]->value.i, 0), (int64_t)UINT32_MAX);
-        SC_TRY_ALLOC(t->bucket_columns = SC_NEW_N(x->a, struct sc_str, e->n_args));
+        t->buckets.n = (uint32_t)SC_MIN(SC_MAX(e->args[0]->value.i, 0), (int64_t)UINT32_MAX);
+        struct sc_str *columns = SC_NEW_N(x->a, struct sc_str, e->n_args);
+        SC_TRY_ALLOC(t->buckets.columns = columns);
         for (uint32_t k = 1; k < e->n_args; k++)
-            if (e->args[k]->kind == SC_A_COLUMN && e->args[k]->name.n) t->bucket_columns[t->n_bucket_columns++] = e->args[k]->name.parts[e->args[k]->name.n - 1];
-        if (!t->n_buckets) return SC_ERR(BUCKET_COUNT, {"numBuckets", "0"}, {"bucketingMaxBuckets", SC_F("%u", MAX_BUCKETS)});
+            if (e->args[k]->kind == SC_A_COLUMN && e->args[k]->name.n) columns[t->buckets.n_columns++] = e->args[k]->name.parts[e->args[k]->name.n - 1];
+        if (!t->buckets.n) return SC_ERR(BUCKET_COUNT, {"numBuckets", "0"}, {"bucketingMaxBuckets", SC_F("%u", MAX_BUCKETS)});
     }
     return NULL;
 }
@@ -108,15 +109,15 @@ static struct sc_error *transforms(struct sc_run *x, const struct sc_ast_create 
 static struct sc_error *check_buckets(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
     const char *most = sc_conf_get(&x->s->conf, "spark.sql.sources.bucketing.maxBuckets");
     uint64_t max = most ? strtoull(most, NULL, 10) : MAX_BUCKETS;
-    if (!t->n_bucket_columns) return NULL;
-    if (!t->n_buckets || t->n_buckets > max) return SC_ERR(BUCKET_COUNT, {"numBuckets", SC_F("%u", t->n_buckets)}, {"bucketingMaxBuckets", SC_F("%" PRIu64, max)});
-    for (uint32_t k = 0; k < t->n_bucket_columns + t->n_sort_columns; k++) {
-        bool sorts = k >= t->n_bucket_columns;
-        struct sc_str name = sorts ? t->sort_columns[k - t->n_bucket_columns] : t->bucket_columns[k];
+    if (!t->buckets.n_columns) return NULL;
+    if (!t->buckets.n || t->buckets.n > max) return SC_ERR(BUCKET_COUNT, {"numBuckets", SC_F("%u", t->buckets.n)}, {"bucketingMaxBuckets", SC_F("%" PRIu64, max)});
+    for (uint32_t k = 0; k < t->buckets.n_columns + t->buckets.n_sort; k++) {
+        bool sorts = k >= t->buckets.n_columns;
+        struct sc_str name = sorts ? t->buckets.sort[k - t->buckets.n_columns] : t->buckets.columns[k];
         uint32_t at = find(t, name);
         if (at == t->n_columns) return not_defined(x, t, sorts ? "sort" : "bucket", name, c->name.at);
         for (uint32_t i = 0; i < k && !sorts; i++)
-            if (sc_name_lower_eq(t->bucket_columns[i], name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", QUOTED(name)}), c->name.at);
+            if (sc_name_lower_eq(t->buckets.columns[i], name)) return sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", QUOTED(name)}), c->name.at);
         if (at < t->n_columns - t->n_partition) continue;
         return sorts ? SC_ERR(BUCKET_PARTITION_SORT, {"sortCol", QUOTED(name)}) : SC_ERR(BUCKET_PARTITION, {"bucketCol", QUOTED(name)});
     }

@@ -3,7 +3,7 @@
 #include "roles/driver/compiler/logical.h"
 
 static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
-    const struct sc_generator *g = (const void *)request->relation->relation.rel->provider_state.p;
+    const struct sc_generator *g = (const void *)request->relation->relation.rel->backing.state.p;
     (void)x;
     return g->plan(g, request->opt, request->relation, &reply->plan);
 }
@@ -19,14 +19,14 @@ struct sc_error *sc_generated_relation(struct sc_run *x, const struct sc_stream_
         .format = input->relation.format,
         .schema = input->relation.schema,
         .analyzed_rows = g->rows,
-        .provider = &provider,
-        .provider_state = {(const char *)g, sizeof *g},
+        .backing.provider = &provider,
+        .backing.state = {(const char *)g, sizeof *g},
     };
     return NULL;
 }
 
 bool sc_is_generated(const struct sc_relation *r) {
-    return r->provider == &provider;
+    return r->backing.provider == &provider;
 }
 
 struct sc_error *sc_describe_generated(struct sc_run *x, struct sc_stream_input *input, const struct sc_field *fields,

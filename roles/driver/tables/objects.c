@@ -141,8 +141,8 @@ static const char *name_of_relation(struct sc_run *x, const struct sc_relation *
 static void note_files(struct sc_run *x, const struct sc_table *t) {
     struct sc_data_object o = sc_object_of_table(x, t);
     sc_run_note_read(x, &o);
-    for (uint32_t i = 0; i < t->n_more_paths && sc_run_wants_reads(x); i++) {
-        o.location = absolute(x, t->more_paths[i], true);
+    for (uint32_t i = 0; i < t->dataframe.n_more_paths && sc_run_wants_reads(x); i++) {
+        o.location = absolute(x, t->dataframe.more_paths[i], true);
         sc_run_note_read(x, &o);
     }
 }
@@ -161,14 +161,15 @@ static void note_stream(struct sc_run *x, const struct sc_stream_input *input) {
 
 /* Datasets and generated rows are no objects. */
 static void note_relation(struct sc_run *x, const struct sc_relation *r) {
-    if (r->stream) {
-        note_stream(x, r->stream);
-    } else if (r->table && !r->is_versioned) {
-        note_files(x, r->table);
-    } else if (r->provider && r->provider->open) {
+    if (r->backing.stream) {
+        note_stream(x, r->backing.stream);
+    } else if (r->backing.table && !r->is_versioned) {
+        note_files(x, r->backing.table);
+    } else if (r->backing.provider && r->backing.provider->open) {
         const struct sc_table given = {.format = r->format, .options = r->options, .n_options = r->n_options};
-        struct sc_data_object o = describe(x, r->provider, r->table ? r->table : &given, name_of_relation(x, r));
-        if (!r->table && !o.name && !o.external_name)
+        struct sc_data_object o =
+            describe(x, r->backing.provider, r->backing.table ? r->backing.table : &given, name_of_relation(x, r));
+        if (!r->backing.table && !o.name && !o.external_name)
             o.external_name = text_of(x, r->name);
         sc_run_note_read(x, &o);
     }

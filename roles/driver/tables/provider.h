@@ -53,8 +53,8 @@ struct sc_output {
     struct sc_str path, format;
     struct sc_option *options;
     uint32_t n_options;
-    uint32_t n_partition;          /* the last so many columns of the plan */
-    const struct sc_table *spread; /* by whose buckets the files are; NULL: it has none */
+    uint32_t n_partition;               /* the last so many columns of the plan */
+    const struct sc_bucketing *buckets; /* of the files; NULL: none */
     enum sc_replace replace;
     struct sc_str under; /* "a=1": of the partitions; empty: the whole table */
     enum sc_durable durable;
@@ -189,7 +189,7 @@ struct sc_provider {
     /* As `open`, but `hold` alone keeps the relation. With it, a refresh reaches existing DataFrames (file_index.h). */
     struct sc_error *(*list)(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
                              const struct sc_relation **ret);
-    /* Required if its relations can be `deferred`: one with all files of r, held by `hold`; NULL if there are none. */
+    /* Required if its relations can be deferred: one with all files of r, held by `hold`; NULL if there are none. */
     struct sc_error *(*list_deferred)(struct sc_run *x, struct sc_hold *hold, const struct sc_relation *r,
                                       const struct sc_relation **ret);
     const struct sc_row_operations *row_operations; /* DELETE, UPDATE and MERGE, for a table format */

@@ -11,7 +11,7 @@ struct walk {
 };
 
 static bool needs_splits(const struct sc_logical *n) {
-    return n->op == SC_L_RELATION && n->relation.rel->provider;
+    return n->op == SC_L_RELATION && n->relation.rel->backing.provider;
 }
 
 static const struct sc_expr *by_position(struct sc_arena *a, const struct sc_expr *e, void *arg) {
@@ -35,7 +35,7 @@ static struct sc_error *make_request(struct walk *w, const struct sc_logical *re
 /* ---- estimates ---- */
 
 static bool wants_estimate(const struct sc_logical *n) {
-    return needs_splits(n) && n->relation.rel->provider->estimate;
+    return needs_splits(n) && n->relation.rel->backing.provider->estimate;
 }
 
 static bool any_wants_estimate(const struct sc_logical *n) {
@@ -71,7 +71,7 @@ static struct sc_error *estimate(struct walk *w, const struct sc_logical *n, con
     SC_TRY_ALLOC(request.used = used);
     for (uint32_t i = 0; i < n->n_out; i++)
         used[i] = sc_ids_has(&w->used, n->out[i].id);
-    return n->relation.rel->provider->estimate(w->x, &request, &copy->relation.rel);
+    return n->relation.rel->backing.provider->estimate(w->x, &request, &copy->relation.rel);
 }
 
 struct sc_error *sc_run_estimate_scans(void *run, struct sc_opt *o, const struct sc_logical **plan) {
@@ -98,7 +98,7 @@ static struct sc_error *plan_scan(struct walk *w, const struct sc_logical *relat
     SC_TRY_ALLOC(reply.applied);
     SC_TRY(make_request(w, relation, preds, n, &request));
     request.limit = limit;
-    SC_TRY(relation->relation.rel->provider->scan(w->x, &request, &reply));
+    SC_TRY(relation->relation.rel->backing.provider->scan(w->x, &request, &reply));
     for (uint32_t i = 0; i < n; i++)
         if (!reply.applied[i])
             SC_TRY_ALLOC(sc_vec_push(a, &remaining, preds[i]));

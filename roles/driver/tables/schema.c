@@ -22,7 +22,7 @@ static struct sc_error *evolved(struct sc_run *x, const struct sc_table *t, cons
     for (uint32_t i = 0; i < plan->n_out; i++) {
         v[i] = (struct sc_table_column){plan->out[i].name, plan->out[i].type, true, sc_run_comment(plan, i), {0},
                                         plan->out[i].name};
-        if (t->view_mode == SC_VIEW_EVOLUTION && v[i].comment.n)
+        if (t->view.mode == SC_VIEW_EVOLUTION && v[i].comment.n)
             continue;
         for (uint32_t k = 0; k < t->n_columns; k++)
             if (sc_names_match(SC_NAMES(t->columns, t->n_columns, name), k, v[i].name) && t->columns[k].comment.n)
@@ -38,7 +38,7 @@ struct sc_error *sc_run_table_columns(struct sc_run *x, const struct sc_table *t
     const struct sc_relation *rel;
     *ret = t->columns;
     *ret_n = t->n_columns;
-    if (t->is_view && t->view_mode >= SC_VIEW_TYPE_EVOLUTION)
+    if (t->is_view && t->view.mode >= SC_VIEW_TYPE_EVOLUTION)
         return evolved(x, t, ret, ret_n);
     if (t->n_columns || t->is_view)
         return NULL;

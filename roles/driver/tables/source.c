@@ -11,12 +11,12 @@ struct search {
 static struct sc_error *note_input(struct sc_rewriter *w, const struct sc_logical *n, const struct sc_logical **ret) {
     struct sc_stream_inputs *found = SC_CONTAINER_OF(w, struct search, rewriter)->found;
     *ret = NULL;
-    if (n->op != SC_L_RELATION || !n->relation.rel->stream)
+    if (n->op != SC_L_RELATION || !n->relation.rel->backing.stream)
         return NULL;
     for (size_t i = 0; i < found->n; i++)
-        if (found->v[i] == n->relation.rel->stream)
+        if (found->v[i] == n->relation.rel->backing.stream)
             return NULL;
-    SC_TRY_ALLOC(sc_vec_push(w->a, found, n->relation.rel->stream));
+    SC_TRY_ALLOC(sc_vec_push(w->a, found, n->relation.rel->backing.stream));
     return NULL;
 }
 

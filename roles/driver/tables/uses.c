@@ -29,7 +29,7 @@ static struct sc_error *traits_of(struct sc_run *x, const struct sc_table *t, co
     put_trait(&b, t->name.n && !t->temporary, "table");
     put_trait(&b, t->external, "external");
     put_trait(&b, t->n_partition, "partitioned");
-    put_trait(&b, t->tracks_partitions && !t->hive, "tracked");
+    put_trait(&b, t->partitions.is_tracked && !t->hive, "tracked");
     put_trait(&b, !t->n_columns, "inferred");
     for (const struct sc_table_column *c = t->columns; c && c < t->columns + t->n_columns; c++) {
         put_trait(&b, sc_type_has(c->type, SC_T_CHAR), "char");

@@ -34,10 +34,10 @@ static struct sc_error *freeze(struct sc_run *x, const struct sc_storage *s, con
     if (sc_table_format_of(x->s, t->format))
         return freeze_below(x, s, location, SC_STR(SC_DELTA_LOG_DIRECTORY));
     SC_TRY(sc_trial_freeze(s, location));
-    for (uint32_t i = 0; i < t->n_partitions; i++)
-        if (sc_path_is_absolute(t->partitions[i].location) &&
-            !sc_path_is_within(t->partitions[i].location, location, NULL))
-            SC_TRY(sc_trial_freeze(s, t->partitions[i].location));
+    for (uint32_t i = 0; i < t->partitions.n; i++)
+        if (sc_path_is_absolute(t->partitions.v[i].location) &&
+            !sc_path_is_within(t->partitions.v[i].location, location, NULL))
+            SC_TRY(sc_trial_freeze(s, t->partitions.v[i].location));
     return NULL;
 }
 

@@ -157,8 +157,8 @@ static struct sc_error *open_pointed_at(struct sc_run *x, const struct opening *
 }
 
 static bool has_default_locations(const struct sc_table *t) {
-    for (uint32_t i = 0; i < t->n_partitions; i++)
-        if (t->partitions[i].location.n && !sc_str_eq(t->partitions[i].location, t->partitions[i].name))
+    for (uint32_t i = 0; i < t->partitions.n; i++)
+        if (t->partitions.v[i].location.n && !sc_str_eq(t->partitions.v[i].location, t->partitions.v[i].name))
             return false;
     return true;
 }
@@ -168,13 +168,13 @@ static struct sc_error *open_real_table(struct sc_run *x, const struct opening *
                                         const struct sc_table *own) {
     struct sc_table t = sc_table_borrow(real ? real : own);
     const bool is_shared = real && (real->catalog.n || real->in_metastore || real->is_view);
-    if (is_shared || (real && (!real->tracks_partitions || !has_default_locations(real)))) {
+    if (is_shared || (real && (!real->partitions.is_tracked || !has_default_locations(real)))) {
         o->sides->real = (struct sc_trial_side){true, o->target->object.name};
         return NULL;
     }
     SC_TRY(exists_really(x, o, sc_str_c(o->target->object.location), &o->sides->real.exists));
-    t.tracks_partitions = false;
-    t.n_partitions = 0;
+    t.partitions.is_tracked = false;
+    t.partitions.n = 0;
     return o->sides->real.exists ? define(x, t, REAL_VIEW, &o->sides->real) : NULL;
 }
 

@@ -68,12 +68,12 @@ static struct sc_error *new_view_query(struct alter *c) {
     SC_TRY(sc_run_check_cycle(c->x, c->old, c->s->name.at));
     if (!c->old->temporary) SC_TRY(sc_run_check_lasting(c->x, "VIEW", sc_table_name(c->x->a, c->old), c->s->name.at));
     SC_TRY(sc_run_view_columns(c->x, NULL, plan, c->s->name.at, &c->t));
-    c->t.view_text = c->s->query_text;
-    c->t.resolved = NULL;
-    c->t.resolved_owner = NULL;
-    c->t.metric_text = (struct sc_str){0};
-    c->t.view_schema = sc_env_path(&c->x->env);
-    SC_TRY(sc_run_settings(c->x, &c->t.view_settings));
+    c->t.view.text = c->s->query_text;
+    c->t.dataframe.resolved = NULL;
+    c->t.dataframe.owner = NULL;
+    c->t.view.metric_text = (struct sc_str){0};
+    c->t.view.schema = sc_env_path(&c->x->env);
+    SC_TRY(sc_run_settings(c->x, &c->t.view.settings));
     return store(c->x, &c->t);
 }
 
@@ -123,7 +123,7 @@ static struct sc_error *alter_view(struct alter *c) {
     if (s->action == SC_ALTER_VIEW_MODE || s->action == SC_ALTER_COLLATION) SC_TRY(sc_run_require_catalog(c->x, c->old, SC_CATALOG_VIEW_MODES, operation(s)));
     switch (s->action) {
     case SC_ALTER_QUERY: return new_view_query(c);
-    case SC_ALTER_VIEW_MODE: c->t.view_mode = s->view_mode; break;
+    case SC_ALTER_VIEW_MODE: c->t.view.mode = s->view_mode; break;
     case SC_ALTER_COMMENT: c->t.comment = s->text; break;
     case SC_ALTER_COLLATION: c->t.collation = s->collation; break;
     case SC_ALTER_SET_PROPERTIES:

@@ -45,7 +45,7 @@ struct sc_error *sc_run_check_cycle(struct sc_run *x, const struct sc_table *old
     struct sc_name_parts whole = {0};
     if (old) SC_TRY(sc_table_name_parts(x->a, old, &whole));
     for (size_t i = 0; old && i < x->facts.n; i++)
-        if (x->facts.v[i].kind == SC_FACT_VIEW && (x->facts.v[i].view_text.p == old->view_text.p || sc_name_parts_eq(x->facts.v[i].full_name, whole))) {
+        if (x->facts.v[i].kind == SC_FACT_VIEW && (x->facts.v[i].view.text.p == old->view.text.p || sc_name_parts_eq(x->facts.v[i].full_name, whole))) {
             const char *name = sc_table_name(x->a, old);
             return sc_error_at(SC_ERR(RECURSIVE_VIEW, {"viewIdent", name}), at);
         }
@@ -118,13 +118,13 @@ static struct sc_error *create_view_of_files(struct sc_run *x, const struct sc_a
 /* How it follows its tables. A metric view has the columns that it was created with. */
 static struct sc_error *view_mode(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     /* A column list fixes the names, so only the types can evolve. */
-    t->view_mode = c->view_mode == SC_VIEW_EVOLUTION && c->n_columns ? SC_VIEW_TYPE_EVOLUTION : c->view_mode;
+    t->view.mode = c->view_mode == SC_VIEW_EVOLUTION && c->n_columns ? SC_VIEW_TYPE_EVOLUTION : c->view_mode;
     if (c->is_metric) return NULL;
     if (sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) {
-        if (!t->view_mode) t->view_mode = sc_conf_bool(&x->s->conf, SC_K_VIEW_COMPENSATION) ? SC_VIEW_COMPENSATION : SC_VIEW_BINDING;
+        if (!t->view.mode) t->view.mode = sc_conf_bool(&x->s->conf, SC_K_VIEW_COMPENSATION) ? SC_VIEW_COMPENSATION : SC_VIEW_BINDING;
         return NULL;
     }
-    return !t->view_mode ? NULL : SC_ERR(FEATURE_NOT_ENABLED, {"featureName", "VIEW ... WITH SCHEMA ..."}, {"configKey", "spark.sql.legacy.viewSchemaBindingMode"}, {"configValue", "true"});
+    return !t->view.mode ? NULL : SC_ERR(FEATURE_NOT_ENABLED, {"featureName", "VIEW ... WITH SCHEMA ..."}, {"configKey", "spark.sql.legacy.viewSchemaBindingMode"}, {"configValue", "true"});
 }
 
 /* For a catalog whose views are no more than a query and its columns. */
@@ -155,7 +155,7 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
     if (c->temporary || is_plain) t.collation = c->collation;
     else SC_TRY(sc_run_default_collation(x, c, &t));
     x->env.collation = t.collation;
-    t.view_text = c->query_text;
+    t.view.text = c->query_text;
     if (c->is_metric) SC_TRY(sc_run_metric_view(x, c, &t, &q));
     SC_TRY(sc_run_analyze_view(x, q, &analysis));
     const struct sc_logical *plan = analysis.plan;
@@ -164,8 +164,8 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
     SC_TRY(sc_run_view_columns(x, c->n_columns ? c->columns : NULL, plan, c->name.at, &t));
     t.is_view = true;
     SC_TRY(view_mode(x, c, &t));
-    t.view_schema = sc_env_path(&x->env);
-    SC_TRY(sc_run_settings(x, &t.view_settings));
+    t.view.schema = sc_env_path(&x->env);
+    SC_TRY(sc_run_settings(x, &t.view.settings));
     struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), SC_STR(SC_GLOBAL_TEMP), t.name};
     bool local = c->temporary && !c->global;
     if (!c->temporary && sc_namespace_has(&ns, SC_CATALOG_FLAT)) SC_TRY(sc_run_check_name(t.name, c->name.at));

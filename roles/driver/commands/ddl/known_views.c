@@ -91,11 +91,11 @@ static struct sc_error *finish_digest(struct sc_buf *b, struct sc_digest *ret) {
     return has_failed ? sc_error_no_memory() : NULL;
 }
 
-static void put_definition(struct sc_buf *b, const struct sc_fact *view) {
-    sc_put_u8(b, view->lasting);
-    sc_put_str(b, view->view_text);
-    sc_put_str(b, view->view_schema);
-    sc_put_str(b, view->view_settings);
+static void put_definition(struct sc_buf *b, const struct sc_fact *f) {
+    sc_put_u8(b, f->lasting);
+    sc_put_str(b, f->view.text);
+    sc_put_str(b, f->view.schema);
+    sc_put_str(b, f->view.settings);
 }
 
 static struct sc_error *digest_definition(const struct sc_fact *view, struct sc_digest *ret) {
@@ -108,7 +108,7 @@ static struct sc_error *digest_answer(const struct sc_fact *f, struct sc_digest 
     struct sc_buf b = {0};
     sc_put_u8(&b, (uint8_t)f->kind);
     sc_put_u8(&b, f->of_session);
-    sc_put_u8(&b, f->view_mode);
+    sc_put_u8(&b, f->view.mode);
     put_definition(&b, f);
     for (uint32_t i = 0; f->promise && i < f->n_view_columns; i++) {
         sc_put_str(&b, f->promise[i].name);
@@ -133,8 +133,8 @@ static bool is_plain_request(const struct sc_fact_request *r) {
 static bool is_plain_fact(const struct sc_run *x, const struct sc_fact *f) {
     if (f->what.is_routine) /* a built-in table function such as range, which a user's function could hide */
         return f->kind == SC_FACT_ABSENT && !sc_python_registered_either(x->env.python, f->what.parts[2]);
-    const bool is_text = f->kind == SC_FACT_VIEW && f->promise && !f->resolved && !f->is_metric;
-    return is_plain_request(&f->what) && (is_text || (f->kind == SC_FACT_RELATION && !f->relation->stream));
+    const bool is_text = f->kind == SC_FACT_VIEW && f->promise && !f->resolved && !f->view.metric_text.n;
+    return is_plain_request(&f->what) && (is_text || (f->kind == SC_FACT_RELATION && !f->relation->backing.stream));
 }
 
 /* Does a view mean here what it meant where it was created? */
@@ -179,10 +179,7 @@ static struct sc_error *describe(const struct sc_run *x, const struct sc_table *
     SC_TRY_ALLOC(view->inputs = SC_NEW_N(a, struct input, x->facts.n));
     for (; view->n_inputs < x->facts.n; view->n_inputs++)
         SC_TRY(copy_input(a, &x->facts.v[view->n_inputs], !t->temporary, &view->inputs[view->n_inputs]));
-    const struct sc_fact definition = {.view_text = t->view_text,
-                                       .view_schema = t->view_schema,
-                                       .view_settings = t->view_settings,
-                                       .lasting = !t->temporary};
+    const struct sc_fact definition = {.view = t->view, .lasting = !t->temporary};
     return digest_definition(&definition, &view->definition);
 }
 
@@ -281,7 +278,7 @@ static struct sc_error *stand_in(struct sc_arena *a, const struct sc_fact *view,
     for (uint32_t i = 0; *ret && i < columns->n; i++) {
         const struct sc_view_column *promised = &view->promise[i];
         const struct sc_field *from = &columns->fields[i];
-        const struct sc_str name = view->view_mode == SC_VIEW_EVOLUTION ? from->name : promised->name;
+        const struct sc_str name = view->view.mode == SC_VIEW_EVOLUTION ? from->name : promised->name;
         fields[i] = (struct sc_field){name, from->type, from->nullable};
         comments[i] = from->comment.n ? from->comment : (struct sc_str){0};
         if (!sc_str_eq(promised->source, from->name) || !sc_type_eq(promised->type, from->type))

@@ -98,9 +98,9 @@ struct sc_error *sc_run_metric_view(struct sc_run *x, const struct sc_ast_create
     const struct sc_logical *plan;
     bool named;
     SC_TRY(sc_metric_text_read(x->a, c->query_text, &m));
-    SC_TRY(make_query(x, &m, false, &named, &t->view_text, ret));
+    SC_TRY(make_query(x, &m, false, &named, &t->view.text, ret));
     SC_TRY(sc_run_analyze(x, *ret, &plan)); /* without their names, so that none is made of another */
-    t->metric_text = c->query_text;
+    t->view.metric_text = c->query_text;
     SC_TRY(add_properties(x, c, &m, named, t));
-    return make_query(x, &m, true, &named, &t->view_text, ret);
+    return make_query(x, &m, true, &named, &t->view.text, ret);
 }

@@ -95,7 +95,7 @@ static struct sc_error *stage(struct load *l) {
     struct sc_table listed = sc_table_borrow(l->output.table);
     const struct sc_table *t = &listed;
     SC_TRY(sc_run_list_partitions(l->x, &l->output.under, 1, &listed));
-    const struct sc_partition *known = sc_partition_find(t->partitions, t->n_partitions, l->output.under);
+    const struct sc_partition *known = sc_partition_find(t->partitions.v, t->partitions.n, l->output.under);
     struct sc_str location = sc_partition_location(a, t->path, l->output.under);
     SC_TRY_ALLOC(location.p);
     l->directory = known ? sc_partition_directory(a, t, known) : sc_path_join(a, t->path, location);

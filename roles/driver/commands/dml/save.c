@@ -50,7 +50,7 @@ static struct sc_error *adopt_listings(struct sc_run *x, const struct sc_datafra
             SC_TRY(index ? sc_file_index_note_read(x, index) : add_input(x->a, &in, df->hold.v[k]));
         }
         for (size_t k = 0; k < df->n_reads; k++)
-            SC_TRY(add_input(x->a, &in, df->reads[k].table.resolved_owner));
+            SC_TRY(add_input(x->a, &in, df->reads[k].table.dataframe.owner));
     }
     return NULL;
 }
@@ -274,10 +274,11 @@ static struct sc_error *check_same(struct sc_run *x, const struct sc_table *t, e
     return sc_error_new(cls, params, SC_COUNTOF(params));
 }
 
-static const char *bucketing(struct sc_arena *a, uint32_t n, const char *columns, const char *sort) {
+static const char *bucketing(struct sc_arena *a, const struct sc_bucketing *b) {
+    const char *columns = joined(a, b->columns, b->n_columns), *sort = joined(a, b->sort, b->n_sort);
     if (!columns || !sort)
         return NULL;
-    return n ? sc_arena_printf(a, "%u buckets by (%s) sorted by (%s)", n, columns, sort) : "no buckets";
+    return b->n ? sc_arena_printf(a, "%u buckets by (%s) sorted by (%s)", b->n, columns, sort) : "no buckets";
 }
 
 /* What the writer leaves unspecified is the table's. */
@@ -293,20 +294,16 @@ static struct sc_error *check_layout(struct sc_run *x, const struct sc_ast_creat
         SC_TRY(check_same(x, t, SC_E_APPEND_PARTITIONING,
                           (struct sc_param){"specifiedPartCols", joined(a, names, c->n_partition)},
                           (struct sc_param){"existingPartCols", joined_columns(a, last, t->n_partition)}));
-    if (c->n_buckets) {
-        const char *specified = bucketing(a, c->n_buckets, joined(a, c->bucket_columns, c->n_bucket_columns),
-                                          joined(a, c->sort_columns, c->n_sort_columns));
-        const char *existing = bucketing(a, t->n_buckets, joined(a, t->bucket_columns, t->n_bucket_columns),
-                                         joined(a, t->sort_columns, t->n_sort_columns));
-        SC_TRY(check_same(x, t, SC_E_APPEND_BUCKETING, (struct sc_param){"specifiedBucketString", specified},
-                          (struct sc_param){"existingBucketString", existing}));
-    }
+    if (c->buckets.n)
+        SC_TRY(check_same(x, t, SC_E_APPEND_BUCKETING,
+                          (struct sc_param){"specifiedBucketString", bucketing(a, &c->buckets)},
+                          (struct sc_param){"existingBucketString", bucketing(a, &t->buckets)}));
     if (!c->n_cluster)
         return NULL;
     SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, &wanted));
     return check_same(x, t, SC_E_APPEND_CLUSTERING,
-                      (struct sc_param){"specifiedClusteringString", joined(a, wanted.cluster, wanted.n_cluster)},
-                      (struct sc_param){"existingClusteringString", joined(a, t->cluster, t->n_cluster)});
+                      (struct sc_param){"specifiedClusteringString", joined(a, wanted.cluster.v, wanted.cluster.n)},
+                      (struct sc_param){"existingClusteringString", joined(a, t->cluster.v, t->cluster.n)});
 }
 
 static struct sc_error *check_files(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *t) {
@@ -368,7 +365,7 @@ static struct sc_error *write_by_name(struct sc_run *x, const struct sc_save *ho
                                       const struct sc_table *t) {
     const struct sc_ast_insert rows = rows_of(how, c);
     const bool is_dynamic = how->method == SC_SAVE_WRITE_TO && rows.overwrite && !how->condition;
-    if (c->n_bucket_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
+    if (c->buckets.n_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
         return sc_run_refuse(x, t, SC_FAULT_BUCKETS);
     if (sc_table_catalog_has(t, SC_CATALOG_DESCRIBES) ||
         !sc_format_find(c->format)) /* else it names that of new files */

@@ -95,10 +95,10 @@ static struct sc_error *count(struct sc_run *x, struct sc_table *t, const bool *
     SC_TRY(sc_run_job(x, plan, NULL, NULL, &cursor));
     struct sc_error *e = cursor->next(cursor, &b);
     if (!e && b) {
-        t->n_rows = number(b, 0);
+        t->statistics.n_rows = number(b, 0);
         for (uint32_t i = 0, from = 1; i < t->n_columns; i++) {
             if (!wanted[i]) continue;
-            answer(x, b, from, t->n_rows, &t->columns[i]);
+            answer(x, b, from, t->statistics.n_rows, &t->columns[i]);
             from += ANSWERS;
         }
     }
@@ -120,15 +120,15 @@ static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement 
     if (t.n_columns) memcpy(t.columns, v, t.n_columns * sizeof *v);
     SC_TRY(wanted_columns(x, s, &t, wanted));
     SC_TRY(sc_ignore_not_found(sc_table_files(x->a, &x->scope, old, &files, &n_files)));
-    t.n_bytes = 0;
-    for (size_t i = 0; i < n_files; i++) t.n_bytes += files[i].size;
+    t.statistics.n_bytes = 0;
+    for (size_t i = 0; i < n_files; i++) t.statistics.n_bytes += files[i].size;
     if (!s->analyze.noscan) SC_TRY(count(x, &t, wanted));
     const struct sc_table *now;
     SC_TRY(sc_run_unchanged(x, old, &now)); /* only the statistics are this statement's to change */
     struct sc_table next = sc_table_borrow(now);
-    next.n_bytes = t.n_bytes;
-    next.n_rows = s->analyze.noscan ? now->n_rows : t.n_rows;
-    next.analyzed |= !s->analyze.noscan;
+    next.statistics.n_bytes = t.statistics.n_bytes;
+    next.statistics.n_rows = s->analyze.noscan ? now->statistics.n_rows : t.statistics.n_rows;
+    next.statistics.analyzed |= !s->analyze.noscan;
     SC_TRY_ALLOC(next.columns = SC_NEW_N(x->a, struct sc_table_column, now->n_columns));
     for (uint32_t i = 0; i < now->n_columns; i++) { /* none if the files tell them */
         next.columns[i] = now->columns[i];
@@ -245,14 +245,14 @@ static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast
     SC_TRY_ALLOC(names);
     for (uint32_t i = 0; i < n; i++) names[i] = found[i].folder;
     SC_TRY(sc_run_list_partitions(x, names, n, &t));
-    const struct sc_option *known = t.part_facts;
-    SC_TRY_ALLOC(t.part_facts = SC_NEW_N(x->a, struct sc_option, (size_t)t.n_part_facts + n));
-    if (t.n_part_facts) memcpy(t.part_facts, known, t.n_part_facts * sizeof *t.part_facts);
+    const struct sc_option *known = t.statistics.parts;
+    SC_TRY_ALLOC(t.statistics.parts = SC_NEW_N(x->a, struct sc_option, (size_t)t.statistics.n_parts + n));
+    if (t.statistics.n_parts) memcpy(t.statistics.parts, known, t.statistics.n_parts * sizeof *t.statistics.parts);
     for (uint32_t i = 0; i < n; i++) {
         uint32_t at = 0;
-        while (at < t.n_part_facts && !sc_str_eq(t.part_facts[at].key, facts[i].key)) at++;
-        t.part_facts[at] = facts[i];
-        if (at == t.n_part_facts) t.n_part_facts++;
+        while (at < t.statistics.n_parts && !sc_str_eq(t.statistics.parts[at].key, facts[i].key)) at++;
+        t.statistics.parts[at] = facts[i];
+        if (at == t.statistics.n_parts) t.statistics.n_parts++;
     }
     sc_change_begin_table(x, SC_OPERATION_ANALYZE, &t);
     return sc_change_end(x, sc_run_store(x, &t, true, false));

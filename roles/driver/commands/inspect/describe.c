@@ -68,7 +68,7 @@ static struct sc_error *options_detail(struct sc_run *x, const char *key, const 
 
 const char *sc_run_view_mode(const struct sc_table *t) {
     static const char *const names[] = {"BINDING", "BINDING", "COMPENSATION", "TYPE EVOLUTION", "EVOLUTION"};
-    return names[t->temporary ? 0 : t->view_mode];
+    return names[t->temporary ? 0 : t->view.mode];
 }
 
 static struct sc_error *view_details(struct sc_run *x, const struct sc_table *t) {
@@ -76,7 +76,7 @@ static struct sc_error *view_details(struct sc_run *x, const struct sc_table *t)
     struct sc_str names;
     const struct sc_table_column *columns = t->columns;
     uint32_t n = t->n_columns;
-    if (t->view_mode == SC_VIEW_EVOLUTION) SC_TRY(sc_run_table_columns(x, t, &columns, &n));
+    if (t->view.mode == SC_VIEW_EVOLUTION) SC_TRY(sc_run_table_columns(x, t, &columns, &n));
     for (uint32_t i = 0; i < n; i++) {
         put(&b, i ? ", `" : "[`");
         sc_put_bytes(&b, columns[i].source.p, columns[i].source.n);
@@ -84,14 +84,14 @@ static struct sc_error *view_details(struct sc_run *x, const struct sc_table *t)
     }
     put(&b, n ? "]" : "[]");
     SC_TRY(take(x, &b, &names));
-    struct sc_str path = t->view_schema, schema;
+    struct sc_str path = t->view.schema, schema;
     sc_path_next(&path, &schema);
     struct sc_str catalog;
     SC_TRY(sc_schema_show(x->a, schema, &catalog, &schema));
     char *where = sc_arena_printf(x->a, SC_STR_FMT "%s" SC_STR_FMT, SC_STR_ARG(catalog), schema.n ? "." : "", SC_STR_ARG(schema));
     SC_TRY_ALLOC(where);
-    SC_TRY(detail(x, "View Text", t->view_text));
-    SC_TRY(detail(x, "View Original Text", t->view_text));
+    SC_TRY(detail(x, "View Text", t->view.text));
+    SC_TRY(detail(x, "View Original Text", t->view.text));
     if (sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) SC_TRY(detail(x, "View Schema Mode", sc_str_c(sc_run_view_mode(t))));
     SC_TRY(detail(x, "View Catalog and Namespace", sc_str_c(where)));
     return detail(x, "View Query Output Columns", names);
@@ -113,14 +113,14 @@ static struct sc_error *names_detail(struct sc_run *x, const char *key, const st
     return detail(x, key, sc_str_c(SC_F("%s]", text)));
 }
 
-static struct sc_error *bucket_details(struct sc_run *x, const struct sc_table *t) {
-    SC_TRY(detail(x, "Num Buckets", sc_str_c(SC_F("%u", t->n_buckets))));
-    SC_TRY(names_detail(x, "Bucket Columns", t->bucket_columns, t->n_bucket_columns));
-    return names_detail(x, "Sort Columns", t->sort_columns, t->n_sort_columns);
+static struct sc_error *bucket_details(struct sc_run *x, const struct sc_bucketing *b) {
+    SC_TRY(detail(x, "Num Buckets", sc_str_c(SC_F("%u", b->n))));
+    SC_TRY(names_detail(x, "Bucket Columns", b->columns, b->n_columns));
+    return names_detail(x, "Sort Columns", b->sort, b->n_sort);
 }
 
 struct sc_str sc_run_table_type(const struct sc_table *t) {
-    if (t->metric_text.n) return SC_STR("METRIC_VIEW");
+    if (t->view.metric_text.n) return SC_STR("METRIC_VIEW");
     return t->is_view || t->temporary ? SC_STR("VIEW") : t->external ? SC_STR("EXTERNAL") : SC_STR("MANAGED");
 }
 
@@ -139,7 +139,7 @@ static struct sc_error *named_details(struct sc_run *x, const struct sc_table *t
     SC_TRY(detail(x, "Name", name));
     SC_TRY(detail(x, "Type", sc_run_table_type(t)));
     if (t->comment.n) SC_TRY(detail(x, "Comment", t->comment));
-    if (t->is_view) SC_TRY(detail(x, "View Text", t->view_text));
+    if (t->is_view) SC_TRY(detail(x, "View Text", t->view.text));
     if (!t->is_view && path.n) SC_TRY(detail(x, "Location", path));
     if (!t->is_view) SC_TRY(detail(x, "Provider", t->format));
     return options_detail(x, "Table Properties", t->properties, t->n_properties, false);
@@ -160,17 +160,17 @@ static struct sc_error *details(struct sc_run *x, const struct sc_table *t) {
     SC_TRY(detail(x, "Last Access", SC_STR("UNKNOWN")));
     SC_TRY(detail(x, "Created By", provenance.creator));
     SC_TRY(detail(x, "Type", sc_run_table_type(t)));
-    if (t->resolved || (t->temporary && !t->is_view)) return detail(x, "View Schema Mode", sc_str_c(sc_run_view_mode(t))); /* a view without text: Spark tells no more */
+    if (t->dataframe.resolved || (t->temporary && !t->is_view)) return detail(x, "View Schema Mode", sc_str_c(sc_run_view_mode(t))); /* a view without text: Spark tells no more */
     if (!t->is_view) SC_TRY(detail(x, "Provider", t->hive ? SC_STR("hive") : t->format));
-    if (t->n_buckets) SC_TRY(bucket_details(x, t));
+    if (t->buckets.n) SC_TRY(bucket_details(x, &t->buckets));
     if (t->comment.n) SC_TRY(detail(x, "Comment", t->comment));
     if (t->collation) SC_TRY(detail(x, "Collation", sc_str_c(sc_collation_name(x->a, t->collation))));
-    if (t->metric_text.n) SC_TRY(detail(x, "View Text", t->metric_text));
-    if (t->metric_text.n) SC_TRY(detail(x, "Language", SC_STR("YAML")));
+    if (t->view.metric_text.n) SC_TRY(detail(x, "View Text", t->view.metric_text));
+    if (t->view.metric_text.n) SC_TRY(detail(x, "Language", SC_STR("YAML")));
     SC_TRY(options_detail(x, "Table Properties", t->properties, t->n_properties, false));
-    if (t->metric_text.n) return NULL;
+    if (t->view.metric_text.n) return NULL;
     if (t->is_view) return view_details(x, t);
-    if (t->analyzed) SC_TRY(detail(x, "Statistics", sc_str_c(SC_F("%" PRIu64 " bytes, %" PRIu64 " rows", t->n_bytes, t->n_rows))));
+    if (t->statistics.analyzed) SC_TRY(detail(x, "Statistics", sc_str_c(SC_F("%" PRIu64 " bytes, %" PRIu64 " rows", t->statistics.n_bytes, t->statistics.n_rows))));
     SC_TRY(sc_run_location(x, t->path, &path));
     SC_TRY(detail(x, "Location", path));
     SC_TRY(options_detail(x, "Storage Properties", t->options, t->n_options, true));
@@ -188,7 +188,7 @@ struct sc_error *sc_run_partition_parameters(struct sc_run *x, const struct sc_t
     *ret = v;
     *ret_n = 0;
     if (!v) return sc_error_no_memory();
-    if (!t->parts_counted) return NULL;
+    if (!t->statistics.parts_counted) return NULL;
     SC_TRY(sc_partition_files(x->a, x->reader.storage, part->directory, &files, &n));
     for (size_t i = 0; i < n; i++) bytes += files[i].size;
     v[0] = (struct sc_option){SC_STR("numFiles"), sc_str_c(sc_arena_printf(x->a, "%zu", n))};
@@ -227,7 +227,7 @@ static struct sc_error *partition_details(struct sc_run *x, const struct sc_tabl
     if (statistics.n) SC_TRY(detail(x, "Partition Statistics", statistics));
     SC_TRY(detail(x, "", SC_STR("")));
     SC_TRY(detail(x, "# Storage Information", SC_STR("")));
-    if (t->n_buckets) SC_TRY(bucket_details(x, t));
+    if (t->buckets.n) SC_TRY(bucket_details(x, &t->buckets));
     SC_TRY(sc_run_location(x, t->path, &path));
     SC_TRY(detail(x, "Location", path));
     return options_detail(x, "Storage Properties", t->options, t->n_options, true);
@@ -321,7 +321,7 @@ static struct sc_error *describe_table(struct sc_run *x, const struct sc_ast_sta
         return SC_ERR(PARTITION_OF_VIEW, {"statement", "DESC PARTITION"}, {"objectType", t->temporary ? "TEMPORARY VIEW" : "VIEW"},
                       {"objectName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->name))});
     struct sc_part *part = NULL;
-    if (s->describe.n_partition && (t->n_partition_names || !sc_table_catalog_has(t, SC_CATALOG_PARTITIONS))) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESC PARTITION"});
+    if (s->describe.n_partition && (t->partition_names.n || !sc_table_catalog_has(t, SC_CATALOG_PARTITIONS))) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESC PARTITION"});
     if (s->describe.n_partition && !t->n_partition) return SC_ERR(PARTITIONS_UNKNOWN, {"action", "DESC PARTITION"}, {"tableName", sc_table_name(x->a, t)});
     if (s->describe.as_json && !sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT)) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "DESCRIBE AS JSON"});
     if (s->describe.as_json) {
@@ -331,16 +331,16 @@ static struct sc_error *describe_table(struct sc_run *x, const struct sc_ast_sta
     SC_TRY(sc_run_columns(x, table_info));
     SC_TRY(column_rows(x, v, n));
     bool has_transforms = false;
-    for (uint32_t p = 0; p < t->n_partition_names; p++) has_transforms |= !sc_is_partition_column(t, t->partition_names[p]);
+    for (uint32_t p = 0; p < t->partition_names.n; p++) has_transforms |= !sc_is_partition_column(t, t->partition_names.v[p]);
     if (has_transforms) {
         SC_TRY(sc_run_describe_transforms(x, t));
-    } else if (t->n_partition || t->n_partition_names) {
+    } else if (t->n_partition || t->partition_names.n) {
         SC_TRY(detail(x, "# Partition Information", SC_STR("")));
         SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# col_name"), SC_STR("data_type"), SC_STR("comment")}));
         SC_TRY(column_rows(x, v + n - t->n_partition, t->n_partition));
-        for (uint32_t p = 0; p < t->n_partition_names; p++)
+        for (uint32_t p = 0; p < t->partition_names.n; p++)
             for (uint32_t i = 0; i < n; i++)
-                if (sc_str_eq(v[i].name, t->partition_names[p])) SC_TRY(column_rows(x, &v[i], 1));
+                if (sc_str_eq(v[i].name, t->partition_names.v[p])) SC_TRY(column_rows(x, &v[i], 1));
     }
     SC_TRY(sc_run_cluster_rows(x, t));
     if (s->describe.n_partition) {
@@ -568,21 +568,21 @@ static void create_spread(struct sc_buf *b, const struct sc_table *t) {
         sc_run_put_name(b, t->columns[i].name);
     }
     put(b, t->n_partition ? ")\n" : "");
-    for (uint32_t i = 0; i < t->n_partition_names; i++) {
+    for (uint32_t i = 0; i < t->partition_names.n; i++) {
         put(b, i ? ", " : "PARTITIONED BY (");
-        if (sc_is_partition_column(t, t->partition_names[i])) sc_run_put_name(b, t->partition_names[i]);
-        else sc_put_bytes(b, t->partition_names[i].p, t->partition_names[i].n);
+        if (sc_is_partition_column(t, t->partition_names.v[i])) sc_run_put_name(b, t->partition_names.v[i]);
+        else sc_put_bytes(b, t->partition_names.v[i].p, t->partition_names.v[i].n);
     }
-    put(b, t->n_partition_names ? ")\n" : "");
+    put(b, t->partition_names.n ? ")\n" : "");
     if (sc_run_is_clustered(t)) { /* the property may have been unset since */
         put(b, "PARTITIONED BY (cluster_by(");
-        for (uint32_t i = 0; i < t->n_cluster; i++) sc_put_fmt(b, "%s" SC_STR_FMT, i ? ", " : "", SC_STR_ARG(t->cluster[i]));
+        for (uint32_t i = 0; i < t->cluster.n; i++) sc_put_fmt(b, "%s" SC_STR_FMT, i ? ", " : "", SC_STR_ARG(t->cluster.v[i]));
         put(b, "))\n");
     }
-    if (!t->n_buckets) return;
-    put_names(b, "CLUSTERED BY (", t->bucket_columns, t->n_bucket_columns);
-    put_names(b, "SORTED BY (", t->sort_columns, t->n_sort_columns);
-    sc_put_fmt(b, "INTO %u BUCKETS\n", t->n_buckets);
+    if (!t->buckets.n) return;
+    put_names(b, "CLUSTERED BY (", t->buckets.columns, t->buckets.n_columns);
+    put_names(b, "SORTED BY (", t->buckets.sort, t->buckets.n_sort);
+    sc_put_fmt(b, "INTO %u BUCKETS\n", t->buckets.n);
 }
 
 static struct sc_error *create_text(struct sc_run *x, struct sc_buf *b, const struct sc_table *t) {
@@ -608,7 +608,7 @@ static struct sc_error *create_text(struct sc_run *x, struct sc_buf *b, const st
     }
     SC_TRY(create_options(x, b, "TBLPROPERTIES (", t->properties, t->n_properties));
     if (t->is_view && sc_table_catalog_has(t, SC_CATALOG_VIEW_MODES) && sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) sc_put_fmt(b, "WITH SCHEMA %s\n", sc_run_view_mode(t));
-    if (t->is_view) sc_put_fmt(b, "AS " SC_STR_FMT "\n", SC_STR_ARG(t->view_text));
+    if (t->is_view) sc_put_fmt(b, "AS " SC_STR_FMT "\n", SC_STR_ARG(t->view.text));
     return NULL;
 }
 

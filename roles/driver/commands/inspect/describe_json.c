@@ -121,11 +121,11 @@ static void columns(struct sc_run *x, struct sc_buf *b, const struct sc_table *t
 /* ---- tables and views ---- */
 
 static void buckets(struct sc_buf *b, const struct sc_table *t) {
-    if (!t->n_buckets) return;
+    if (!t->buckets.n) return;
     key(b, "num_buckets");
-    sc_put_fmt(b, "%u", t->n_buckets);
-    list(b, "bucket_columns", t->bucket_columns, t->n_bucket_columns);
-    list(b, "sort_columns", t->sort_columns, t->n_sort_columns);
+    sc_put_fmt(b, "%u", t->buckets.n);
+    list(b, "bucket_columns", t->buckets.columns, t->buckets.n_columns);
+    list(b, "sort_columns", t->buckets.sort, t->buckets.n_sort);
 }
 
 static void made(struct sc_buf *b, const struct sc_table *t, const struct sc_provenance *provenance, struct sc_str statistics) {
@@ -143,14 +143,14 @@ static void made(struct sc_buf *b, const struct sc_table *t, const struct sc_pro
 }
 
 static struct sc_error *view(struct sc_run *x, struct sc_buf *b, const struct sc_table *t) {
-    struct sc_str *names = SC_NEW_N(x->a, struct sc_str, t->n_columns), path = t->view_schema, schema;
+    struct sc_str *names = SC_NEW_N(x->a, struct sc_str, t->n_columns), path = t->view.schema, schema;
     SC_TRY_ALLOC(names);
     for (uint32_t i = 0; i < t->n_columns; i++) names[i] = t->columns[i].source;
     sc_path_next(&path, &schema);
-    text(b, "view_text", t->metric_text.n ? t->metric_text : t->view_text);
-    if (t->metric_text.n) text(b, "language", SC_STR("YAML"));
-    if (t->metric_text.n) return NULL;
-    if (!t->temporary) text(b, "view_original_text", t->view_text);
+    text(b, "view_text", t->view.metric_text.n ? t->view.metric_text : t->view.text);
+    if (t->view.metric_text.n) text(b, "language", SC_STR("YAML"));
+    if (t->view.metric_text.n) return NULL;
+    if (!t->temporary) text(b, "view_original_text", t->view.text);
     if (sc_conf_bool(&x->s->conf, SC_K_VIEW_BINDING)) text(b, "view_schema_mode", sc_str_c(sc_run_view_mode(t)));
     text(b, "view_catalog_and_namespace", sc_is_marked(schema) ? sc_str_sub(schema, strlen(SC_NAMESPACE_MARK), schema.n) : sc_str_c(SC_F("%s." SC_STR_FMT, SC_CATALOG_NAME, SC_STR_ARG(schema))));
     list(b, "view_query_output_columns", names, t->n_columns);
@@ -158,7 +158,7 @@ static struct sc_error *view(struct sc_run *x, struct sc_buf *b, const struct sc
 }
 
 static void view_settings(struct sc_buf *b, const struct sc_table *t) {
-    struct sc_str all = t->view_settings, one;
+    struct sc_str all = t->view.settings, one;
     for (bool first = true; sc_path_next(&all, &one); first = false) {
         const char *eq = memchr(one.p, '=', one.n);
         if (!eq || sc_str_starts(one, SC_STR(SC_COLLATION_SETTING)) || sc_str_starts(one, SC_STR(SC_CACHED_SETTING))) continue;
@@ -168,7 +168,7 @@ static void view_settings(struct sc_buf *b, const struct sc_table *t) {
         sc_put_u8(b, ':');
         sc_put_json(b, sc_str_sub(one, (size_t)(eq - one.p) + 1, one.n));
     }
-    if (t->view_settings.n) sc_put_u8(b, '}');
+    if (t->view.settings.n) sc_put_u8(b, '}');
 }
 
 static struct sc_error *partition(struct sc_run *x, struct sc_buf *b, const struct sc_table *t, const struct sc_part *part) {
@@ -198,7 +198,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_buf *b, const struct sc_
     text(b, "schema_name", schema);
     columns(x, b, t, v, n);
     if (!part) buckets(b, t);
-    if (t->n_cluster && sc_run_is_clustered(t)) list(b, "clustering_columns", t->cluster, t->n_cluster);
+    if (t->cluster.n && sc_run_is_clustered(t)) list(b, "clustering_columns", t->cluster.v, t->cluster.n);
     if (part) SC_TRY(partition(x, b, t, part));
     else if (!t->is_view) SC_TRY(place(x, b, t->path));
     if (!part) SC_TRY(options(x, b, "storage_properties", t->options, t->n_options, true));
@@ -208,10 +208,10 @@ static struct sc_error *put(struct sc_run *x, struct sc_buf *b, const struct sc_
     if (part) buckets(b, t);
     if (t->comment.n) text(b, "comment", t->comment);
     if (t->collation) text(b, "collation", sc_str_c(sc_collation_name(x->a, t->collation)));
-    if (t->is_view && !t->resolved) SC_TRY(view(x, b, t));
+    if (t->is_view && !t->dataframe.resolved) SC_TRY(view(x, b, t));
     SC_TRY(options(x, b, "table_properties", t->properties, t->n_properties, false));
     if (t->is_view && !t->temporary) view_settings(b, t);
-    if (t->analyzed && !part) sc_put_fmt(b, ",\"statistics\":{\"size_in_bytes\":%" PRIu64 ",\"num_rows\":%" PRIu64 "}", t->n_bytes, t->n_rows);
+    if (t->statistics.analyzed && !part) sc_put_fmt(b, ",\"statistics\":{\"size_in_bytes\":%" PRIu64 ",\"num_rows\":%" PRIu64 "}", t->statistics.n_bytes, t->statistics.n_rows);
     if (t->n_partition) text(b, "partition_provider", SC_STR("Catalog"));
     if (t->n_partition) {
         struct sc_str *names = SC_NEW_N(x->a, struct sc_str, t->n_partition);
@@ -219,7 +219,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_buf *b, const struct sc_
         for (uint32_t i = 0; i < t->n_partition; i++) names[i] = v[n - t->n_partition + i].name;
         list(b, "partition_columns", names, t->n_partition);
     }
-    if (t->n_partition_names) list(b, "partition_columns", t->partition_names, t->n_partition_names);
+    if (t->partition_names.n) list(b, "partition_columns", t->partition_names.v, t->partition_names.n);
     if (!t->collation) text(b, "collation", SC_STR("UTF8_BINARY"));
     sc_put_u8(b, '}');
     return NULL;

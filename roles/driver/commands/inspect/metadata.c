@@ -110,14 +110,14 @@ static struct sc_error *columns(struct sc_run *x, const struct sc_metadata_reque
         struct sc_buf quoted = {0}; /* as clustering columns are stored */
         sc_run_put_name(&quoted, v[i].name);
         bool failed = quoted.failed || !type;
-        bool clusters = is_among((struct sc_str){(const char *)quoted.p, quoted.n}, t->cluster, t->n_cluster);
+        bool clusters = is_among((struct sc_str){(const char *)quoted.p, quoted.n}, t->cluster.v, t->cluster.n);
         sc_buf_free(&quoted);
         if (failed)
             return sc_error_no_memory();
         SC_TRY(sc_run_row(x, (struct sc_str[]){v[i].name, or_null(v[i].comment), sc_str_c(type), flag(v[i].nullable),
                                                flag(i >= n - t->n_partition ||
-                                                    is_among(v[i].name, t->partition_names, t->n_partition_names)),
-                                               flag(is_among(v[i].name, t->bucket_columns, t->n_bucket_columns)),
+                                                    is_among(v[i].name, t->partition_names.v, t->partition_names.n)),
+                                               flag(is_among(v[i].name, t->buckets.columns, t->buckets.n_columns)),
                                                flag(clusters)}));
     }
     return NULL;

@@ -217,7 +217,7 @@ static struct sc_error *show_partitions(struct sc_run *x, const struct sc_ast_st
     SC_TRY(sc_run_find_described(x, &s->show.name, &t));
     if (t->is_view || t->temporary) return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", "SHOW PARTITIONS"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
     if (sc_table_format_has(t->format, SC_TABLE_TRANSFORMS)) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "SHOW PARTITIONS; query its metadata table `partitions`"});
-    if (t->n_partition_names) return sc_run_show_logged_partitions(x, s, t);
+    if (t->partition_names.n) return sc_run_show_logged_partitions(x, s, t);
     if (!t->n_partition) return SC_ERR(PARTITION_SCHEMA_EMPTY, {"name", sc_table_name(x->a, t)});
     SC_TRY(sc_run_require_values(s->show.partition, s->show.n_partition));
     SC_TRY(sc_run_partitions(x, t, s->show.partition, s->show.n_partition, &v, &n));
@@ -262,7 +262,7 @@ struct sc_error *sc_run_show(struct sc_run *x, const struct sc_ast_statement *s)
         if (s->show.as_serde ? sc_table_serde(t) != NULL : sc_run_needs_serde_syntax(t))
             return sc_run_show_serde(x, t);
         if (s->show.as_serde && !t->is_view) return sc_error_at(SC_ERR(SERDE_OF_DATA_SOURCE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
-        if (t->metric_text.n) return sc_error_at(SC_ERR(METRIC_VIEW_CREATE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
+        if (t->view.metric_text.n) return sc_error_at(SC_ERR(METRIC_VIEW_CREATE, {"tableName", sc_table_name(x->a, t)}), s->show.name.at);
         return sc_run_show_create(x, t);
     case SC_O_COLLATION: return show_collations(x, s);
     case SC_O_PROCEDURE:

@@ -85,10 +85,10 @@ static struct sc_error *put_statement(struct sc_run *x, struct sc_buf *b, const 
     if (t->collation)
         sc_put_fmt(b, "\nDEFAULT COLLATION %s", sc_collation_name(x->a, t->collation));
     SC_TRY(put_columns(x, b, columns + n - t->n_partition, t->n_partition, "\nPARTITIONED BY (", ", "));
-    put_names(b, "\nCLUSTERED BY (", t->bucket_columns, t->n_bucket_columns, "");
-    put_names(b, "\nSORTED BY (", t->sort_columns, t->n_sort_columns, " ASC");
-    if (t->n_buckets)
-        sc_put_fmt(b, "\nINTO %u BUCKETS", t->n_buckets);
+    put_names(b, "\nCLUSTERED BY (", t->buckets.columns, t->buckets.n_columns, "");
+    put_names(b, "\nSORTED BY (", t->buckets.sort, t->buckets.n_sort, " ASC");
+    if (t->buckets.n)
+        sc_put_fmt(b, "\nINTO %u BUCKETS", t->buckets.n);
     sc_put_fmt(b, "\nROW FORMAT SERDE '%s'", serde->class_name);
     SC_TRY(put_properties(x, b, "\nWITH SERDEPROPERTIES (", t->options, t->n_options));
     sc_put_fmt(b, "\nSTORED AS\n  INPUTFORMAT '%s'\n  OUTPUTFORMAT '%s'", serde->input_format, serde->output_format);

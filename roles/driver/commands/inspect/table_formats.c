@@ -28,8 +28,8 @@ bool sc_is_partition_column(const struct sc_table *t, struct sc_str name) {
 struct sc_error *sc_run_describe_transforms(struct sc_run *x, const struct sc_table *t) {
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR(""), SC_STR(""), SC_STR("")}));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# Partitioning"), SC_STR(""), SC_STR("")}));
-    for (uint32_t i = 0; i < t->n_partition_names; i++)
-        SC_TRY(sc_run_row(x, (struct sc_str[]){sc_str_c(SC_F("Part %u", i)), t->partition_names[i], SC_STR("")}));
+    for (uint32_t i = 0; i < t->partition_names.n; i++)
+        SC_TRY(sc_run_row(x, (struct sc_str[]){sc_str_c(SC_F("Part %u", i)), t->partition_names.v[i], SC_STR("")}));
     return NULL;
 }
 
@@ -81,9 +81,9 @@ static struct sc_error *add_conditions(struct sc_run *x, const struct sc_ast_sta
     SC_TRY(sc_run_require_values(s->show.partition, s->show.n_partition));
     for (uint32_t i = 0; i < s->show.n_partition; i++) {
         uint32_t at = 0;
-        while (at < t->n_partition_names && !sc_name_lower_eq(t->partition_names[at], s->show.partition[i].name))
+        while (at < t->partition_names.n && !sc_name_lower_eq(t->partition_names.v[at], s->show.partition[i].name))
             at++;
-        if (at == t->n_partition_names || i == t->n_partition_names)
+        if (at == t->partition_names.n || i == t->partition_names.n)
             return sc_error_at(SC_ERR(INVALID_ARGUMENT, {"what", "Invalid PARTITION clause"},
                                       {"reason", "it may name each partition column once, and no other column"}),
                                s->show.partition[i].at);
@@ -96,7 +96,7 @@ static struct sc_error *add_conditions(struct sc_run *x, const struct sc_ast_sta
 /* As in Delta, it is SELECT DISTINCT of the partition columns, which opens no file whose rows the log has counted. */
 struct sc_error *sc_run_show_logged_partitions(struct sc_run *x, const struct sc_ast_statement *s,
                                                const struct sc_table *t) {
-    const uint32_t n = t->n_partition_names;
+    const uint32_t n = t->partition_names.n;
     struct sc_ast_expr *columns = SC_NEW_N(x->a, struct sc_ast_expr, n);
     const struct sc_ast_expr **items = SC_NEW_N(x->a, const struct sc_ast_expr *, n);
     struct sc_ast_sort *order = SC_NEW_N(x->a, struct sc_ast_sort, n);
@@ -104,7 +104,7 @@ struct sc_error *sc_run_show_logged_partitions(struct sc_run *x, const struct sc
         return sc_error_no_memory();
     for (uint32_t i = 0; i < n; i++) {
         columns[i] =
-            (struct sc_ast_expr){.kind = SC_A_COLUMN, .depth = 1, .name = {.n = 1, .parts = &t->partition_names[i]}};
+            (struct sc_ast_expr){.kind = SC_A_COLUMN, .depth = 1, .name = {.n = 1, .parts = &t->partition_names.v[i]}};
         order[i].expr = items[i] = &columns[i];
     }
     const struct sc_ast_rel from = {.kind = SC_R_TABLE, .depth = 1, .table = {s->show.name}};

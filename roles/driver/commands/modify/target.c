@@ -24,7 +24,7 @@ static const struct sc_fact_request *table_behind(const struct sc_logical *plan)
 static const struct sc_provider *format_behind(const struct sc_logical *plan) {
     while (plan->n_children)
         plan = plan->children[0];
-    return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned ? plan->relation.rel->provider : NULL;
+    return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned ? plan->relation.rel->backing.provider : NULL;
 }
 
 static struct sc_error *table_of(struct sc_arena *a, const struct sc_fact_request *path, const struct sc_table **ret) {

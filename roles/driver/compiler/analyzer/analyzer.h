@@ -191,7 +191,7 @@ struct sc_column {
     bool hidden;                /* a key of JOIN … USING: only its qualified name reaches it, and * leaves it out */
     bool time_window;           /* what window() stands for: * leaves it out */
     bool origin;                /* _metadata: hidden, but for who names it */
-    bool is_metadata_column;    /* with `origin`: not _metadata, but one of its relation's metadata_columns */
+    bool is_metadata_column;    /* with `origin`: not _metadata, but one of its relation's hidden.metadata */
     bool measure;               /* of a metric view: only measure() reads it (metrics.c) */
     bool is_replacement;        /* fillna() or replace() has put it in the place of the column that had its qualifier */
     uint32_t same;              /* columns with the same number are the same value: no ambiguity between them */

@@ -218,13 +218,13 @@ static struct sc_error *walk_view(const struct walk *w, const struct sc_fact *f)
                       {"maxNestedDepth", SC_F("%u", most)});
     struct sc_ast_statement *s;
     struct sc_an_mode was;
-    struct sc_error *e = sc_an_enter_view_settings(an, f->view_settings, &was);
-    if (!e) e = sc_parse_view(an->a, an->env->conf, f->view_text, &s);
+    struct sc_error *e = sc_an_enter_view_settings(an, f->view.settings, &was);
+    if (!e) e = sc_parse_view(an->a, an->env->conf, f->view.text, &s);
     sc_an_leave_settings(an, &was);
     SC_TRY(e);
     if (s->kind != SC_S_QUERY) return SC_ERR(INTERNAL_ERROR, {"message", "The stored definition of a view is not a query."});
     SC_TRY_ALLOC(sc_vec_push(an->a, &an->views, ((struct sc_an_view){f, s})));
-    return walk_query(&(struct walk){an, w, f}, s->query, &(struct sc_around){.schema = f->view_schema, .lasting = f->lasting});
+    return walk_query(&(struct walk){an, w, f}, s->query, &(struct sc_around){.schema = f->view.schema, .lasting = f->lasting});
 }
 
 static struct sc_error *walk_table(const struct walk *w, const struct sc_ast_rel *r, const struct sc_around *around) {

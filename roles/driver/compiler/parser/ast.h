@@ -15,6 +15,7 @@
 #define SC_PARSER_AST_H
 
 #include "roles/common/plan/specs.h"
+#include "roles/driver/compiler/bucketing.h"
 
 #define SC_AST_DEPTH_MAX 1000u
 
@@ -686,9 +687,7 @@ struct sc_ast_create {
     const struct sc_ast_expr *const *partition;
     uint32_t n_partition_columns;   /* PARTITIONED BY (a int, b string): columns of their own */
     const struct sc_ast_column *partition_columns;
-    uint32_t n_buckets;             /* CLUSTERED BY (…) [SORTED BY (…)] INTO n BUCKETS; 0: none */
-    uint32_t n_bucket_columns, n_sort_columns;
-    const struct sc_str *bucket_columns, *sort_columns;
+    struct sc_bucketing buckets;
     uint32_t n_cluster;             /* CLUSTER BY (…) */
     const struct sc_ast_name *cluster;
     const char *beyond;             /* as a column's: a constraint of the table; NULL: nothing */

@@ -33,7 +33,7 @@ static struct sc_error *check_once(const struct sc_parser *p, const struct sc_as
         const char *name;
     } v[] = {{SC_KW_COMMENT, c->comment.p, "COMMENT"},           {SC_KW_TBLPROPERTIES, c->n_properties > 0, "TBLPROPERTIES"},
              {SC_KW_OPTIONS, c->n_options > 0, "OPTIONS"},       {SC_KW_LOCATION, c->location.p, "LOCATION"},
-             {SC_KW_CLUSTERED, c->n_buckets > 0, "CLUSTERED BY"}, {SC_KW_PARTITIONED, c->n_partition || c->n_partition_columns, "PARTITIONED BY"}};
+             {SC_KW_CLUSTERED, c->buckets.n > 0, "CLUSTERED BY"}, {SC_KW_PARTITIONED, c->n_partition || c->n_partition_columns, "PARTITIONED BY"}};
     for (size_t i = 0; i < SC_COUNTOF(v); i++)
         if (v[i].said && sc_p_is_kw(p, (enum sc_kw)v[i].kw)) return sc_error_at(SC_ERR(CLAUSE_TWICE, {"clauseName", v[i].name}), sc_p_place(p, p->at));
     return NULL;
@@ -66,7 +66,7 @@ static struct sc_error *partitioned_by(struct sc_parser *p, struct sc_ast_create
 static struct sc_error *clustered_by(struct sc_parser *p, struct sc_ast_create *c) {
     SC_VEC(struct sc_str) sorted = {0};
     uint64_t n;
-    SC_TRY(sc_p_ident_list(p, &c->bucket_columns, &c->n_bucket_columns));
+    SC_TRY(sc_p_ident_list(p, &c->buckets.columns, &c->buckets.n_columns));
     if (sc_p_take_kw2(p, SC_KW_SORTED, SC_KW_BY)) {
         SC_TRY(sc_p_expect(p, SC_TK_LPAREN));
         do {
@@ -77,12 +77,12 @@ static struct sc_error *clustered_by(struct sc_parser *p, struct sc_ast_create *
             SC_TRY_ALLOC(sc_vec_push(p->a, &sorted, name));
         } while (sc_p_take(p, SC_TK_COMMA));
         SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
-        c->sort_columns = sorted.v;
-        c->n_sort_columns = (uint32_t)sorted.n;
+        c->buckets.sort = sorted.v;
+        c->buckets.n_sort = (uint32_t)sorted.n;
     }
     SC_TRY(sc_p_expect_kw(p, SC_KW_INTO));
     SC_TRY(sc_p_uint(p, INT32_MAX, &n));
-    c->n_buckets = (uint32_t)n;
+    c->buckets.n = (uint32_t)n;
     return sc_p_expect_kw(p, SC_KW_BUCKETS);
 }
 

@@ -141,7 +141,7 @@ static struct sc_error *expand(struct sc_planner *p, const struct sc_logical *n,
 
 static struct sc_error *splits(struct sc_planner *p, const struct sc_relation *r, struct sc_scan *scan) {
     uint64_t n = 0;
-    if (r->deferred) return SC_ERR(INTERNAL_ERROR, {"message", "The files of a table were not listed before its scan was planned."});
+    if (sc_relation_is_deferred(r)) return SC_ERR(INTERNAL_ERROR, {"message", "The files of a table were not listed before its scan was planned."});
     for (uint32_t i = 0; i < r->n_files; i++) n += r->files[i].n_splits;
     if (n > UINT32_MAX) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a table with more than 4 billion splits"});
     SC_TRY_ALLOC(scan->splits = SC_NEW_N(p->o.a, struct sc_split, SC_MAX(n, (uint64_t)1)));

@@ -76,7 +76,7 @@ static double source_bytes(const struct sc_logical *n) {
     const struct sc_relation *r = n->relation.rel;
     if (sc_str_eqc(r->format, SC_DATASET_FORMAT))
         return (double)(r->n_files ? r->files->rows : r->analyzed_rows) * r->schema.n * VALUE_BYTES;
-    double bytes = r->deferred && !r->deferred_bytes ? (double)INFINITY : (double)r->deferred_bytes;
+    double bytes = sc_relation_is_deferred(r) && !r->deferred_bytes ? (double)INFINITY : (double)r->deferred_bytes;
     for (uint32_t i = 0; i < r->n_files; i++)
         bytes += r->files[i].n_splits ? (double)r->files[i].splits->file_size : 0;
     return bytes;

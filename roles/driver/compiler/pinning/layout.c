@@ -37,7 +37,7 @@ static uint32_t count_splits(const struct sc_relation *r) {
     uint64_t count = 0;
     for (uint32_t i = 0; i < r->n_files; i++)
         count += r->files[i].n_splits;
-    if (r->deferred || !(sc_format_find(r->format) || sc_str_eqc(r->format, SC_DATASET_FORMAT)))
+    if (sc_relation_is_deferred(r) || !(sc_format_find(r->format) || sc_str_eqc(r->format, SC_DATASET_FORMAT)))
         count = UNKNOWN_COUNT;
     return r->pinned ? r->pinned->n_partitions : (uint32_t)SC_MIN(count, (uint64_t)SC_REPARTITION_MAX);
 }

@@ -43,7 +43,7 @@ struct sc_error *sc_connect_set_clustering(struct sc_df_planner *p, char *const 
     c->n_cluster = (uint32_t)n;
     if (n && c->n_partition)
         return SC_ERR(CLUSTER_AND_PARTITION, {0});
-    return n && c->n_bucket_columns ? SC_ERR(CLUSTER_AND_BUCKETS, {0}) : NULL;
+    return n && c->buckets.n_columns ? SC_ERR(CLUSTER_AND_BUCKETS, {0}) : NULL;
 }
 
 static struct sc_error *set_options(struct sc_df_planner *p, struct sc_plan_options *options, struct sc_ast_create *c) {
@@ -78,11 +78,11 @@ static struct sc_error *set_layout(struct sc_df_planner *p, const Connect__Write
         return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("bucketBy with %d buckets", m->bucket_by->num_buckets)},
                       {"reason", "it requires a positive number and at least one column"});
     if (m->bucket_by) {
-        c->n_buckets = (uint32_t)m->bucket_by->num_buckets;
-        c->n_bucket_columns = (uint32_t)m->bucket_by->n_bucket_column_names;
-        c->bucket_columns = strings(p, m->bucket_by->bucket_column_names, c->n_bucket_columns);
-        c->n_sort_columns = (uint32_t)m->n_sort_column_names;
-        c->sort_columns = strings(p, m->sort_column_names, c->n_sort_columns);
+        c->buckets.n = (uint32_t)m->bucket_by->num_buckets;
+        c->buckets.n_columns = (uint32_t)m->bucket_by->n_bucket_column_names;
+        c->buckets.columns = strings(p, m->bucket_by->bucket_column_names, c->buckets.n_columns);
+        c->buckets.n_sort = (uint32_t)m->n_sort_column_names;
+        c->buckets.sort = strings(p, m->sort_column_names, c->buckets.n_sort);
     }
     return sc_connect_set_clustering(p, m->clustering_columns, m->n_clustering_columns, c);
 }

@@ -267,7 +267,7 @@ static struct sc_error *visit_sessions(struct rewrite *r, const struct sc_logica
 static struct sc_error *visit(struct rewrite *r, const struct sc_logical **plan, bool *ret_is_stream) {
     const struct sc_logical *n = *plan;
     const bool is_per_batch = n == r->per_batch;
-    *ret_is_stream = n->op == SC_L_RELATION && n->relation.rel->stream;
+    *ret_is_stream = n->op == SC_L_RELATION && n->relation.rel->backing.stream;
     if (sc_stateful_session_rows(n) && sc_stateful_reads_stream(n)) {
         *ret_is_stream = true;
         return visit_sessions(r, plan);

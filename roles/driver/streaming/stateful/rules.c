@@ -201,7 +201,7 @@ static struct sc_error *check_node(const struct check *c, const struct sc_logica
 }
 
 bool sc_stateful_reads_stream(const struct sc_logical *n) {
-    bool reads = n->op == SC_L_RELATION && n->relation.rel->stream;
+    bool reads = n->op == SC_L_RELATION && n->relation.rel->backing.stream;
     for (uint32_t i = 0; i < n->n_children && !reads; i++)
         reads = sc_stateful_reads_stream(n->children[i]);
     return reads;
@@ -244,7 +244,7 @@ static struct sc_error *leave_python(struct check *c, const struct sc_logical *n
 static struct sc_error *visit(struct check *c, const struct sc_logical *n, struct flow *ret) {
     const bool keeps_state = n->op == SC_L_AGGREGATE && n != c->per_batch;
     struct sc_logical copy = *n;
-    *ret = (struct flow){.is_stream = n->op == SC_L_RELATION && n->relation.rel->stream};
+    *ret = (struct flow){.is_stream = n->op == SC_L_RELATION && n->relation.rel->backing.stream};
     SC_TRY(sc_logical_map_exprs(c->o->a, &copy, visit_expr, c));
     if (sc_st_python_api(n))
         c->with_initial_state = sc_st_python_initial_union(n);

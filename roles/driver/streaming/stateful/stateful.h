@@ -9,7 +9,7 @@ struct sc_run; /* session/run.h */
 struct sc_stateful;
 
 struct sc_stateful_spec {          /* what it points to outlives the state */
-    const struct sc_logical *plan; /* analyzed; its sources are relations with `stream` */
+    const struct sc_logical *plan; /* analyzed; its sources are relations with backing.stream */
     enum sc_output_mode mode;
     const struct sc_storage *storage;
     struct sc_str directory; /* CHECKPOINT/state, which need not exist */

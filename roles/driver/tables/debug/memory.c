@@ -137,7 +137,7 @@ static struct sc_error *make_table(struct memory_sink *m, const struct sc_stream
         .n_options = 1,
         .schema = {schema->n, (struct sc_field *)(uintptr_t)row->fields},
         .analyzed_rows = ASSUMED_ROWS,
-        .provider = &provider,
+        .backing.provider = &provider,
     };
     return t->identity.value.p && t->relation.name.p ? NULL : sc_error_no_memory();
 }

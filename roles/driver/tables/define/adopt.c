@@ -31,12 +31,12 @@ static struct sc_error *check_columns(struct sc_run *x, const struct sc_ast_crea
 }
 
 static bool has_same_partitioning(const struct sc_ast_create *c, const struct sc_table *existing) {
-    bool is_same = c->n_partition + c->n_partition_columns == existing->n_partition_names;
+    bool is_same = c->n_partition + c->n_partition_columns == existing->partition_names.n;
     for (uint32_t i = 0; is_same && i < c->n_partition; i++)
         is_same = c->partition[i]->kind == SC_A_COLUMN && c->partition[i]->name.n == 1 &&
-                  sc_name_lower_eq(c->partition[i]->name.parts[0], existing->partition_names[i]);
+                  sc_name_lower_eq(c->partition[i]->name.parts[0], existing->partition_names.v[i]);
     for (uint32_t i = 0; is_same && i < c->n_partition_columns; i++)
-        is_same = sc_name_lower_eq(c->partition_columns[i].name, existing->partition_names[i]);
+        is_same = sc_name_lower_eq(c->partition_columns[i].name, existing->partition_names.v[i]);
     return is_same;
 }
 
@@ -67,7 +67,7 @@ static struct sc_error *check_declared(struct sc_run *x, const struct sc_ast_cre
         SC_TRY(check_clustering(x, c, existing));
     if (t->n_columns)
         SC_TRY(check_columns(x, c, t, existing));
-    if (c->n_bucket_columns ||
+    if (c->buckets.n_columns ||
         (((t->n_columns && !t->temporary) || c->n_partition) && !has_same_partitioning(c, existing)))
         return differs(x, existing, SC_FAULT_OTHER_PARTITIONING, "");
     return check_properties(x, t, existing);

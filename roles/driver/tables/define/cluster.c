@@ -48,15 +48,16 @@ static struct sc_error *set_property(struct sc_run *x, struct sc_str value, stru
 struct sc_error *sc_run_cluster_by(struct sc_run *x, const struct sc_ast_name *v, uint32_t n, struct sc_error_place at, struct sc_table *t) {
     struct sc_buf b = {0};
     struct sc_error *e = NULL;
-    SC_TRY_ALLOC(t->cluster = SC_NEW_N(x->a, struct sc_str, n));
+    struct sc_str *terms = SC_NEW_N(x->a, struct sc_str, n);
+    SC_TRY_ALLOC(t->cluster.v = terms);
     sc_put_u8(&b, '[');
     for (uint32_t i = 0; i < n && !e; i++) {
-        e = add(x, &v[i], &b, &t->cluster[i]);
-        if (!e && !type_of(t, &v[i])) e = sc_error_at(SC_ERR(CLUSTER_COLUMN, {"columnName", SC_F(SC_STR_FMT, SC_STR_ARG(t->cluster[i]))}, {"tableName", sc_table_name(x->a, t)}), at);
+        e = add(x, &v[i], &b, &terms[i]);
+        if (!e && !type_of(t, &v[i])) e = sc_error_at(SC_ERR(CLUSTER_COLUMN, {"columnName", SC_F(SC_STR_FMT, SC_STR_ARG(terms[i]))}, {"tableName", sc_table_name(x->a, t)}), at);
         for (uint32_t k = 0; k < i && !e; k++)
-            if (sc_name_lower_eq(t->cluster[k], t->cluster[i])) e = sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(t->cluster[i]))}), at);
+            if (sc_name_lower_eq(terms[k], terms[i])) e = sc_error_at(SC_ERR(COLUMN_EXISTS, {"columnName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(terms[i]))}), at);
     }
-    t->n_cluster = n;
+    t->cluster.n = n;
     sc_put_u8(&b, ']');
     if (!e) e = b.failed ? sc_error_no_memory() : set_property(x, sc_arena_str(x->a, (struct sc_str){(const char *)b.p, b.n}), t);
     sc_buf_free(&b);
@@ -69,13 +70,13 @@ struct sc_error *sc_run_cluster_rows(struct sc_run *x, const struct sc_table *t)
     if (!sc_run_is_clustered(t) || sc_table_format_of(x->s, t->format)) return NULL;
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# Clustering Information"), SC_STR(""), SC_STR("")}));
     SC_TRY(sc_run_row(x, (struct sc_str[]){SC_STR("# col_name"), SC_STR("data_type"), SC_STR("comment")}));
-    for (uint32_t i = 0; i < t->n_cluster; i++) {
+    for (uint32_t i = 0; i < t->cluster.n; i++) {
         struct sc_ast_name name;
-        SC_TRY(sc_parse_name(x->a, &x->s->conf, t->cluster[i], &name));
+        SC_TRY(sc_parse_name(x->a, &x->s->conf, t->cluster.v[i], &name));
         const struct sc_type *type = type_of(t, &name);
         const char *text = type ? sc_type_name(x->a, type) : "";
         SC_TRY_ALLOC(text);
-        SC_TRY(sc_run_row(x, (struct sc_str[]){t->cluster[i], sc_str_c(text), {0}}));
+        SC_TRY(sc_run_row(x, (struct sc_str[]){t->cluster.v[i], sc_str_c(text), {0}}));
     }
     return NULL;
 }

@@ -158,7 +158,7 @@ struct sc_error *sc_run_check_beyond(struct sc_run *x, const struct sc_ast_creat
         return sc_error_at(SC_ERR(EXTERNAL_WITHOUT_LOCATION), c->name.at);
     if (c->n_cluster && (c->n_partition || c->n_partition_columns))
         return sc_error_at(SC_ERR(CLUSTER_AND_PARTITION), c->name.at);
-    return c->n_cluster && c->n_bucket_columns ? sc_error_at(SC_ERR(CLUSTER_AND_BUCKETS), c->name.at) : NULL;
+    return c->n_cluster && c->buckets.n_columns ? sc_error_at(SC_ERR(CLUSTER_AND_BUCKETS), c->name.at) : NULL;
 }
 
 void sc_run_imply_format(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {

@@ -191,7 +191,7 @@ struct sc_error *sc_run_check_clauses(struct sc_run *x, const struct sc_ast_crea
         beyond = "being replaced with a table of another format; drop or convert it first";
     if (beyond)
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", beyond});
-    if (c->n_bucket_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
+    if (c->buckets.n_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
         return sc_run_refuse(x, t, SC_FAULT_BUCKETS);
     if (c->query && (c->n_columns || c->n_partition_columns))
         return SC_ERR(

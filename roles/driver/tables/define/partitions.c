@@ -128,7 +128,7 @@ static struct sc_error *all_partitions(struct sc_run *x, const struct sc_table *
     struct sc_locker locker = x->txn.locker;
     SC_TRY(sc_storage_with_options(x->a, env.storage, t->options, t->n_options, x->r->cancel, &env.storage));
     locker.storage = env.storage;
-    if (!t->tracks_partitions)
+    if (!t->partitions.is_tracked)
         SC_TRY(sc_directory_lock_to_read(&locker, t->path, sc_table_recovery(t), &lock));
     struct sc_error *e = sc_partitions_of(x->a, &env, t, ret, ret_n);
     env.storage->unlock(env.storage->self, lock);
@@ -139,7 +139,7 @@ static struct sc_error *all_partitions(struct sc_run *x, const struct sc_table *
 static struct sc_error *list_pending(struct sc_run *x, const bool *said, const struct sc_str *wanted, struct sc_table *t) {
     struct sc_buf b = {0};
     struct sc_str levels;
-    for (uint32_t c = 0; t->partitions_pending && c < t->n_partition && said[c]; c++) {
+    for (uint32_t c = 0; t->partitions.is_pending && c < t->n_partition && said[c]; c++) {
         const struct sc_table_column *column = &t->columns[t->n_columns - t->n_partition + c];
         if (column->type->id == SC_T_DECIMAL) break; /* it may have two spellings */
         if (c) sc_put_u8(&b, '/');
@@ -169,8 +169,8 @@ struct sc_error *sc_run_partitions(struct sc_run *x, const struct sc_table *t, c
     struct sc_map statistics = {0};
     SC_TRY(list_pending(x, said, wanted, &listed));
     SC_TRY(all_partitions(x, &listed, &all, &n_all));
-    for (uint32_t i = 0; i < listed.n_part_facts; i++)
-        SC_TRY_ALLOC(sc_map_put(x->a, &statistics, listed.part_facts[i].key, &listed.part_facts[i].value) ? x : NULL);
+    for (uint32_t i = 0; i < listed.statistics.n_parts; i++)
+        SC_TRY_ALLOC(sc_map_put(x->a, &statistics, listed.statistics.parts[i].key, &listed.statistics.parts[i].value) ? x : NULL);
     struct sc_arena scratch = {0};
     struct sc_error *e = NULL;
     for (uint32_t i = 0; i < n_all && !e; i++) {

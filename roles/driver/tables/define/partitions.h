@@ -20,7 +20,7 @@ struct sc_part {              /* a partition that there is */
     struct sc_str folder;     /* its name: "a=1/b=2" */
     struct sc_str directory;  /* of its files; absolute */
     struct sc_str *values;    /* one a column; .p NULL: null */
-    struct sc_str statistics; /* as sc_table.part_facts has them; may be empty */
+    struct sc_str statistics; /* as sc_table_statistics.parts has them; may be empty */
 };
 /* The partitions of a table that agree with PARTITION (…), sorted. A column that the table is not partitioned by is an
  * error. */

@@ -19,7 +19,7 @@ static struct sc_error *infer_columns(struct sc_run *x, struct sc_table *t) {
 struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     if (sc_table_format_of(x->s, t->format))
         return sc_run_adopt_table(x, c, t);
-    if (c->n_partition || c->n_partition_columns || c->n_bucket_columns || c->n_cluster || c->like.n)
+    if (c->n_partition || c->n_partition_columns || c->buckets.n_columns || c->n_cluster || c->like.n)
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", SC_F("partitioning, bucketing, clustering and LIKE with the data source " SC_STR_FMT,
                                        SC_STR_ARG(t->format))});

@@ -102,9 +102,9 @@ struct sc_error *sc_delta_describe(struct sc_run *x, const struct sc_table *t, s
     ret->comment = comment.n ? comment : t->comment;
     ret->options = d.options.v;
     ret->n_options = (uint32_t)d.options.n;
-    SC_TRY_ALLOC(ret->partition_names = names);
-    for (ret->n_partition_names = 0; ret->n_partition_names < m->n_partition; ret->n_partition_names++)
-        *names++ = m->schema.fields[m->partition[ret->n_partition_names]].name;
+    SC_TRY_ALLOC(ret->partition_names.v = names);
+    for (ret->partition_names.n = 0; ret->partition_names.n < m->n_partition; ret->partition_names.n++)
+        *names++ = m->schema.fields[m->partition[ret->partition_names.n]].name;
     SC_TRY_ALLOC(ret->columns = SC_NEW_N(x->a, struct sc_table_column, m->schema.n));
     for (ret->n_columns = 0; ret->n_columns < m->schema.n; ret->n_columns++) {
         const struct sc_field *f = &m->schema.fields[ret->n_columns];

@@ -74,7 +74,8 @@ struct sc_error *sc_delta_relation(struct sc_delta_table *d, const struct sc_del
     *state = (struct delta_set){*m, changes != NULL};
     *set = (struct sc_file_set){snapshot->files, snapshot->n_files, m->is_mapped ? &m->columns : NULL,
                                 sc_delta_read_statistics, state};
-    *ret = (struct sc_relation){.schema = m->schema, .provider = &sc_provider_delta, .deferred_hash = snapshot->stamp};
+    *ret = (struct sc_relation){
+        .schema = m->schema, .backing.provider = &sc_provider_delta, .backing.hash = snapshot->stamp};
     SC_TRY(copy_columns(a, ret, &is_constant));
     for (uint32_t i = 0; i < m->n_partition; i++)
         is_constant[m->partition[i]] = true;
@@ -88,7 +89,7 @@ struct sc_error *sc_delta_relation(struct sc_delta_table *d, const struct sc_del
         set->files = changes->files.v;
         set->n_files = (uint32_t)changes->files.n;
     } else if (sc_delta_is_enabled(m, "delta.enableRowTracking")) {
-        SC_TRY(origin_with_row_ids(a, &ret->origin_type));
+        SC_TRY(origin_with_row_ids(a, &ret->hidden.origin_type));
     }
     for (size_t i = 0; i < d->partition.n; i++)
         SC_TRY(keep_partition(d, m, d->partition.v[i], set));
@@ -185,9 +186,9 @@ static struct sc_error *scan_and_compute(struct sc_run *x, const struct sc_scan_
 struct sc_error *sc_delta_scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
     const struct sc_logical *node = request->relation;
     const struct sc_relation *r = node->relation.rel;
-    const struct delta_set *state = ((const struct sc_file_set *)r->deferred)->format_state;
+    const struct delta_set *state = ((const struct sc_file_set *)r->backing.deferred)->format_state;
     /* Either kind of computed column is the first after the table's own. */
-    for (uint32_t i = 0; i < node->n_out && (state->is_change_feed || r->origin_type); i++)
+    for (uint32_t i = 0; i < node->n_out && (state->is_change_feed || r->hidden.origin_type); i++)
         if (node->relation.columns[i] == state->metadata.schema.n)
             return scan_and_compute(x, request, state, i, reply);
     return sc_file_set_scan(x, request, reply);

@@ -31,13 +31,13 @@ static bool hashes_by_value(const struct sc_type *t) {
 
 struct sc_error *sc_files_find_buckets(struct sc_run *x, struct sc_logical *node) {
     const struct sc_relation *r = node->relation.rel;
-    const struct sc_table *t = r->table;
+    const struct sc_table *t = r->backing.table;
     uint32_t column = 0;
-    if (!t || t->external || (t->hive && t->in_metastore) || !t->n_buckets || t->n_bucket_columns != 1 ||
+    if (!t || t->external || (t->hive && t->in_metastore) || !t->buckets.n || t->buckets.n_columns != 1 ||
         !sc_conf_flag(&x->s->conf, "spark.sql.sources.bucketing.enabled", true))
         return NULL;
     while (column < node->n_out &&
-           !sc_str_eq(r->schema.fields[node->relation.columns[column]].name, t->bucket_columns[0]))
+           !sc_str_eq(r->schema.fields[node->relation.columns[column]].name, t->buckets.columns[0]))
         column++;
     if (column == node->n_out || !hashes_by_value(r->schema.fields[node->relation.columns[column]].type))
         return NULL;
@@ -45,10 +45,10 @@ struct sc_error *sc_files_find_buckets(struct sc_run *x, struct sc_logical *node
     SC_TRY_ALLOC(buckets);
     for (uint32_t i = 0; i < node->relation.n_splits; i++) {
         const struct sc_split *split = &node->relation.splits[i];
-        if (split->partition.n || !parse_bucket(split->path, t->n_buckets, &buckets[i])) /* as in a custom location */
+        if (split->partition.n || !parse_bucket(split->path, t->buckets.n, &buckets[i])) /* as in a custom location */
             return NULL;
     }
-    node->relation.n_buckets = t->n_buckets;
+    node->relation.n_buckets = t->buckets.n;
     node->relation.bucket_column = column;
     node->relation.buckets = buckets;
     return NULL;

@@ -52,7 +52,7 @@ struct sc_error *sc_committer_apply_conflict_mode(struct sc_run *x, struct sc_ou
         return refuse(o, mode,
                       "which Spark applies to some formats only unless " PROTOCOL_KEY " is "
                       "org.apache.spark.internal.io.cloud.PathOutputCommitProtocol; set that, or use the mode append");
-    if (!by_partition && (o->replace != SC_REPLACE_NOTHING || o->table->tracks_partitions || o->under.n))
+    if (!by_partition && (o->replace != SC_REPLACE_NOTHING || o->table->partitions.is_tracked || o->under.n))
         return refuse(o, mode,
                       "which the directory committer would apply to partitions that are not written; set "
                       "fs.s3a.committer.name to partitioned, or use the mode append");

@@ -55,10 +55,10 @@ static struct sc_error *partition_columns(struct sc_arena *a, const struct sc_ta
 static bool is_large(const struct sc_scope *s, const struct sc_table *t) {
     const struct sc_probe *probe = sc_scope_probe(s, t->path);
     bool has_partitions = false;
-    if (t->n_more_paths || !sc_storage_is_remote(s->env->storage, t->path))
+    if (t->dataframe.n_more_paths || !sc_storage_is_remote(s->env->storage, t->path))
         return false;
-    if (t->tracks_partitions)
-        return t->n_partitions > FEW_PARTITIONS;
+    if (t->partitions.is_tracked)
+        return t->partitions.n > FEW_PARTITIONS;
     if (!probe || probe->found != SC_PROBE_DIRECTORY || sc_option_find(t->options, t->n_options, "basePath") ||
         sc_option_is_on(t->options, t->n_options, "recursiveFileLookup"))
         return false;
@@ -78,7 +78,7 @@ static bool can_defer(const struct sc_scope *s, const struct sc_table *t) {
     for (uint32_t i = 0; i < t->n_columns; i++)
         if (t->columns[i].type->id == SC_T_CHAR && (!t->n_partition || i >= t->n_columns - t->n_partition))
             return false;
-    return t->partitions_pending || (is_large(s, t) && sc_relation_follows_first_file(s, t));
+    return t->partitions.is_pending || (is_large(s, t) && sc_relation_follows_first_file(s, t));
 }
 
 /* ---- opening ---- */
@@ -94,13 +94,13 @@ struct opening {
 static struct sc_error *sample_partitions(struct opening *o) {
     struct sc_table one = sc_table_borrow(o->table);
     uint32_t n = 0;
-    one.n_partitions = 1;
+    one.partitions.n = 1;
     for (uint32_t i = 0; i < SAMPLE_TRIES && !n; i++) {
-        one.partitions = &o->table->partitions[(uint64_t)(o->table->n_partitions - 1) * i / (SAMPLE_TRIES - 1)];
+        one.partitions.v = &o->table->partitions.v[(uint64_t)(o->table->partitions.n - 1) * i / (SAMPLE_TRIES - 1)];
         SC_TRY(sc_folders_list(&o->d->shared.mem, o->scope, &one, NULL, &o->sample.v, &n, &o->folders));
     }
     o->sample.n = n;
-    o->d->layout.n_partitions = o->table->n_partitions;
+    o->d->layout.n_partitions = o->table->partitions.n;
     return NULL;
 }
 
@@ -109,7 +109,7 @@ static struct sc_error *find_sample(void *arg, uint64_t stamp) {
     struct sc_deferred *d = o->d;
     d->stamp = stamp;
     o->sample.n = 0;
-    if (o->table->tracks_partitions)
+    if (o->table->partitions.is_tracked)
         return sample_partitions(o);
     SC_TRY(sc_layout_discover(&d->shared.mem, o->scope, o->table, &d->layout));
     if (!d->layout.columns.n)
@@ -122,7 +122,7 @@ static struct sc_error *find_sample(void *arg, uint64_t stamp) {
 
 static struct sc_error *declare_columns(struct sc_deferred *d) {
     const struct sc_schema *schema = &d->relation.schema;
-    struct sc_table t = sc_table_borrow(d->relation.table);
+    struct sc_table t = sc_table_borrow(d->relation.backing.table);
     if (!t.n_columns) {
         SC_TRY_ALLOC(t.columns = SC_NEW_N(&d->shared.mem, struct sc_table_column, schema->n));
         for (; t.n_columns < schema->n; t.n_columns++)
@@ -144,12 +144,13 @@ static struct sc_error *estimate(const struct opening *o, const struct sc_file_i
         bytes += (double)o->sample.v[i].size;
     double rows_per_byte = facts->rows_known ? (double)facts->rows / (double)file->size : 1.0 / BYTES_PER_ROW;
     double rows = SC_MIN(SC_MAX(bytes * rows_per_byte, 1.0) * d->layout.n_partitions, 1e18);
-    r->analyzed_rows = o->table->analyzed && o->table->n_rows ? o->table->n_rows : (uint64_t)rows;
+    const struct sc_table_statistics *known = &o->table->statistics;
+    r->analyzed_rows = known->analyzed && known->n_rows ? known->n_rows : (uint64_t)rows;
     for (uint32_t i = 0; i < r->schema.n; i++) {
         distinct[i] = i < o->table->n_columns ? o->table->columns[i].facts.distinct : 0;
         for (uint32_t c = 0; c < o->folders.n && !distinct[i]; c++)
             if (sc_names_match(SC_NAMES(r->schema.fields, r->schema.n, name), i, o->folders.fields[c].name))
-                distinct[i] = d->layout.fan_out ? d->layout.fan_out[c] : o->table->n_partitions;
+                distinct[i] = d->layout.fan_out ? d->layout.fan_out[c] : o->table->partitions.n;
     }
     r->distinct = distinct;
     return NULL;
@@ -159,8 +160,8 @@ static uint64_t hash_directories(const struct sc_deferred *d) {
     uint64_t h = sc_mix64(d->stamp ^ sc_relation_cache_refreshes(d->cache));
     for (size_t i = 0; i < d->layout.listed.n; i++)
         h = sc_mix64(h ^ sc_hash_bytes(d->layout.listed.v[i].path.p, d->layout.listed.v[i].path.n));
-    for (uint32_t i = 0; i < d->table->n_partitions; i++) {
-        const struct sc_partition *p = &d->table->partitions[i];
+    for (uint32_t i = 0; i < d->table->partitions.n; i++) {
+        const struct sc_partition *p = &d->table->partitions.v[i];
         h = sc_mix64(sc_mix64(h ^ sc_hash_bytes(p->name.p, p->name.n)) ^ sc_hash_bytes(p->location.p, p->location.n));
     }
     return h;
@@ -180,13 +181,13 @@ static struct sc_error *open_table(struct opening *o, const struct sc_relation *
     const struct sc_listing one = {&o->sample.v[first], 1};
     SC_TRY(sc_relation_of_files(d->cache, o->scope, &d->hold, o->table, &one, &o->folders, SC_FILES_SAMPLED, &sample));
     d->relation = *sample;
-    SC_TRY_ALLOC(d->relation.table = sc_table_copy(o->table)); /* the sample's may have other partitions */
-    SC_TRY(sc_hold_add(&d->hold, (void *)(uintptr_t)d->relation.table));
+    SC_TRY_ALLOC(d->relation.backing.table = sc_table_copy(o->table)); /* the sample's may have other partitions */
+    SC_TRY(sc_hold_add(&d->hold, (void *)(uintptr_t)d->relation.backing.table));
     SC_TRY(declare_columns(d));
     SC_TRY(estimate(o, one.v, sample->files));
     d->relation.n_files = 0;
-    d->relation.deferred = d;
-    d->relation.deferred_hash = hash_directories(d);
+    d->relation.backing.deferred = d;
+    d->relation.backing.hash = hash_directories(d);
     *ret = &d->relation;
     return NULL;
 }
@@ -202,12 +203,12 @@ static struct sc_error *open_pending(struct opening *o, const struct sc_relation
     sc_txn_read_end(o->scope->txn);
     SC_TRY(sc_relation_of_files(d->cache, o->scope, &d->hold, t, &o->sample, &o->folders, SC_FILES_SAMPLED, &empty));
     d->relation = *empty;
-    SC_TRY_ALLOC(d->relation.table = d->table = sc_table_copy(t));
+    SC_TRY_ALLOC(d->relation.backing.table = d->table = sc_table_copy(t));
     d->stamp = sc_external_commits(o->scope->external);
-    d->relation.provider = &sc_provider_pending_files;
-    d->relation.analyzed_rows = t->analyzed && t->n_rows ? t->n_rows : UNKNOWN_ROWS;
-    d->relation.deferred = d;
-    d->relation.deferred_hash = hash_directories(d);
+    d->relation.backing.provider = &sc_provider_pending_files;
+    d->relation.analyzed_rows = t->statistics.analyzed && t->statistics.n_rows ? t->statistics.n_rows : UNKNOWN_ROWS;
+    d->relation.backing.deferred = d;
+    d->relation.backing.hash = hash_directories(d);
     *ret = &d->relation;
     return NULL;
 }
@@ -227,13 +228,13 @@ struct sc_error *sc_deferred_open(struct sc_relation_cache *c, const struct sc_s
     SC_TRY_ALLOC(o.d);
     SC_TRY(sc_hold_add(hold, o.d));
     o.d->cache = c;
-    return t->partitions_pending ? open_pending(&o, ret) : open_table(&o, ret);
+    return t->partitions.is_pending ? open_pending(&o, ret) : open_table(&o, ret);
 }
 
 struct sc_error *sc_deferred_columns(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
                                      struct sc_schema *ret) {
     struct sc_partition_layout layout = {0};
-    if (!t->tracks_partitions && is_large(s, t))
+    if (!t->partitions.is_tracked && is_large(s, t))
         SC_TRY(sc_layout_discover(a, s, t, &layout));
     *ret = layout.columns;
     return NULL;
@@ -266,29 +267,29 @@ static struct sc_error *ask_metastore(struct scan *x) {
 }
 
 static struct sc_error *list_tracked(struct scan *x) {
-    const bool is_pending = x->table.partitions_pending;
+    const bool is_pending = x->table.partitions.is_pending;
     SC_TRY(partition_columns(&x->mem, &x->table, &x->columns));
     if (is_pending)
         SC_TRY(ask_metastore(x));
     const struct sc_table known = sc_table_borrow(&x->table), *all = &known;
     struct sc_str *values = SC_NEW_N(&x->mem, struct sc_str, all->n_partition);
     uint32_t n_files = 0;
-    x->table.n_partitions = 0;
-    x->table.partitions = SC_NEW_N(&x->mem, struct sc_partition, all->n_partitions);
-    if (!values || !x->table.partitions)
+    x->table.partitions.n = 0;
+    x->table.partitions.v = SC_NEW_N(&x->mem, struct sc_partition, all->partitions.n);
+    if (!values || !x->table.partitions.v)
         return sc_error_no_memory();
-    for (uint32_t i = 0; i < all->n_partitions; i++) {
+    for (uint32_t i = 0; i < all->partitions.n; i++) {
         bool passes = true;
-        SC_TRY(sc_partition_values(&x->mem, all, all->partitions[i].name, values));
+        SC_TRY(sc_partition_values(&x->mem, all, all->partitions.v[i].name, values));
         if (x->filter)
             SC_TRY(wants_partition(x, values, &passes));
         if (passes)
-            x->table.partitions[x->table.n_partitions++] = all->partitions[i];
+            x->table.partitions.v[x->table.partitions.n++] = all->partitions.v[i];
     }
     x->scope.reads_few_partitions = is_pending
                                         ? x->filter && (x->filter->conditions.n || x->filter->conditions.is_partial)
-                                        : x->table.n_partitions < all->n_partitions / MOST_OF_TABLE;
-    if (x->table.n_partitions)
+                                        : x->table.partitions.n < all->partitions.n / MOST_OF_TABLE;
+    if (x->table.partitions.n)
         SC_TRY(
             sc_folders_list(&x->mem, &x->scope, &x->table, locker_of(&x->scope), &x->files.v, &n_files, &x->folders));
     x->files.n = n_files;
@@ -341,10 +342,10 @@ static struct sc_error *list_for_scan(struct scan *x, struct sc_hold *hold, cons
     x->scope.skips_probes = true;
     SC_TRY(sc_scope_for_table(&x->mem, &x->scope, &x->table, &own));
     x->scope = *own;
-    SC_TRY(x->table.tracks_partitions ? list_tracked(x)
-                                      : sc_list_between_commits(&x->scope, locker_of(&x->scope), &x->table,
-                                                                x->table.path, list_directories, x));
-    if (x->d->table->partitions_pending && x->table.n_partitions)
+    SC_TRY(x->table.partitions.is_tracked ? list_tracked(x)
+                                          : sc_list_between_commits(&x->scope, locker_of(&x->scope), &x->table,
+                                                                    x->table.path, list_directories, x));
+    if (x->d->table->partitions.is_pending && x->table.partitions.n)
         SC_TRY(note_scanned(x, hold));
     if (!x->files.n)
         return NULL;

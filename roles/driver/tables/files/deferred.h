@@ -10,7 +10,7 @@
 #include "roles/driver/catalog/catalog.h"
 #include "roles/driver/metastore/filter.h"
 
-struct sc_deferred; /* an sc_relation's `deferred` */
+struct sc_deferred; /* an sc_relation's backing.deferred */
 
 /* May a directory hold rows that the scan wants? It has values (.p NULL: null) for the first n partition columns. */
 struct sc_partition_filter {

@@ -94,7 +94,7 @@ struct translator {
 
 /* The table's number of partition columns if `e` is none of them. */
 static uint32_t key_of(const struct sc_logical *scan, const struct sc_expr *e) {
-    const struct sc_table *t = scan->relation.rel->table;
+    const struct sc_table *t = scan->relation.rel->backing.table;
     uint32_t key = e->kind == SC_X_COLUMN ? 0 : t->n_partition;
     while (key < t->n_partition && !sc_str_eq(t->columns[t->n_columns - t->n_partition + key].name,
                                               scan->relation.rel->schema.fields[scan->relation.columns[e->col]].name))
@@ -104,7 +104,7 @@ static uint32_t key_of(const struct sc_logical *scan, const struct sc_expr *e) {
 
 static bool is_no_key(const struct sc_expr *e, void *translator) {
     const struct sc_logical *scan = ((const struct translator *)translator)->scan;
-    return key_of(scan, e) == scan->relation.rel->table->n_partition;
+    return key_of(scan, e) == scan->relation.rel->backing.table->n_partition;
 }
 
 static struct sc_str literal_text(struct sc_arena *a, const struct sc_expr *literal) {
@@ -164,10 +164,10 @@ struct sc_error *sc_files_list_deferred(struct sc_run *x, const struct sc_scan_r
     SC_TRY(sc_zone_load(x->a, sc_str_c(x->reader.time_zone ? x->reader.time_zone : "UTC"), &p.zone));
     const struct sc_relation *r = request->relation->relation.rel;
     struct translator translator = {x->a, request->relation, &p.base.conditions};
-    for (uint32_t i = 0; r->table->partitions_pending && i < request->n_filters; i++)
+    for (uint32_t i = 0; r->backing.table->partitions.is_pending && i < request->n_filters; i++)
         SC_TRY(translate(&translator, request->filters[i]));
     struct sc_error *e =
-        sc_deferred_list(r->deferred, &x->scope, &x->r->hold, request->n_filters ? &p.base : NULL, ret);
+        sc_deferred_list(r->backing.deferred, &x->scope, &x->r->hold, request->n_filters ? &p.base : NULL, ret);
     sc_arena_free(&p.scratch);
     if (e || !*ret || !sc_relation_shows_origin(r))
         return e;

@@ -27,18 +27,18 @@ struct sc_error *sc_run_managed_path(struct sc_run *x, struct sc_str schema, str
 }
 
 struct sc_error *sc_run_set_partitions(struct sc_run *x, struct sc_table *t, struct sc_partition *v, size_t n) {
-    struct sc_option *facts = SC_NEW_N(x->a, struct sc_option, t->n_part_facts);
+    struct sc_option *facts = SC_NEW_N(x->a, struct sc_option, t->statistics.n_parts);
     uint32_t kept = 0;
     SC_TRY_ALLOC(facts);
     if (n > UINT32_MAX)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables of more than 4 billion partitions"});
     sc_partitions_sort(v, (uint32_t)n);
-    for (uint32_t i = 0; i < t->n_part_facts; i++)
-        if (sc_partition_find(v, (uint32_t)n, t->part_facts[i].key))
-            facts[kept++] = t->part_facts[i];
-    t->part_facts = facts;
-    t->n_part_facts = kept;
-    t->partitions = t->tracks_partitions ? v : NULL;
-    t->n_partitions = t->tracks_partitions ? (uint32_t)n : 0;
+    for (uint32_t i = 0; i < t->statistics.n_parts; i++)
+        if (sc_partition_find(v, (uint32_t)n, t->statistics.parts[i].key))
+            facts[kept++] = t->statistics.parts[i];
+    t->statistics.parts = facts;
+    t->statistics.n_parts = kept;
+    t->partitions.v = t->partitions.is_tracked ? v : NULL;
+    t->partitions.n = t->partitions.is_tracked ? (uint32_t)n : 0;
     return NULL;
 }

@@ -17,7 +17,7 @@ static bool has_format(const struct sc_session *s, struct sc_str format) {
 
 static struct sc_error *list_deferred(struct sc_run *x, struct sc_hold *hold, const struct sc_relation *r,
                                       const struct sc_relation **ret) {
-    return sc_deferred_list(r->deferred, &x->scope, hold, NULL, ret);
+    return sc_deferred_list(r->backing.deferred, &x->scope, hold, NULL, ret);
 }
 
 static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
@@ -114,7 +114,7 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
     const struct sc_relation *r = request->relation->relation.rel;
     struct sc_scan_request safe = *request;
     const struct sc_relation *listed = NULL;
-    if (r->deferred)
+    if (r->backing.deferred)
         SC_TRY(sc_files_list_deferred(x, request, &listed));
     r = listed ? listed : r;
     const uint32_t n_files = files_needed(r, request->limit);
@@ -146,7 +146,7 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
         }
         node->relation.n_numbered += f->n_splits;
     }
-    if (r->n_files && r->table && sc_storage_is_remote(x->reader.storage, r->table->path))
+    if (r->n_files && r->backing.table && sc_storage_is_remote(x->reader.storage, r->backing.table->path))
         node->relation.n_splits = splits_needed(r, splits, node->relation.n_splits, request->limit);
     reply->plan = node;
     return sc_files_find_buckets(x, node);
@@ -159,13 +159,14 @@ static struct sc_error *estimate(struct sc_run *x, const struct sc_scan_request 
     SC_TRY(sc_files_list_deferred(x, request, &listed));
     if (listed) {
         *ret = listed;
-        return listed->provider == &sc_provider_sampled_files ? sc_files_estimate_sampled(x, request, ret) : NULL;
+        return listed->backing.provider == &sc_provider_sampled_files ? sc_files_estimate_sampled(x, request, ret)
+                                                                      : NULL;
     }
     struct sc_relation *empty = SC_NEW(x->a, struct sc_relation);
     SC_TRY_ALLOC(*ret = empty);
     *empty = *pending;
-    empty->provider = &sc_provider_files;
-    empty->deferred = NULL;
+    empty->backing.provider = &sc_provider_files;
+    empty->backing.deferred = NULL;
     empty->analyzed_rows = 0;
     return NULL;
 }

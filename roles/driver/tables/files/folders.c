@@ -215,13 +215,13 @@ static struct sc_error *list_tracked(struct sc_arena *a, const struct sc_scope *
     SC_VEC(struct sc_str) names = {0};
     struct sc_str *values = SC_NEW_N(a, struct sc_str, t->n_partition);
     SC_TRY_ALLOC(values);
-    struct partition_listing found = {a, s, t, SC_NEW_N(a, struct sc_listing, t->n_partitions)};
+    struct partition_listing found = {a, s, t, SC_NEW_N(a, struct sc_listing, t->partitions.n)};
     SC_TRY_ALLOC(found.each);
     SC_TRY(sc_partitions_warn_unregistered(a, s->env, t));
     SC_TRY(sc_list_between_commits(s, locker, t, t->path, list_partitions, &found));
-    for (const struct sc_partition *p = t->partitions; p < t->partitions + t->n_partitions; p++) {
-        struct sc_file_info *v = found.each[p - t->partitions].v;
-        size_t listed = found.each[p - t->partitions].n;
+    for (const struct sc_partition *p = t->partitions.v; p < t->partitions.v + t->partitions.n; p++) {
+        struct sc_file_info *v = found.each[p - t->partitions.v].v;
+        size_t listed = found.each[p - t->partitions.v].n;
         SC_TRY(sc_partition_values(a, t, p->name, values));
         if (files.n + listed > UINT32_MAX)
             return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "tables of more than 4 billion files"});
@@ -299,15 +299,15 @@ struct sc_error *sc_folders_list(struct sc_arena *a, const struct sc_scope *s, c
     *n_files = 0;
     if (!t->path.n && t->n_columns) return NULL; /* CREATE TEMPORARY VIEW v (a int) USING parquet */
     SC_TRY(sc_sink_log_exists(a, s, t, &all.has_log));
-    bool is_tracked = t->tracks_partitions && !all.has_log;
+    bool is_tracked = t->partitions.is_tracked && !all.has_log;
     struct sc_table listed = sc_table_borrow(t);
     if (is_tracked) SC_TRY(sc_external_list_partitions(s->external, NULL, &listed));
     t = &listed;
     struct sc_locker own = locker ? *locker : (struct sc_locker){0};
     own.storage = s->env->storage; /* it has the table's options */
     locker = locker ? &own : NULL;
-    for (size_t i = 0; i <= t->n_more_paths; i++) {
-        struct sc_str path = i ? t->more_paths[i - 1] : t->path;
+    for (size_t i = 0; i <= t->dataframe.n_more_paths; i++) {
+        struct sc_str path = sc_table_path_at(t, i);
         struct sc_lock *lock = NULL;
         SC_TRY(sc_cancel_check(s->env->cancel));
         const struct sc_locker *remote = sc_storage_is_remote(s->env->storage, path) ? locker : NULL;

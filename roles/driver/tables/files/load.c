@@ -100,8 +100,8 @@ static struct sc_error *set_locations(struct sc_run *x, const struct sc_file_sou
         qsort(paths, from->n_paths, sizeof *paths, sc_str_order);
     if (from->n_paths) {
         t->path = paths[0];
-        t->more_paths = paths + 1;
-        t->n_more_paths = from->n_paths - 1;
+        t->dataframe.more_paths = paths + 1;
+        t->dataframe.n_more_paths = from->n_paths - 1;
     }
     return NULL;
 }
@@ -143,8 +143,8 @@ static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table
     for (const struct sc_option *o = t->options; o && o < t->options + t->n_options; o++)
         if (sc_is_file_system_key(o->key))
             SC_TRY(sc_options_append(x->a, &table.options, &table.n_options, o->key, o->value));
-    if (files->deferred)
-        SC_TRY(files->provider->list_deferred(x, &x->r->hold, files, &files));
+    if (files->backing.deferred)
+        SC_TRY(files->backing.provider->list_deferred(x, &x->r->hold, files, &files));
     if (files)
         SC_TRY(sc_table_format_of(x->s, table.format)->whole_files(x, &table, t, &whole, &is_known));
     if (!is_known)
@@ -163,13 +163,13 @@ static struct sc_error *check_plain_read(struct sc_run *x, const struct sc_table
 struct sc_error *sc_files_list(struct sc_run *x, struct sc_hold *hold, const struct sc_table *t,
                                const struct sc_relation **ret) {
     const size_t n =
-        sc_format_has(t->format, SC_FORMAT_COLUMNAR) ? t->n_more_paths + 1 : 0; /* as a table's files are */
+        sc_format_has(t->format, SC_FORMAT_COLUMNAR) ? t->dataframe.n_more_paths + 1 : 0; /* as a table's files are */
     const struct sc_scope *s = NULL;
     struct sc_map roots = {0};
     if (n)
         SC_TRY(sc_scope_for_table(x->a, &x->scope, t, &s));
     for (size_t i = 0; i < n; i++) {
-        const struct sc_str path = i ? t->more_paths[i - 1] : t->path;
+        const struct sc_str path = sc_table_path_at(t, i);
         struct sc_table_root root;
         SC_TRY(
             sc_table_formats_warn_of_read(x->a, s->env->storage, s->env->warner, path, sc_scope_probe(s, path), &root));

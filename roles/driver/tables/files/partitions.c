@@ -52,18 +52,18 @@ struct sc_error *sc_partition_files(struct sc_arena *a, const struct sc_storage 
 struct sc_error *sc_partitions_list_files(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table *t,
                                           bool are_few, struct sc_listing *ret, bool *ret_has_skipped) {
     const bool is_recursive = sc_table_serde(t) && sc_option_is_on(t->options, t->n_options, "recursiveFileLookup");
-    struct sc_str *directories = SC_NEW_N(a, struct sc_str, t->n_partitions);
-    bool are_remote = t->n_partitions > 0;
+    struct sc_str *directories = SC_NEW_N(a, struct sc_str, t->partitions.n);
+    bool are_remote = t->partitions.n > 0;
     SC_TRY_ALLOC(directories);
-    for (uint32_t i = 0; i < t->n_partitions; i++) {
-        SC_TRY(sc_partition_check_format(a, t, &t->partitions[i]));
-        SC_TRY_ALLOC((directories[i] = sc_partition_directory(a, t, &t->partitions[i])).p);
+    for (uint32_t i = 0; i < t->partitions.n; i++) {
+        SC_TRY(sc_partition_check_format(a, t, &t->partitions.v[i]));
+        SC_TRY_ALLOC((directories[i] = sc_partition_directory(a, t, &t->partitions.v[i])).p);
         are_remote &= sc_storage_is_remote(env->storage, directories[i]);
     }
     if (are_remote)
         SC_TRY(
-            sc_storage_walk_each(a, env->storage, are_few ? SC_STR("") : t->path, directories, t->n_partitions, ret));
-    for (uint32_t i = 0; i < t->n_partitions; i++) {
+            sc_storage_walk_each(a, env->storage, are_few ? SC_STR("") : t->path, directories, t->partitions.n, ret));
+    for (uint32_t i = 0; i < t->partitions.n; i++) {
         SC_TRY(sc_cancel_check(env->cancel));
         if (!are_remote)
             SC_TRY(sc_ignore_not_found(sc_storage_expand(a, env->storage, directories[i], &ret[i].v, &ret[i].n)));
@@ -141,17 +141,17 @@ struct sc_error *sc_partitions_discover(struct sc_arena *a, const struct sc_read
 
 struct sc_error *sc_partitions_of(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_table *t,
                                   struct sc_partition **ret, uint32_t *ret_n) {
-    *ret = t->partitions;
-    *ret_n = t->n_partitions;
-    if (t->partitions_pending)
+    *ret = t->partitions.v;
+    *ret_n = t->partitions.n;
+    if (t->partitions.is_pending)
         return SC_ERR(INTERNAL_ERROR, {"message", "The partitions of a table were used before they were listed."});
-    return t->tracks_partitions ? NULL : sc_partitions_discover(a, env, t, ret, ret_n);
+    return t->partitions.is_tracked ? NULL : sc_partitions_discover(a, env, t, ret, ret_n);
 }
 
 struct sc_error *sc_partitions_warn_unregistered(struct sc_arena *a, const struct sc_reader_env *env,
                                                  const struct sc_table *t) {
     struct discovery d = {a, env, t, 1};
-    if (!t->tracks_partitions || t->n_partitions)
+    if (!t->partitions.is_tracked || t->partitions.n)
         return NULL;
     SC_TRY(discover(&d));
     if (!d.found.n)
@@ -202,8 +202,8 @@ uint64_t sc_files_hash(const struct sc_file_info *v, uint32_t n) {
 enum sc_recovery sc_table_recovery(const struct sc_table *t) {
     if (!t->schema.n || t->temporary)
         return SC_RECOVER_NEVER;
-    for (uint32_t i = 0; i < t->n_partitions; i++)
-        if (sc_path_is_absolute(t->partitions[i].location))
+    for (uint32_t i = 0; i < t->partitions.n; i++)
+        if (sc_path_is_absolute(t->partitions.v[i].location))
             return SC_RECOVER_ANYWHERE;
     return SC_RECOVER_INSIDE;
 }

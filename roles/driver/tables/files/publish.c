@@ -97,8 +97,8 @@ struct sc_error *sc_run_check_empty(struct sc_run *x, const struct sc_table *t) 
 static struct sc_error *reads_within(struct sc_run *x, const struct sc_table *source, struct sc_str directory,
                                      bool *ret) {
     *ret = false;
-    for (size_t i = 0; i <= source->n_more_paths && !*ret; i++) {
-        struct sc_str path = i ? source->more_paths[i - 1] : source->path;
+    for (size_t i = 0; i <= source->dataframe.n_more_paths && !*ret; i++) {
+        struct sc_str path = sc_table_path_at(source, i);
         SC_TRY(sc_run_absolute(x, &path));
         *ret = sc_path_is_within(path, directory, NULL);
     }
@@ -138,15 +138,15 @@ static struct sc_error *check_own_reads(struct sc_run *x, const struct sc_output
         bool within = false;
         if (!r->table.is_view && r->table.path.n)
             SC_TRY(reads_within(x, &r->table, t->path, &within));
-        if (!within || (r->is_deferred && r->table.partitions_pending)) /* its scans are reads of their own */
+        if (!within || (r->is_deferred && r->table.partitions.is_pending)) /* its scans are reads of their own */
             continue;
         bool is_target =
             is_in_catalog(t) && sc_str_ieq(r->table.schema, t->schema) && sc_str_ieq(r->table.name, t->name);
         struct sc_table now = r->table;
         if (is_target && !t->in_metastore) {
-            now.tracks_partitions = t->tracks_partitions;
-            now.partitions = t->partitions;
-            now.n_partitions = t->n_partitions;
+            now.partitions.is_tracked = t->partitions.is_tracked;
+            now.partitions.v = t->partitions.v;
+            now.partitions.n = t->partitions.n;
         }
         uint64_t stamp = 0;
         if (r->is_deferred)
@@ -314,7 +314,7 @@ static struct sc_error *clear(struct plan *p, struct sc_str location) {
 }
 
 static struct sc_error *note_written(struct plan *p, struct sc_str name, struct sc_str *ret_location) {
-    const struct sc_partition *known = sc_partition_find(p->table.partitions, p->table.n_partitions, name);
+    const struct sc_partition *known = sc_partition_find(p->table.partitions.v, p->table.partitions.n, name);
     *ret_location = known ? location_of(known) : sc_partition_location(p->x->a, p->table.path, name);
     SC_TRY_ALLOC(ret_location->p);
     if (known)
@@ -343,13 +343,13 @@ static struct sc_error *shared_directory(struct plan *p, const struct sc_partiti
  * external table, a directory is no longer that of the partition it is named after. */
 static struct sc_error *carry_over(struct plan *p, bool *ret_changed) {
     *ret_changed = p->partitions.n > 0;
-    for (uint32_t i = 0; i < p->table.n_partitions; i++) {
-        const struct sc_partition *old = &p->table.partitions[i];
+    for (uint32_t i = 0; i < p->table.partitions.n; i++) {
+        const struct sc_partition *old = &p->table.partitions.v[i];
         bool written = sc_map_get(&p->written, old->name) != NULL;
         bool replaced =
             p->o->replace == SC_REPLACE_ALL && (!p->o->under.n || sc_path_is_within(old->name, p->o->under, NULL));
         bool taken = old->location.n && sc_map_get(&p->written, old->location) &&
-                     !sc_partition_find(p->table.partitions, p->table.n_partitions, old->location);
+                     !sc_partition_find(p->table.partitions.v, p->table.partitions.n, old->location);
         if (replaced && !written) {
             *ret_changed = true;
             if (is_cleared(p, location_of(old)))
@@ -376,12 +376,12 @@ static struct sc_error *supersede(struct plan *p) {
     if (!t->external && !(owns_files && sc_str_eq(old->path, t->path)))
         SC_TRY(sc_run_check_empty(x, t));
     if (p->o->replace == SC_REPLACE_PARTITIONS)
-        SC_TRY(sc_partitions_discover(x->a, &x->reader, t, &t->partitions, &t->n_partitions));
+        SC_TRY(sc_partitions_discover(x->a, &x->reader, t, &t->partitions.v, &t->partitions.n));
     p->superseded = owns_files ? old->path : SC_STR("");
     struct sc_table listed = owns_files ? sc_table_borrow(old) : (struct sc_table){0};
     SC_TRY(sc_run_list_partitions(x, NULL, 0, &listed));
-    for (size_t i = 0; owns_files && !old->may_share_files && i <= listed.n_partitions; i++) {
-        struct sc_str path = i ? listed.partitions[i - 1].location : old->path;
+    for (size_t i = 0; owns_files && !old->may_share_files && i <= listed.partitions.n; i++) {
+        struct sc_str path = i ? listed.partitions.v[i - 1].location : old->path;
         if (sc_path_is_absolute(path) && !sc_path_is_within(t->path, path, NULL) &&
             !sc_path_is_within(path, t->path, NULL))
             SC_TRY_ALLOC(sc_vec_push(x->a, &p->change.obsolete, path));
@@ -428,7 +428,7 @@ static struct sc_error *plan_changes(struct plan *p) {
     }
     SC_TRY(check_mode_is_known(p));
     SC_TRY(sc_run_clear(p->x, p->c, p->cleared_directories.v, p->cleared_directories.n));
-    if (p->table.tracks_partitions)
+    if (p->table.partitions.is_tracked)
         SC_TRY(carry_over(p, &changed));
     SC_TRY(sc_storage_for_each(p->x->a, p->x->reader.storage, p->c->path, p->touched.n, check_touched, p));
     const struct sc_doomed doomed = {p->change.obsolete.v, p->change.obsolete.n, &p->superseded, p->superseded.n > 0};
@@ -480,7 +480,7 @@ static struct sc_error *partition_exists(struct sc_run *x, const struct sc_table
 static struct sc_error *list_affected(struct sc_run *x, const struct sc_output *o, const struct sc_commit *c,
                                       const struct sc_table **t) {
     struct sc_metastore_names names = {0};
-    if (!(*t)->partitions_pending)
+    if (!(*t)->partitions.is_pending)
         return NULL;
     struct sc_table *listed = SC_NEW(x->a, struct sc_table);
     SC_TRY_ALLOC(listed);
@@ -498,8 +498,8 @@ static struct sc_error *note_emptied(struct plan *p) {
     struct sc_map directories = {0};
     for (size_t i = 0; i < p->c->removals.n; i++)
         SC_TRY_ALLOC(sc_map_put(p->x->a, &directories, sc_path_parent(p->c->removals.v[i]), p) ? p : NULL);
-    for (uint32_t i = 0; i < p->table.n_partitions; i++) {
-        const struct sc_partition *partition = &p->table.partitions[i];
+    for (uint32_t i = 0; i < p->table.partitions.n; i++) {
+        const struct sc_partition *partition = &p->table.partitions.v[i];
         if (sc_map_get(&directories, sc_partition_directory(p->x->a, &p->table, partition)))
             SC_TRY_ALLOC(sc_map_put(p->x->a, &p->written, partition->name, p) ? p : NULL);
     }
@@ -512,7 +512,7 @@ static struct sc_error *begin(struct sc_run *x, const struct sc_output *o, bool 
     struct sc_str marks_success;
     *c = (struct sc_commit){.storage = x->reader.storage};
     SC_TRY(sc_storage_setting(x->a, x->reader.storage, SC_MARK_SUCCESS_KEY, &marks_success));
-    if (x->txn.external && is_in_catalog(o->table) && o->table->hive && o->table->n_buckets &&
+    if (x->txn.external && is_in_catalog(o->table) && o->table->hive && o->table->buckets.n &&
         o->replace != SC_REPLACE_REMOVALS)
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, o->table)},
                       {"operation", "writing Hive's buckets, which are hashed otherwise than sparkc's"});

@@ -250,12 +250,12 @@ static struct sc_error *add_comments(struct entry *x, const struct sc_table *t) 
 
 /* What ANALYZE TABLE has found, unless the files have changed since. */
 static struct sc_error *add_analyzed(struct entry *x, const struct sc_table *t) {
-    uint64_t bytes = 0, *distinct = t->analyzed ? SC_NEW_N(&x->shared.mem, uint64_t, t->n_columns) : NULL;
+    uint64_t bytes = 0, *distinct = t->statistics.analyzed ? SC_NEW_N(&x->shared.mem, uint64_t, t->n_columns) : NULL;
     for (uint32_t i = 0; i < x->n_files; i++) bytes += x->files[i].size;
-    if (!t->analyzed || bytes != t->n_bytes || x->rel.schema.n != t->n_columns) return NULL;
+    if (!t->statistics.analyzed || bytes != t->statistics.n_bytes || x->rel.schema.n != t->n_columns) return NULL;
     SC_TRY_ALLOC(distinct);
     for (uint32_t i = 0; i < t->n_columns; i++) distinct[i] = t->columns[i].facts.distinct;
-    x->rel.analyzed_rows = t->n_rows;
+    x->rel.analyzed_rows = t->statistics.n_rows;
     x->rel.distinct = distinct;
     return NULL;
 }
@@ -371,8 +371,8 @@ static struct sc_error *choose_schema(struct entry *x, const struct sc_scope *s,
 static struct sc_error *mark_sampled(struct entry *x) {
     double bytes = 0;
     for (uint32_t i = 0; i < x->n_files; i++) bytes += (double)x->files[i].size;
-    x->rel.provider = &sc_provider_sampled_files;
-    x->rel.provider_state = (struct sc_str){(const char *)&x->inspection, sizeof x->inspection};
+    x->rel.backing.provider = &sc_provider_sampled_files;
+    x->rel.backing.state = (struct sc_str){(const char *)&x->inspection, sizeof x->inspection};
     return sc_extrapolate(&x->shared.mem, x->rel.files, x->n_files, bytes, &x->rel);
 }
 
@@ -429,9 +429,9 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
         sc_put_varint(&b, parts[i].n);
         sc_put_bytes(&b, parts[i].p, parts[i].n);
     }
-    sc_put_varint(&b, t->n_more_paths);
-    for (uint32_t i = 0; i < t->n_more_paths; i++)
-        sc_put_str(&b, t->more_paths[i]);
+    sc_put_varint(&b, t->dataframe.n_more_paths);
+    for (uint32_t i = 0; i < t->dataframe.n_more_paths; i++)
+        sc_put_str(&b, t->dataframe.more_paths[i]);
     for (uint32_t i = 0; i < t->n_options; i++) {
         sc_put_varint(&b, t->options[i].key.n);
         sc_put_bytes(&b, t->options[i].key.p, t->options[i].key.n);
@@ -441,7 +441,7 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
     sc_put_u8(&b, wants_merge(s, t));
     sc_put_u8(&b, s->conf && sc_conf_bool(s->conf, SC_K_CASE_SENSITIVE)); /* check_names */
     for (size_t i = 0; i < SC_COUNTOF(fallbacks); i++) sc_put_str(&b, sc_str_c(fallback(s, t, i) ? fallback(s, t, i) : ""));
-    sc_put_u64(&b, t->analyzed ? t->n_rows + 1 : 0);
+    sc_put_u64(&b, t->statistics.analyzed ? t->statistics.n_rows + 1 : 0);
     const char *guess = s->conf ? sc_conf_get(s->conf, "spark.sql.sources.partitionColumnTypeInference.enabled") : NULL;
     sc_put_str(&b, sc_str_c(guess ? guess : ""));
     for (uint32_t i = 0; i < t->n_columns; i++) {
@@ -455,11 +455,11 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
         sc_store_put_annotations(&b, t->columns[i].metadata, t->columns[i].type);
     }
     sc_put_varint(&b, t->n_partition);
-    for (uint32_t i = 0; i < t->n_partitions; i++) { /* the same files may have become another partition's */
-        if (!t->partitions[i].location.n)
+    for (uint32_t i = 0; i < t->partitions.n; i++) { /* the same files may have become another partition's */
+        if (!t->partitions.v[i].location.n)
             continue;
-        sc_put_str(&b, t->partitions[i].name);
-        sc_put_str(&b, t->partitions[i].location);
+        sc_put_str(&b, t->partitions.v[i].name);
+        sc_put_str(&b, t->partitions.v[i].location);
     }
     sc_put_u8(&b, (uint8_t)choice);
     for (uint32_t i = 0; choice == SC_FILES_SAMPLED && i < folders->n; i++) /* other files have decided them */
@@ -535,8 +535,8 @@ static struct sc_error *fill(struct entry *x, const struct sc_scope *s, const st
                              const struct sc_folders *folders, const struct entry *earlier) {
     struct sc_arena *a = &x->shared.mem;
     x->shared.release = release_entry;
-    x->rel.provider = &sc_provider_files;
-    SC_TRY_ALLOC(x->rel.table = x->table = sc_table_copy(t));
+    x->rel.backing.provider = &sc_provider_files;
+    SC_TRY_ALLOC(x->rel.backing.table = x->table = sc_table_copy(t));
     x->key = sc_arena_str(a, key);
     x->files = SC_NEW_N(a, struct sc_file_info, n);
     if (!x->key.p || !x->files) return sc_error_no_memory();

@@ -79,7 +79,7 @@ struct sc_error *sc_catalog_probe(struct sc_catalog *c, struct sc_scope *s, stru
         else
             sc_error_free(
                 sc_catalog_find(c, &scope, hold, what->parts + (3 - SC_MIN(what->n_parts, 3u)), what->n_parts, &t));
-        if (what->is_path || (t && !t->tracks_partitions && !has_own_storage(t->options, t->n_options)))
+        if (what->is_path || (t && !t->partitions.is_tracked && !has_own_storage(t->options, t->n_options)))
             SC_TRY(want_probe(a, s, &p, t ? t->path : path));
     }
     return probe_all(a, &p, s);
@@ -88,8 +88,8 @@ struct sc_error *sc_catalog_probe(struct sc_catalog *c, struct sc_scope *s, stru
 struct sc_error *sc_scope_for_table(struct sc_arena *a, const struct sc_scope *s, const struct sc_table *t,
                                     const struct sc_scope **ret) {
     bool is_remote = sc_storage_is_remote(s->env->storage, t->path);
-    for (uint32_t i = 0; i < t->n_more_paths && !is_remote; i++)
-        is_remote = sc_storage_is_remote(s->env->storage, t->more_paths[i]);
+    for (uint32_t i = 0; i < t->dataframe.n_more_paths && !is_remote; i++)
+        is_remote = sc_storage_is_remote(s->env->storage, t->dataframe.more_paths[i]);
     *ret = s;
     if (!is_remote && !sc_option_find(t->options, t->n_options, SC_TRIAL_SETTING)) /* the one option for local files */
         return NULL;
@@ -102,11 +102,11 @@ struct sc_error *sc_scope_for_table(struct sc_arena *a, const struct sc_scope *s
     scope->env = env;
     *ret = scope;
     SC_TRY(sc_storage_with_options(a, env->storage, t->options, t->n_options, env->cancel, &env->storage));
-    if (env->storage != s->env->storage || t->n_more_paths)
+    if (env->storage != s->env->storage || t->dataframe.n_more_paths)
         scope->probes = NULL;
     struct probing p = {env->storage};
-    for (size_t i = 0; i <= t->n_more_paths && !t->tracks_partitions && !s->skips_probes; i++)
-        SC_TRY(want_probe(a, scope, &p, i ? t->more_paths[i - 1] : t->path));
+    for (size_t i = 0; i <= t->dataframe.n_more_paths && !t->partitions.is_tracked && !s->skips_probes; i++)
+        SC_TRY(want_probe(a, scope, &p, sc_table_path_at(t, i)));
     return probe_all(a, &p, scope);
 }
 

@@ -125,7 +125,7 @@ static bool reads_subdirectories(const struct sc_conf *conf, const struct sc_tab
     for (size_t i = 0; i < SC_COUNTOF(keys); i++)
         if (setting(conf, keys[i]).n)
             return sc_str_ieqc(setting(conf, keys[i]), "true") && sc_table_uses_input_format(conf, t) &&
-                   (!t->n_partition || t->tracks_partitions);
+                   (!t->n_partition || t->partitions.is_tracked);
     return false;
 }
 

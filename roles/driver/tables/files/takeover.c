@@ -10,8 +10,8 @@ bool sc_files_have_defaults(const struct sc_table *t) {
 struct sc_error *sc_files_list_all(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret) {
     const struct sc_relation *listed = NULL;
     SC_TRY(sc_provider_open(x, t, ret));
-    if ((*ret)->deferred)
-        SC_TRY((*ret)->provider->list_deferred(x, &x->r->hold, *ret, &listed));
+    if ((*ret)->backing.deferred)
+        SC_TRY((*ret)->backing.provider->list_deferred(x, &x->r->hold, *ret, &listed));
     *ret = listed ? listed : *ret;
     return NULL;
 }

@@ -46,7 +46,7 @@ static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v,
 
 struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struct sc_output *ret) {
     *ret = (struct sc_output){.path = t->path, .format = t->format, .n_partition = t->n_partition, .durable = sc_run_durable(x, t), .table = t};
-    ret->spread = t->n_buckets ? t : NULL;
+    ret->buckets = t->buckets.n ? &t->buckets : NULL;
     SC_TRY(sc_table_file_options(x->a, &x->s->conf, t, &ret->options, &ret->n_options));
     SC_TRY(sc_storage_with_options(x->a, x->reader.storage, t->options, t->n_options, x->r->cancel, &x->reader.storage));
     x->txn.locker.storage = x->reader.storage;
@@ -160,12 +160,12 @@ static struct sc_error *places(struct sc_run *x, const struct sc_logical *plan, 
     return NULL;
 }
 
-static struct sc_error *buckets_of(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t, struct sc_buckets *ret) {
+static struct sc_error *buckets_of(struct sc_run *x, const struct sc_logical *plan, const struct sc_bucketing *b, struct sc_buckets *ret) {
     *ret = (struct sc_buckets){0};
-    if (!t) return NULL;
-    SC_TRY(places(x, plan, t->bucket_columns, t->n_bucket_columns, &ret->columns, &ret->n_columns));
-    SC_TRY(places(x, plan, t->sort_columns, t->n_sort_columns, &ret->sort, &ret->n_sort));
-    ret->n = ret->n_columns ? t->n_buckets : 0;
+    if (!b) return NULL;
+    SC_TRY(places(x, plan, b->columns, b->n_columns, &ret->columns, &ret->n_columns));
+    SC_TRY(places(x, plan, b->sort, b->n_sort, &ret->sort, &ret->n_sort));
+    ret->n = ret->n_columns ? b->n : 0;
     return NULL;
 }
 
@@ -174,14 +174,14 @@ static struct sc_error *describe_uploads(struct sc_run *x, struct files_write *w
     struct sc_table listed = sc_table_borrow(w->output.table);
     const struct sc_table *t = &listed;
     SC_TRY(sc_run_list_partitions(x, &w->output.under, 1, &listed));
-    struct sc_option *options = SC_NEW_N(x->a, struct sc_option, (size_t)w->files.n_options + t->n_partitions);
+    struct sc_option *options = SC_NEW_N(x->a, struct sc_option, (size_t)w->files.n_options + t->partitions.n);
     SC_TRY_ALLOC(options);
     for (uint32_t i = 0; i < w->files.n_options; i++)
         options[i] = w->files.options[i];
     w->files.options = options;
     w->files.table = w->output.path;
     w->files.suffix = sc_str_c(w->suffix);
-    for (const struct sc_partition *p = t->partitions; t->n_partitions && p < t->partitions + t->n_partitions; p++) {
+    for (const struct sc_partition *p = t->partitions.v; t->partitions.n && p < t->partitions.v + t->partitions.n; p++) {
         struct sc_str location = p->location.n ? p->location : p->name;
         struct sc_str usual = sc_partition_location(x->a, w->output.path, p->name);
         SC_TRY_ALLOC(usual.p);
@@ -203,7 +203,7 @@ static struct sc_error *describe_job(struct sc_run *x, struct files_write *w) {
     if (w->commit.uploads)
         SC_TRY(describe_uploads(x, w));
     SC_TRY(sc_run_uses_exponents(x, o->table, &w->exponents));
-    return buckets_of(x, w->job.plan, o->spread, &w->buckets);
+    return buckets_of(x, w->job.plan, o->buckets, &w->buckets);
 }
 
 /* A result without rows has a file, too: whoever reads the folder finds the columns in it. */

@@ -189,7 +189,7 @@ static struct sc_error *rename_table(struct sc_run *x, const struct sc_namespace
 
 /* NULL if there is none. */
 static const char *unsupported_clause(const struct sc_ast_create *c) {
-    bool is_plain = !c->n_partition_columns && !c->n_bucket_columns && !c->n_cluster;
+    bool is_plain = !c->n_partition_columns && !c->buckets.n_columns && !c->n_cluster;
     for (uint32_t i = 0; i < c->n_partition; i++)
         is_plain &= c->partition[i]->kind == SC_A_COLUMN && c->partition[i]->name.n == 1;
     for (uint32_t i = 0; i < c->n_columns; i++)

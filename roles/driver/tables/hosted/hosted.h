@@ -98,7 +98,7 @@ struct sc_error *sc_source_parse_schema(struct sc_run *x, struct sc_str reply, s
 /* As sc_source_scan, with a worker's `plan`: the reader and its partitions. */
 struct sc_error *sc_source_scan_planned(struct sc_run *x, const struct sc_scan_request *request, struct sc_str plan,
                                         struct sc_scan_reply *reply);
-/* Adds an option by which relations with the same provider_state are equal for the cache, and no others. */
+/* Adds an option by which relations with the same backing.state are equal for the cache, and no others. */
 struct sc_error *sc_source_identify(struct sc_arena *a, struct sc_relation *r);
 
 /* filters.c */

@@ -57,7 +57,7 @@ struct sc_error *sc_source_parse_schema(struct sc_run *x, struct sc_str reply, s
 
 static void put_source(struct sc_buf *record, const struct sc_relation *r) {
     struct sc_buf schema = {0};
-    sc_put_bytes(record, r->provider_state.p, r->provider_state.n);
+    sc_put_bytes(record, r->backing.state.p, r->backing.state.n);
     if (!r->schema.n)
         return;
     sc_schema_json(&schema, &r->schema);
@@ -71,12 +71,12 @@ static struct sc_error *create(struct sc_run *x, struct sc_buf *record, struct s
     SC_TRY(sc_source_call(x, SC_SOURCE_CREATE, r->name, record, &reply));
     SC_TRY(sc_source_parse_schema(x, reply, &r->schema));
     SC_TRY(sc_source_field(reply, "instance", &instance));
-    return sc_record_append(x->a, &r->provider_state, "instance", instance);
+    return sc_record_append(x->a, &r->backing.state, "instance", instance);
 }
 
 /* Plans are equal for the cache when their sources have the same class and options. */
 struct sc_error *sc_source_identify(struct sc_arena *a, struct sc_relation *r) {
-    struct sc_digest digest = sc_digest_of(r->provider_state.p, r->provider_state.n);
+    struct sc_digest digest = sc_digest_of(r->backing.state.p, r->backing.state.n);
     return sc_options_append(a, &r->options, &r->n_options, SC_STR("identity"),
                              sc_str_c(SC_F("%016" PRIx64 "%016" PRIx64, digest.high, digest.low)));
 }
@@ -86,7 +86,7 @@ struct sc_error *sc_source_identify(struct sc_arena *a, struct sc_relation *r) {
 static struct sc_error *open_connector(struct sc_run *x, const struct sc_table *t, bool is_stream,
                                        struct sc_relation *r) {
     struct sc_buf record = {0};
-    r->provider = &sc_provider_connector;
+    r->backing.provider = &sc_provider_connector;
     SC_TRY_ALLOC((r->format = sc_arena_str(x->a, t->format)).p);
     if (t->name.n)
         SC_TRY(sc_source_identify(x->a, r));
@@ -103,13 +103,13 @@ struct sc_error *sc_source_open_for(struct sc_run *x, const struct sc_table *t, 
     uint32_t n_options;
     SC_TRY_ALLOC(*ret = r);
     *r = (struct sc_relation){
-        .format = SC_STR("python"), .analyzed_rows = ASSUMED_ROWS, .provider = &sc_provider_python};
+        .format = SC_STR("python"), .analyzed_rows = ASSUMED_ROWS, .backing.provider = &sc_provider_python};
     r->name = t->name.n ? sc_str_c(sc_table_name(x->a, t)) : sc_arena_str(x->a, t->format);
     SC_TRY_ALLOC(r->name.p);
     SC_TRY(sc_source_options(x->a, t->options, t->n_options, t->path, &options, &n_options));
-    SC_TRY(sc_source_define(x, t->format, options, n_options, &r->provider_state));
+    SC_TRY(sc_source_define(x, t->format, options, n_options, &r->backing.state));
     SC_TRY(sc_source_declared_schema(x->a, t, &r->schema));
-    if (sc_is_java_record(r->provider_state))
+    if (sc_is_java_record(r->backing.state))
         return open_connector(x, t, is_stream, r);
     SC_TRY(sc_source_identify(x->a, r));
     if (!t->n_columns)
@@ -225,7 +225,7 @@ struct sc_error *sc_source_scan(struct sc_run *x, const struct sc_scan_request *
     const bool pushes = sc_conf_flag(&x->s->conf, "spark.sql.python.filterPushdown.enabled", false);
     struct sc_buf record = {0};
     struct sc_str plan;
-    if (sc_is_java_record(r->provider_state))
+    if (sc_is_java_record(r->backing.state))
         return scan_connector(x, request, reply);
     put_source(&record, r);
     sc_record_put_number(&record, "pushdown", pushes);
@@ -245,7 +245,7 @@ struct sc_error *sc_source_scan_planned(struct sc_run *x, const struct sc_scan_r
     SC_TRY(sc_source_field(plan, "reader", &reader));
     sc_record_put(&fields, "command", reader);
     put_columns(&fields, request);
-    SC_TRY(sc_source_map(x, SC_SOURCE_READ, relation->relation.rel->provider_state, &fields, partitions, &map));
+    SC_TRY(sc_source_map(x, SC_SOURCE_READ, relation->relation.rel->backing.state, &fields, partitions, &map));
     map->python_map.name = relation->relation.rel->name;
     map->python_map.is_deterministic = true; /* as in Spark, a partition that is read again must have the same rows */
     map->n_out = relation->n_out;

@@ -37,14 +37,14 @@ static void put_reader(struct sc_buf *record, const struct hosted_stream *s) {
         [SC_TRIGGER_INTERVAL] = "interval", [SC_TRIGGER_ONCE] = "once", [SC_TRIGGER_AVAILABLE_NOW] = "availableNow"};
     const struct sc_relation *r = s->context->input->details;
     struct sc_buf schema = {0};
-    struct sc_str definition = r->provider_state, python;
+    struct sc_str definition = r->backing.state, python;
     if (s->state.n && sc_record_find(&definition, "python", &python)) {
         sc_record_put(record, "python", python);
         sc_record_put(record, "command", SC_STR(""));
         sc_record_put(record, "state", (struct sc_str){(const char *)s->state.p, s->state.n});
         return;
     }
-    sc_put_bytes(record, r->provider_state.p, r->provider_state.n);
+    sc_put_bytes(record, r->backing.state.p, r->backing.state.n);
     sc_schema_json(&schema, &r->schema);
     sc_record_move(record, "schema", &schema);
     sc_record_put(record, "checkpoint", s->context->directory);
@@ -62,7 +62,7 @@ static struct sc_error *call(struct hosted_stream *s, struct sc_run *x, enum sc_
     if (end.p)
         sc_record_put(&record, "end", end);
     SC_TRY(sc_source_call(x, job, r->name, &record, ret));
-    if (sc_is_java_record(r->provider_state))
+    if (sc_is_java_record(r->backing.state))
         return NULL;
     SC_TRY(sc_source_field(*ret, "state", &state));
     s->state.n = 0;
@@ -87,7 +87,7 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
 
 static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
     struct sc_str plan;
-    SC_TRY(sc_source_field(request->relation->relation.rel->provider_state, "plan", &plan));
+    SC_TRY(sc_source_field(request->relation->relation.rel->backing.state, "plan", &plan));
     return sc_source_scan_planned(x, request, plan, reply);
 }
 
@@ -98,12 +98,12 @@ static struct sc_error *read_batch(struct sc_stream_source *source, struct sc_ru
     struct sc_relation *r = SC_NEW(x->a, struct sc_relation);
     SC_TRY_ALLOC(*ret = r);
     *r = *(const struct sc_relation *)s->context->input->details;
-    r->provider = &planned;
+    r->backing.provider = &planned;
     r->options = NULL;
     r->n_options = 0;
     struct sc_str plan;
     SC_TRY(call(s, x, SC_SOURCE_PLAN_BATCH, start, end, &plan));
-    SC_TRY(sc_record_append(x->a, &r->provider_state, "plan", plan));
+    SC_TRY(sc_record_append(x->a, &r->backing.state, "plan", plan));
     return sc_source_identify(x->a, r);
 }
 
@@ -122,7 +122,7 @@ static void close_stream(struct sc_stream_source *source) {
 static struct sc_error *open_stream(struct sc_run *x, const struct sc_source_context *context,
                                     struct sc_stream_source **ret) {
     struct hosted_stream *s = calloc(1, sizeof *s);
-    const bool is_python = !sc_is_java_record(((const struct sc_relation *)context->input->details)->provider_state);
+    const bool is_python = !sc_is_java_record(((const struct sc_relation *)context->input->details)->backing.state);
     (void)x;
     SC_TRY_ALLOC(s);
     s->source =

@@ -51,7 +51,7 @@ struct sc_error *sc_jdbc_open_in_jar(struct sc_run *x, const struct sc_table *t,
     SC_TRY(sc_source_open(x, t, ret));
     *r = **ret;
     *ret = r;
-    r->provider = &jar_provider;
+    r->backing.provider = &jar_provider;
     SC_TRY(sc_options_append(x->a, &r->options, &r->n_options, SC_STR("url"), sc_str_c(o.address.rest)));
     return sc_options_append(x->a, &r->options, &r->n_options, SC_STR("dbtable"), sc_str_c(o.table));
 }

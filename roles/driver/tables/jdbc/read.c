@@ -85,7 +85,7 @@ static struct sc_error *open_natively(struct sc_run *x, const struct sc_table *t
     const char *product = "";
     SC_TRY_ALLOC(*ret = r);
     *r = (struct sc_relation){
-        .format = SC_STR(SC_JDBC_FORMAT), .analyzed_rows = ASSUMED_ROWS, .provider = &sc_provider_jdbc};
+        .format = SC_STR(SC_JDBC_FORMAT), .analyzed_rows = ASSUMED_ROWS, .backing.provider = &sc_provider_jdbc};
     SC_TRY(sc_jdbc_parse_options(x, t->options, t->n_options, &o));
     SC_TRY(sc_jdbc_open_diverted(x, &o, &diverted));
     if (diverted) {
@@ -111,7 +111,7 @@ static struct sc_error *open_natively(struct sc_run *x, const struct sc_table *t
         sc_buf_free(&state);
         return e;
     }
-    SC_TRY(sc_buf_finish(&state, x->a, &r->provider_state));
+    SC_TRY(sc_buf_finish(&state, x->a, &r->backing.state));
     const char *shown = o.is_query ? "query" : sc_redact_copy(x->a, sc_str_c(o.table), SHOWN_BYTES);
     SC_TRY_ALLOC(shown);
     SC_TRY_ALLOC(
@@ -126,7 +126,7 @@ static struct sc_error *open_table(struct sc_run *x, const struct sc_table *t, c
 }
 
 struct sc_error *sc_jdbc_read_state(struct sc_arena *a, const struct sc_relation *r, struct sc_jdbc_state *ret) {
-    ret->conditions = sc_reader(r->provider_state.p, r->provider_state.n);
+    ret->conditions = sc_reader(r->backing.state.p, r->backing.state.n);
     SC_TRY_ALLOC(ret->product = sc_arena_str(a, sc_get_str(&ret->conditions)).p);
     ret->quote = (char)sc_get_u8(&ret->conditions);
     ret->comparisons = (struct sc_str){(const char *)sc_get_bytes(&ret->conditions, r->schema.n), r->schema.n};

@@ -47,7 +47,7 @@ struct sc_error *sc_kafka_describe(struct sc_arena *a, const struct sc_kafka_opt
 static struct sc_error *new_relation(struct sc_arena *a, const struct sc_kafka_options *o, struct sc_relation **ret) {
     SC_TRY_ALLOC(*ret = SC_NEW(a, struct sc_relation));
     **ret = (struct sc_relation){
-        .format = SC_STR(SC_KAFKA_FORMAT), .analyzed_rows = ASSUMED_ROWS, .provider = &sc_provider_kafka};
+        .format = SC_STR(SC_KAFKA_FORMAT), .analyzed_rows = ASSUMED_ROWS, .backing.provider = &sc_provider_kafka};
     return sc_kafka_describe(a, o, *ret);
 }
 
@@ -107,9 +107,9 @@ struct sc_error *sc_kafka_relation(struct sc_run *x, const struct sc_kafka_optio
         SC_TRY(add_option(x->a, r, SC_KAFKA_BATCH, batch));
     bool fits = put_splits(&splits, o, from, to);
     if (!splits.failed)
-        r->provider_state = sc_arena_str(x->a, (struct sc_str){(const char *)splits.p, splits.n});
+        r->backing.state = sc_arena_str(x->a, (struct sc_str){(const char *)splits.p, splits.n});
     sc_buf_free(&splits);
-    SC_TRY_ALLOC(r->provider_state.p);
+    SC_TRY_ALLOC(r->backing.state.p);
     return fits ? NULL
                 : SC_ERR(STREAM_OPTION, {"option", "maxRecordsPerPartition"}, {"source", "Kafka"},
                          {"reason", SC_F("results in more than %" PRIu32 " partitions", SC_REPARTITION_MAX)});
@@ -201,11 +201,11 @@ static struct sc_error *plan_scan(struct sc_run *x, const struct sc_scan_request
     struct sc_logical *scan = SC_NEW(x->a, struct sc_logical);
     SC_TRY_ALLOC(reply->plan = scan);
     *scan = *request->relation;
-    if (!scan->relation.rel->provider_state.p)
+    if (!scan->relation.rel->backing.state.p)
         SC_TRY(plan_batch(x, &scan->relation.rel));
     const struct sc_relation *rel = scan->relation.rel;
     const bool keeps_consumers = sc_option_find(rel->options, rel->n_options, SC_KAFKA_BATCH) != NULL;
-    struct sc_str payloads = rel->provider_state;
+    struct sc_str payloads = rel->backing.state;
     for (struct sc_reader r = sc_reader(payloads.p, payloads.n); sc_get_left(&r);) {
         struct sc_split split = sc_payload_split((uint32_t)splits.n, sc_get_str(&r));
         split.rows = 0;

@@ -53,7 +53,7 @@ static struct sc_error *read_footers(struct estimator *e) {
         !sc_format_has(s->relation->format, SC_FORMAT_STATISTICS))
         return NULL;
     SC_TRY(choose_footers(e, chosen, &files));
-    struct sc_error *error = sc_file_set_inspect(s->x, s->relation->table, &files, &plain);
+    struct sc_error *error = sc_file_set_inspect(s->x, s->relation->backing.table, &files, &plain);
     for (size_t i = 0; !error && i < files.n; i++)
         s->set.footers[chosen[i]] = plain->files[i].schema.n ? &plain->files[i] : NULL;
     if (error && error->cls != SC_E_PATH_NOT_FOUND && error->cls != SC_E_FILE_CORRUPT &&
@@ -190,7 +190,7 @@ struct sc_error *sc_file_set_estimate(struct sc_run *x, const struct sc_scan_req
     SC_TRY_ALLOC(e->distinct = SC_NEW_N(x->a, uint64_t, s->relation->schema.n));
     SC_TRY_ALLOC(*ret = e->result = SC_NEW(x->a, struct sc_relation));
     *e->result = *s->relation;
-    e->result->deferred = &s->set;
+    e->result->backing.deferred = &s->set;
     e->result->distinct = e->distinct;
     SC_TRY(read_footers(e));
     return describe_files(e);

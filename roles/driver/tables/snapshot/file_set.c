@@ -75,16 +75,17 @@ struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *se
                                    .n_options = n_options,
                                    .options = options};
     const struct sc_relation *plain; /* has the options that the session's settings imply */
-    if (!r->origin_type && !(format->flags & SC_FORMAT_ROW_INDEX)) /* Spark's plain ORC and Avro have no row_index */
-        SC_TRY_ALLOC(r->origin_type = sc_origin_type(x->a, true));
+    /* Spark's plain ORC and Avro have no row_index. */
+    if (!r->hidden.origin_type && !(format->flags & SC_FORMAT_ROW_INDEX))
+        SC_TRY_ALLOC(r->hidden.origin_type = sc_origin_type(x->a, true));
     SC_TRY(sc_file_set_inspect(x, &table, &(struct sc_listing){0}, &plain));
-    r->table = plain->table;
+    r->backing.table = plain->backing.table;
     r->format = plain->format;
     r->options = plain->options;
     r->n_options = plain->n_options;
     if (set->format.n || (set->mapping && set->mapping->has_fallback))
         SC_TRY(drop_value_options(x->a, r));
-    r->deferred = set;
+    r->backing.deferred = set;
     r->is_versioned = true;
     r->deferred_bytes = !set->n_files;
     for (uint32_t i = 0; i < set->n_files; i++) {
@@ -101,7 +102,7 @@ struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *se
 
 struct sc_error *sc_file_set_list(struct sc_run *x, struct sc_hold *hold, const struct sc_relation *r,
                                   const struct sc_relation **ret) {
-    const struct sc_file_set *set = r->deferred;
+    const struct sc_file_set *set = r->backing.deferred;
     struct sc_relation *listed = SC_NEW(x->a, struct sc_relation);
     struct sc_split *splits = SC_NEW_N(x->a, struct sc_split, set->n_files);
     (void)hold;

@@ -55,8 +55,8 @@ struct sc_error *sc_file_set_keep_partition(struct sc_arena *a, struct sc_file_s
                                             const struct sc_statistics_column *column, struct sc_str value,
                                             const struct sc_zone *zone);
 
-/* Completes r, of which the caller has set name, schema, in_folders, provider and deferred_hash. The options are for
- * the format and for storage. r->deferred becomes the set. */
+/* Completes r, of which the caller has set name, schema, in_folders, and backing's provider and hash. The options are
+ * for the format and for storage. r->backing.deferred becomes the set. */
 struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *set, struct sc_str root,
                                   struct sc_option *options, uint32_t n_options, struct sc_relation *r);
 

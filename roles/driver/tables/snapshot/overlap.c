@@ -11,13 +11,14 @@ struct overlap {
 };
 
 bool sc_file_set_is_at(const struct sc_relation *r, struct sc_str root) {
-    return r->is_versioned && sc_str_eq(r->table->path, root);
+    return r->is_versioned && sc_str_eq(r->backing.table->path, root);
 }
 
 static struct sc_error *skip(struct sc_run *x, const struct sc_scan_request *request, const struct sc_relation **ret) {
     struct sc_set_scan scan;
     *ret = request->relation->relation.rel;
-    struct overlap *o = (struct overlap *)(uintptr_t)(*ret)->provider; /* the variable of sc_file_set_would_read */
+    /* The variable of sc_file_set_would_read. */
+    struct overlap *o = (struct overlap *)(uintptr_t)(*ret)->backing.provider;
     SC_TRY(sc_set_scan_begin(x, request, &scan));
     o->is_scanned = true;
     o->is_read |= scan.set.n_files > 0;
@@ -36,11 +37,11 @@ static struct sc_error *substitute(struct sc_opt *opt, const struct sc_logical *
         struct sc_file_set set;
     } *copy = SC_NEW(opt->a, struct copy);
     SC_TRY_ALLOC(copy);
-    *copy = (struct copy){*n, *n->relation.rel, *(const struct sc_file_set *)n->relation.rel->deferred};
+    *copy = (struct copy){*n, *n->relation.rel, *(const struct sc_file_set *)n->relation.rel->backing.deferred};
     copy->set.files = o->files.v;
     copy->set.n_files = (uint32_t)o->files.n;
-    copy->relation.deferred = &copy->set;
-    copy->relation.provider = &o->provider;
+    copy->relation.backing.deferred = &copy->set;
+    copy->relation.backing.provider = &o->provider;
     copy->node.relation.rel = &copy->relation;
     *ret = &copy->node;
     return NULL;

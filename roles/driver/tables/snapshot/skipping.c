@@ -204,7 +204,8 @@ struct sc_error *sc_file_set_keep_partition(struct sc_arena *a, struct sc_file_s
 struct sc_error *sc_set_scan_begin(struct sc_run *x, const struct sc_scan_request *request, struct sc_set_scan *ret) {
     const struct sc_logical *node = request->relation;
     const struct sc_relation *r = node->relation.rel;
-    *ret = (struct sc_set_scan){x, request, r, *(const struct sc_file_set *)r->deferred, .n_columns = node->n_out};
+    *ret =
+        (struct sc_set_scan){x, request, r, *(const struct sc_file_set *)r->backing.deferred, .n_columns = node->n_out};
     SC_TRY_ALLOC(ret->scratch = sc_arena_child(x->a));
     SC_TRY_ALLOC(ret->columns = SC_NEW_N(x->a, struct sc_set_column, node->n_out));
     SC_TRY(sc_zone_load(x->a, sc_str_c(x->reader.time_zone ? x->reader.time_zone : "UTC"), &ret->zone));

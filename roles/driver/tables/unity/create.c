@@ -27,7 +27,7 @@ static const char *unrecorded(struct sc_run *x, const struct sc_ast_create *c, c
     for (uint32_t i = 0; i < t->n_columns; i++)
         if (t->columns[i].default_sql.p)
             return "DEFAULT values in this format";
-    return c->n_bucket_columns || c->n_cluster || c->collation || c->like.n
+    return c->buckets.n_columns || c->n_cluster || c->collation || c->like.n
                ? "buckets, CLUSTER BY, DEFAULT COLLATION and LIKE in this format"
                : NULL;
 }
@@ -58,7 +58,6 @@ static struct sc_error *create_in_format(struct sc_run *x, const struct sc_ast_c
     t->columns = described.columns;
     t->n_columns = described.n_columns;
     t->partition_names = described.partition_names;
-    t->n_partition_names = described.n_partition_names;
     t->n_partition = t->n_options = 0;
     return NULL;
 }

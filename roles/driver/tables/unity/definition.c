@@ -267,8 +267,8 @@ static const char *type_name(const struct sc_type *type) {
 
 /* -1 for other columns. */
 static int64_t partition_index(const struct sc_table *t, uint32_t column) {
-    for (uint32_t i = 0; i < t->n_partition_names; i++)
-        if (sc_str_eq(t->partition_names[i], t->columns[column].name))
+    for (uint32_t i = 0; i < t->partition_names.n; i++)
+        if (sc_str_eq(t->partition_names.v[i], t->columns[column].name))
             return i;
     return column < t->n_columns - t->n_partition ? -1 : (int64_t)(column - (t->n_columns - t->n_partition));
 }

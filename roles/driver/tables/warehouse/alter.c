@@ -182,12 +182,12 @@ static struct sc_error *set_location(struct alter *c) {
     if (!c->t.path.n)
         return SC_ERR(EMPTY_LOCATION, {"location", ""});
     SC_TRY(sc_run_locate(c->x, &c->t.path));
-    c->t.partitions = SC_NEW_N(c->x->a, struct sc_partition, c->t.n_partitions);
-    SC_TRY_ALLOC(c->t.partitions);
-    for (uint32_t i = 0; i < c->t.n_partitions; i++) {
-        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->old->partitions[i]);
+    c->t.partitions.v = SC_NEW_N(c->x->a, struct sc_partition, c->t.partitions.n);
+    SC_TRY_ALLOC(c->t.partitions.v);
+    for (uint32_t i = 0; i < c->t.partitions.n; i++) {
+        struct sc_str directory = sc_partition_directory(c->x->a, c->old, &c->old->partitions.v[i]);
         SC_TRY_ALLOC(directory.p);
-        c->t.partitions[i] = sc_partition_at(&c->t, c->old->partitions[i].name, directory);
+        c->t.partitions.v[i] = sc_partition_at(&c->t, c->old->partitions.v[i].name, directory);
     }
     return store(c->x, &c->t);
 }

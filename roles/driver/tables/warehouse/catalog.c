@@ -98,9 +98,9 @@ static struct sc_error *add_dropped(struct sc_run *x, const struct sc_table *t, 
     SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, t->path));
     struct sc_table listed = sc_table_borrow(t);
     SC_TRY(sc_run_list_partitions(x, NULL, 0, &listed));
-    for (uint32_t i = 0; i < listed.n_partitions; i++)
-        if (sc_path_is_absolute(listed.partitions[i].location))
-            SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, listed.partitions[i].location));
+    for (uint32_t i = 0; i < listed.partitions.n; i++)
+        if (sc_path_is_absolute(listed.partitions.v[i].location))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &change->obsolete, listed.partitions.v[i].location));
     return NULL;
 }
 

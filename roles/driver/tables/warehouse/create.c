@@ -86,8 +86,8 @@ static struct sc_error *create_as(struct sc_run *x, const struct sc_ast_create *
         SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, t));
     SC_TRY(sc_run_partition_by(x, c, t));
     SC_TRY(sc_run_arrange(x, t, plan, &plan));
-    t->parts_counted = t->n_partition > 0;
-    t->tracks_partitions = t->n_partition > 0;
+    t->statistics.parts_counted = t->n_partition > 0;
+    t->partitions.is_tracked = t->n_partition > 0;
     if (c->or_replace)
         return replace_as(x, t, plan);
     bool exists;
@@ -118,12 +118,8 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     t->columns = (struct sc_table_column *)(uintptr_t)v; /* copied, not written */
     t->n_columns = n;
     t->n_partition = from->n_partition;
-    t->n_buckets = from->n_buckets;
-    t->n_bucket_columns = from->n_bucket_columns;
-    t->n_sort_columns = from->n_sort_columns;
-    t->bucket_columns = from->bucket_columns;
-    t->sort_columns = from->sort_columns;
-    t->tracks_partitions = t->n_partition > 0;
+    t->buckets = from->buckets;
+    t->partitions.is_tracked = t->n_partition > 0;
     if (!t->format.n && !c->stored_as.n && !from->is_view) {
         t->format = from->format;
         t->hive = from->hive;
@@ -190,19 +186,16 @@ static struct sc_error *create_empty(struct sc_run *x, const struct sc_ast_creat
         SC_TRY(sc_run_discover_partitioning(x, t)); /* fails now, not at the first query */
     else if (!t->n_columns)
         SC_TRY(sc_files_take_columns(x, t));
-    t->tracks_partitions = t->n_partition && !follows_directories && can_track_partitions(t) &&
-                           (t->hive || sc_conf_flag(&x->s->conf, "spark.sql.hive.manageFilesourcePartitions", true));
+    t->partitions.is_tracked =
+        t->n_partition && !follows_directories && can_track_partitions(t) &&
+        (t->hive || sc_conf_flag(&x->s->conf, "spark.sql.hive.manageFilesourcePartitions", true));
     return register_table(x, c, t);
 }
 
 static struct sc_error *create_of_files(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t) {
     SC_TRY(sc_run_default_collation(x, c, t));
     SC_TRY(sc_run_choose_format(x, c, t));
-    t->n_buckets = c->n_buckets;
-    t->n_bucket_columns = c->n_bucket_columns;
-    t->n_sort_columns = c->n_sort_columns;
-    t->bucket_columns = (struct sc_str *)(uintptr_t)c->bucket_columns; /* copied, not written */
-    t->sort_columns = (struct sc_str *)(uintptr_t)c->sort_columns;
+    t->buckets = c->buckets;
     SC_TRY(sc_run_locate(x, &t->path));
     return c->query ? create_as(x, c, t) : create_empty(x, c, t);
 }

@@ -34,7 +34,7 @@ static struct sc_error *add(struct alter *c, struct sc_partition p) {
 }
 
 static struct sc_error *require_list(const struct alter *c) {
-    if (c->old->tracks_partitions)
+    if (c->old->partitions.is_tracked)
         return NULL;
     return SC_ERR(PARTITIONS_NOT_TRACKED, {"action", c->operation}, {"tableName", sc_table_name(c->x->a, c->old)});
 }
@@ -141,9 +141,9 @@ static struct sc_error *mark_dropped(struct alter *c, const struct sc_ast_parts 
     uint32_t n = 0;
     SC_TRY(sc_run_require_values(spec->v, spec->n));
     SC_TRY(sc_run_check_partition_values(c->x, c->old, spec->v, spec->n));
-    listed.tracks_partitions = true;
-    listed.partitions = c->had;
-    listed.n_partitions = c->n_had;
+    listed.partitions.is_tracked = true;
+    listed.partitions.v = c->had;
+    listed.partitions.n = c->n_had;
     bool whole = spec->n == c->old->n_partition;
     SC_TRY(whole ? resolve(c, spec, &name, &existing) : sc_run_partitions(c->x, &listed, spec->v, spec->n, &v, &n));
     if (existing)
@@ -265,7 +265,7 @@ static struct sc_error *repair(struct alter *c) {
     struct sc_map in_use = {0};
     struct sc_partition *found = c->had;
     uint32_t n = c->n_had;
-    c->converts = !c->old->tracks_partitions;
+    c->converts = !c->old->partitions.is_tracked;
     if (c->converts)
         c->n_had = 0;
     if (c->s->repair_drops)
@@ -312,7 +312,7 @@ static struct sc_error *commit(struct alter *c) {
     for (uint32_t i = 0; i < c->n_had; i++)
         if (!sc_map_get(&c->removed, c->had[i].name))
             SC_TRY_ALLOC(sc_vec_push(c->x->a, &c->partitions, c->had[i]));
-    t.tracks_partitions |= c->converts;
+    t.partitions.is_tracked |= c->converts;
     SC_TRY(sc_run_set_partitions(c->x, &t, c->partitions.v, c->partitions.n));
     SC_TRY_ALLOC(sc_vec_push(c->x->a, &c->change.entries, sc_entry_of_table(&t)));
     SC_TRY(sc_txn_commit(&c->x->txn, &c->change));
@@ -329,7 +329,7 @@ static struct sc_error *list_pending(struct alter *c) {
                      (action != SC_ALTER_DROP_PARTITIONS || !c->old->external);
     for (uint32_t i = 0; i < c->s->n_parts; i++)
         needs_all |= c->s->parts[i].n != c->old->n_partition;
-    if (needs_all || !c->old->partitions_pending)
+    if (needs_all || !c->old->partitions.is_pending)
         return sc_run_list_partitions(c->x, NULL, 0, c->old);
     struct sc_str *names = SC_NEW_N(c->x->a, struct sc_str, c->s->n_parts);
     SC_TRY_ALLOC(names);

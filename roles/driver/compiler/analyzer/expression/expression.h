@@ -70,7 +70,7 @@ struct sc_an_hint { /* which table of a join is meant: the one that has any of t
     size_t n_ids;
     uint32_t n_qualifier; /* the parts of the name that said so; 0: it was taken from a DataFrame, as in df["_file"] */
 };
-/* If x names one of the metadata_columns of a table below a DataFrame, that is recovered. `hint` may be NULL. */
+/* If x names one of the metadata columns of a table below a DataFrame, that is recovered. `hint` may be NULL. */
 struct sc_error *sc_an_use_metadata_column(struct sc_frame *f, const struct sc_ast_expr *x,
                                            const struct sc_an_hint *hint, struct sc_typed *ret, bool *ret_found);
 /* As sc_an_recover_origin, through unions and joins, for one field of it, which is null in rows of no file. Returns in

@@ -127,7 +127,7 @@ struct table_search {
     const struct sc_an_hint *hint;
     uint32_t n_found;
     const struct sc_logical *leaf; /* the last that was found */
-    uint32_t index;                /* among its metadata_columns */
+    uint32_t index;                /* among its hidden.metadata */
     bool is_null_extended;
 };
 
@@ -149,7 +149,7 @@ static void search_tables(struct table_search *s, const struct sc_logical *n, bo
         return;
     if (s->hint && (is_joined || s->hint->n_qualifier) && !returns_any(n, s->hint))
         return;
-    const struct sc_schema *columns = &n->relation.rel->metadata_columns;
+    const struct sc_schema *columns = &n->relation.rel->hidden.metadata;
     for (uint32_t i = 0; i < columns->n; i++)
         if (sc_an_name_eq(s->an, columns->fields[i].name, s->name))
             *s = (struct table_search){s->an, s->name, s->hint, s->n_found + 1, n, i, is_null_extended};
@@ -159,9 +159,9 @@ static struct sc_error *recover_metadata_column(struct sc_frame *f, const struct
                                                 bool *found) {
     struct sc_an *an = f->an;
     const struct sc_relation *rel = s->leaf->relation.rel;
-    const struct sc_field *field = &rel->metadata_columns.fields[s->index];
+    const struct sc_field *field = &rel->hidden.metadata.fields[s->index];
     const struct sc_attr *there =
-        rel->shows_metadata_columns ? output_of(s->leaf, rel->first_metadata_column + s->index) : NULL;
+        rel->hidden.shows_metadata ? output_of(s->leaf, rel->hidden.first_metadata + s->index) : NULL;
     if (there)
         return sc_an_recover(f, there->id, SC_THROUGH_JOINS, ret, found);
     *found = true;
@@ -213,9 +213,9 @@ static struct sc_error *add_metadata_column(struct sc_an *an, const struct sc_an
     const struct sc_relation *now = n->relation.rel;
     for (uint32_t i = 0; i + 1 < n->n_out; i++) { /* `_metadata` moves back */
         columns[i] = n->relation.columns[i];
-        columns[i] += columns[i] < now->first_metadata_column ? 0 : now->schema.n - was->schema.n;
+        columns[i] += columns[i] < now->hidden.first_metadata ? 0 : now->schema.n - was->schema.n;
     }
-    columns[n->n_out - 1] = now->first_metadata_column + (uint32_t)(m->metadata_column - now->metadata_columns.fields);
+    columns[n->n_out - 1] = now->hidden.first_metadata + (uint32_t)(m->metadata_column - now->hidden.metadata.fields);
     n->relation.columns = columns;
     return NULL;
 }
@@ -223,7 +223,8 @@ static struct sc_error *add_metadata_column(struct sc_an *an, const struct sc_an
 /* ---- fields of `_metadata`, and widening ---- */
 
 static bool has_origin(const struct sc_an *an, const struct sc_relation *rel) {
-    return (rel->holds_origin || sc_format_find(rel->format)) && (rel->stream || !an->asks_stream_origin);
+    return (rel->hidden.holds_origin || sc_format_find(rel->format)) &&
+           (sc_relation_is_stream(rel) || !an->asks_stream_origin);
 }
 
 static uint32_t files_per_row(const struct sc_an *an, const struct sc_logical *n) {
@@ -323,7 +324,7 @@ static struct sc_error *read_file_field(struct sc_an *an, const struct sc_an_mis
     const struct sc_field *last = &rel->schema.fields[rel->schema.n - 1];
     if (rel != table->relation.rel)
         SC_TRY(widen(an, &(struct sc_an_missing){.attr = sc_an_attr(an, last->name, last->type, false)}, plan));
-    const bool is_origin = rel->holds_origin || (rel->in_folders && rel->in_folders[rel->schema.n - 1]);
+    const bool is_origin = rel->hidden.holds_origin || (rel->in_folders && rel->in_folders[rel->schema.n - 1]);
     const struct sc_attr *attr = is_origin ? output_of(*plan, rel->schema.n - 1) : NULL;
     const struct sc_expr *origin = NULL;
     if (attr)

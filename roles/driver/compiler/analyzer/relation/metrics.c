@@ -80,7 +80,7 @@ static struct sc_error *rows(struct sc_an *an, struct sc_an_metrics *m, struct s
 
 /* Errors of the view's text tell that text. */
 static struct sc_error *with_text(const struct sc_an_metrics *m, struct sc_error *e) {
-    if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, m->view->view_text.p, m->view->view_text.n);
+    if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, m->view->view.text.p, m->view->view.text.n);
     return e;
 }
 
@@ -91,8 +91,8 @@ struct sc_error *sc_an_metric_view(struct sc_an *an, const struct sc_around *aro
     SC_TRY_ALLOC(m);
     if (q->body->kind != SC_R_SELECT || q->body->select->n_items != f->n_view_columns || !f->promise)
         return SC_ERR(INTERNAL_ERROR, {"message", "The stored definition of a metric view is not valid."});
-    *m = (struct sc_an_metrics){.view = f, .select = q->body->select, .around = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = around->view_depth + 1}};
-    struct sc_error *e = sc_an_enter_settings(an, f->view_settings, &was);
+    *m = (struct sc_an_metrics){.view = f, .select = q->body->select, .around = {.schema = f->view.schema, .lasting = f->lasting, .view_depth = around->view_depth + 1}};
+    struct sc_error *e = sc_an_enter_settings(an, f->view.settings, &was);
     if (!e) e = rows(an, m, ret);
     sc_an_leave_settings(an, &was);
     return with_text(m, e);
@@ -117,7 +117,7 @@ static struct sc_error *compute(struct sc_an *an, const struct sc_an_metrics *m,
     struct sc_an_mode was;
     uint32_t i = m->select->n_groups;
     while (m->out[i].id != c->attr.id) i++; /* it is one of them: find() took it from there */
-    struct sc_error *e = sc_an_enter_settings(an, m->view->view_settings, &was);
+    struct sc_error *e = sc_an_enter_settings(an, m->view->view.settings, &was);
     if (!e) e = sc_an_expr(&f, item(m, i), ret);
     sc_an_leave_settings(an, &was);
     return with_text(m, e);

@@ -81,12 +81,12 @@ bool sc_relation_shows_origin(const struct sc_relation *rel) {
 
 struct sc_error *sc_relation_show_metadata_columns(struct sc_arena *a, const struct sc_relation **rel) {
     const struct sc_relation *r = *rel;
-    if (r->shows_metadata_columns || !r->metadata_columns.n) return NULL;
+    if (r->hidden.shows_metadata || !r->hidden.metadata.n) return NULL;
     const uint32_t own = r->schema.n - (sc_relation_shows_origin(r) && r->schema.fields[r->schema.n - 1].type->id == SC_T_STRUCT);
-    struct sc_relation *x = insert_columns(a, r, own, r->metadata_columns, false);
+    struct sc_relation *x = insert_columns(a, r, own, r->hidden.metadata, false);
     SC_TRY_ALLOC(*rel = x);
-    x->shows_metadata_columns = true;
-    x->first_metadata_column = own;
+    x->hidden.shows_metadata = true;
+    x->hidden.first_metadata = own;
     return NULL;
 }
 
@@ -96,7 +96,7 @@ struct sc_error *sc_an_add_origin(struct sc_an *an, const struct sc_relation **r
         return NULL; /* its rows come from no file */
     for (uint32_t i = 0; i < r->schema.n; i++)
         if (sc_an_name_eq(an, r->schema.fields[i].name, SC_ORIGIN_COLUMN)) return NULL; /* a column of its own comes first */
-    const struct sc_type *type = r->origin_type ? r->origin_type : sc_origin_type(an->a, sc_format_has(r->format, SC_FORMAT_ROW_INDEX));
+    const struct sc_type *type = r->hidden.origin_type ? r->hidden.origin_type : sc_origin_type(an->a, sc_format_has(r->format, SC_FORMAT_ROW_INDEX));
     SC_TRY_ALLOC(type);
     return sc_relation_append_origin(an->a, (struct sc_field){SC_ORIGIN_COLUMN, type, false}, rel);
 }

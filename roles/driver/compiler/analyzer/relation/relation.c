@@ -76,7 +76,7 @@ static const struct sc_fact_request *successor(const struct sc_fact *f, const st
 /* `table`: see successor. */
 static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel, const struct sc_fact_request *table,
                                  struct sc_source *ret) {
-    uint32_t own = rel->shows_metadata_columns ? rel->first_metadata_column : rel->schema.n - rel->holds_origin;
+    uint32_t own = rel->hidden.shows_metadata ? rel->hidden.first_metadata : rel->schema.n - rel->hidden.holds_origin;
     if (an->asks_metadata_columns) SC_TRY(sc_relation_show_metadata_columns(an->a, &rel));
     if (an->asks_origin) SC_TRY(sc_an_add_origin(an, &rel));
     uint32_t n = rel->schema.n;
@@ -110,18 +110,18 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
 
 static struct sc_error *expand_view(struct sc_an *an, const struct sc_an_use *use, struct sc_source *ret) {
     const struct sc_fact *f = use->definition;
-    struct sc_around in = {.schema = f->view_schema, .lasting = f->lasting, .view_depth = use->around->view_depth + 1};
+    struct sc_around in = {.schema = f->view.schema, .lasting = f->lasting, .view_depth = use->around->view_depth + 1};
     struct sc_an_mode was;
     if (f->resolved) {
         SC_TRY(sc_an_import(an, f->resolved, false, ret));
         return sc_an_exact(an, ret);
     }
     an->n_open_views++;
-    struct sc_error *e = sc_an_enter_view_settings(an, f->view_settings, &was);
+    struct sc_error *e = sc_an_enter_view_settings(an, f->view.settings, &was);
     if (!e) e = sc_an_query(an, &in, sc_an_view_query(an, f), ret);
     sc_an_leave_settings(an, &was);
     an->n_open_views--;
-    if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, f->view_text.p, f->view_text.n); /* places are in it */
+    if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, f->view.text.p, f->view.text.n); /* places are in it */
     if (e) return e;
     SC_TRY(sc_an_exact(an, ret));
     if (f->promise) return sc_an_promise(an, f, ret);
@@ -200,7 +200,7 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
     if (!f || f->kind == SC_FACT_ABSENT || (want.is_path && name->at.set && !sc_conf_flag(an->env->conf, "spark.sql.runSQLOnFiles", true)))
         return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", sc_an_quote(an, r->table.name.parts, r->table.name.n)}), r->at);
     const struct sc_fact_request *stored = want.is_path || f->of_session ? NULL : &want;
-    SC_TRY(f->is_metric              ? sc_an_metric_view(an, around, f, ret)
+    SC_TRY(f->view.metric_text.n              ? sc_an_metric_view(an, around, f, ret)
            : f->kind == SC_FACT_VIEW ? view(an, around, f, ret)
                                      : relation(an, f->relation, successor(f, stored), ret));
     if (f->full_name.n) SC_TRY(qualify_fully(an, f->full_name, ret));

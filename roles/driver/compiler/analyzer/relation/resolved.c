@@ -198,7 +198,7 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
         return SC_ERR(TABLE_NOT_FOUND, {"relationName", name});
     const struct sc_relation *was = n->relation.rel;
     const struct sc_relation *now = fact->relation;
-    if (was->shows_metadata_columns)
+    if (was->hidden.shows_metadata)
         SC_TRY(sc_relation_show_metadata_columns(an->a, &now));
     if (was->schema.n && sc_str_eq(was->schema.fields[was->schema.n - 1].name, SC_ORIGIN_COLUMN))
         SC_TRY(sc_an_add_origin(an, &now));
@@ -207,11 +207,11 @@ static struct sc_error *refresh_table(struct sc_an *an, struct sc_logical *n) {
     for (uint32_t i = 0; i < n->n_out; i++) {
         const struct sc_field *field = &was->schema.fields[n->relation.columns[i]];
         const bool is_metadata = sc_relation_is_metadata_column(was, n->relation.columns[i]);
-        const bool is_found = find_field(an, is_metadata ? &now->metadata_columns : &now->schema, field,
+        const bool is_found = find_field(an, is_metadata ? &now->hidden.metadata : &now->schema, field,
                                          was->is_versioned && !is_metadata, &columns[i]) &&
                               (is_metadata || !sc_relation_is_metadata_column(now, columns[i]));
         if (is_metadata)
-            columns[i] += now->first_metadata_column;
+            columns[i] += now->hidden.first_metadata;
         if (!is_found && was->latest && sc_table_format_has(was->latest->parts[1], SC_TABLE_OWN_CLASSES))
             return SC_ERR(DELTA_SCHEMA_CHANGED, {"column", sc_an_quote(an, &field->name, 1)}, {"tableName", name});
         if (was->is_versioned && !is_found)

@@ -23,7 +23,7 @@ static struct sc_error *changed(struct sc_an *an, const struct sc_fact *f, uint3
     const struct sc_str *parts = f->what.parts + 3 - f->what.n_parts;
     const struct sc_view_column *c = &f->promise[column];
     return SC_ERR(VIEW_SCHEMA_CHANGED, {"viewName", sc_an_quote(an, parts, f->what.n_parts)}, {"colName", SC_F(SC_STR_FMT, SC_STR_ARG(c->source.n ? c->source : c->name))},
-                  {"expectedNum", "1"}, {"actualCols", "[]"}, {"suggestion", SC_F("CREATE OR REPLACE VIEW … AS " SC_STR_FMT, SC_STR_ARG(f->view_text))});
+                  {"expectedNum", "1"}, {"actualCols", "[]"}, {"suggestion", SC_F("CREATE OR REPLACE VIEW … AS " SC_STR_FMT, SC_STR_ARG(f->view.text))});
 }
 
 /* The query's column for column i of the view: of several with its name, the one at the same place among them. */
@@ -41,9 +41,9 @@ static uint32_t source_of(const struct sc_an *an, const struct sc_fact *f, uint3
 
 static struct sc_error *as_promised(struct sc_an *an, const struct sc_fact *f, uint32_t i, const struct sc_expr *e, const struct sc_expr **ret) {
     const struct sc_type *to = f->promise[i].type;
-    bool any = f->view_mode == SC_VIEW_COMPENSATION || f->view_mode == SC_VIEW_PLAIN;
+    bool any = f->view.mode == SC_VIEW_COMPENSATION || f->view.mode == SC_VIEW_PLAIN;
     *ret = e;
-    if (f->view_mode == SC_VIEW_TYPE_EVOLUTION || sc_type_eq(e->type, to)) return NULL;
+    if (f->view.mode == SC_VIEW_TYPE_EVOLUTION || sc_type_eq(e->type, to)) return NULL;
     SC_TRY_ALLOC(to = sc_an_unsized(an->a, to)); /* told of the table's column: what comes is a string all the same */
     if (sc_type_eq(e->type, to)) return NULL;
     const char *name = SC_F("\"" SC_STR_FMT "\"", SC_STR_ARG(e->name)), *from = sc_an_type(an, e->type), *target = sc_an_type(an, to);
@@ -68,7 +68,7 @@ struct sc_error *sc_an_promise(struct sc_an *an, const struct sc_fact *f, struct
     const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, n);
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, n);
     const struct sc_logical *plan;
-    if (f->view_mode == SC_VIEW_EVOLUTION) return check_names(an, s);
+    if (f->view.mode == SC_VIEW_EVOLUTION) return check_names(an, s);
     if (!exprs || !out) return sc_error_no_memory();
     bool same = s->n == n;
     bool in_order = true; /* so far, the query's columns have the names that they had */

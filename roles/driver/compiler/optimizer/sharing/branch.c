@@ -22,7 +22,7 @@ static const struct sc_logical *scan_below(const struct sc_logical *n) {
     while ((n->op == SC_L_PROJECT || (n->op == SC_L_FILTER && !sc_logical_any_expr(n, can_fail))) && is_inlinable(n))
         n = n->children[0];
     const bool is_table = n->op == SC_L_RELATION && !n->relation.splits && !n->relation.lineage && !sc_subplan_of(n);
-    return is_table && !n->relation.rel->stream && !n->relation.rel->pinned ? n : NULL;
+    return is_table && !sc_relation_is_stream(n->relation.rel) && !n->relation.rel->pinned ? n : NULL;
 }
 
 /* n expressions over the child of `node`, whose columns have `values`. *ret is NULL if they would grow too large. */

@@ -170,7 +170,8 @@ static struct sc_error *describe(struct sc_run *x, struct sc_stream_input *input
         return SC_ERR(DELTA_SOURCE_USER_SCHEMA, {"path", d.path.p});
     const char *name = sc_arena_printf(x->a, "DeltaSource[" SC_STR_FMT "]", SC_STR_ARG(in->table.path));
     SC_TRY_ALLOC(name);
-    input->relation = (struct sc_relation){sc_str_c(name), r.format, .schema = r.schema, .origin_type = r.origin_type};
+    input->relation =
+        (struct sc_relation){sc_str_c(name), r.format, .schema = r.schema, .hidden.origin_type = r.hidden.origin_type};
     return NULL;
 }
 

@@ -148,7 +148,7 @@ struct sc_error *sc_delta_note_reads(struct sc_delta_transaction *t, const struc
         if (!r || !r->latest || !sc_file_set_is_at(r, t->table.log.root))
             continue;
         is_read = true;
-        t->reads_other_version |= r->deferred_hash != t->snapshot->stamp;
+        t->reads_other_version |= r->backing.hash != t->snapshot->stamp;
     }
     return !is_read || sc_vec_push(t->a, &t->queries, plan) ? NULL : sc_error_no_memory();
 }

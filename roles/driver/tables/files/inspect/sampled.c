@@ -16,7 +16,7 @@ struct choice {
 };
 
 static const struct sc_inspection *inspection_of(const struct sc_relation *r) {
-    return (const void *)r->provider_state.p;
+    return (const void *)r->backing.state.p;
 }
 
 static struct sc_error *read_footers(const struct choice *c, const uint32_t *numbers, uint32_t n,
@@ -24,7 +24,7 @@ static struct sc_error *read_footers(const struct choice *c, const uint32_t *num
     struct sc_scope unprobed = c->x->scope;
     const struct sc_scope *scope;
     unprobed.skips_probes = true;
-    SC_TRY(sc_scope_for_table(c->x->a, &unprobed, c->all->table, &scope));
+    SC_TRY(sc_scope_for_table(c->x->a, &unprobed, c->all->backing.table, &scope));
     return sc_inspect_footers(c->x->a, scope, c->inspection, c->all, numbers, n, ret);
 }
 
@@ -44,9 +44,9 @@ static struct sc_error *new_relation(const struct choice *c, struct sc_relation 
     struct sc_relation *r = SC_NEW(c->x->a, struct sc_relation);
     SC_TRY_ALLOC(*ret = r);
     *r = *c->all;
-    r->provider = &sc_provider_files;
-    r->provider_state = (struct sc_str){0};
-    r->index = NULL;
+    r->backing.provider = &sc_provider_files;
+    r->backing.state = (struct sc_str){0};
+    r->backing.index = NULL;
     r->analyzed_rows = 0;
     r->distinct = NULL;
     r->n_files = (uint32_t)c->numbers.n;
@@ -63,7 +63,8 @@ static struct sc_error *estimate_from_sample(const struct choice *c, struct sc_r
         r->files[i] = c->all->files[c->numbers.v[i]];
     for (uint32_t i = 0; i < n; i++)
         numbers[i] = c->numbers.v[(uint64_t)r->n_files * i / n];
-    if (!c->all->table->analyzed || c->all->analyzed_rows != c->all->table->n_rows)
+    const struct sc_table_statistics *known = &c->all->backing.table->statistics;
+    if (!known->analyzed || c->all->analyzed_rows != known->n_rows)
         SC_TRY(try_footers(c, numbers, n, sample, &has_sample));
     if (has_sample)
         return sc_extrapolate(c->x->a, sample, n, c->bytes, r);
@@ -103,7 +104,7 @@ struct sc_error *sc_files_read_footers(struct sc_run *x, const bool *is_chosen, 
             SC_TRY_ALLOC(sc_vec_push(x->a, &c.numbers, i));
     SC_TRY(new_relation(&c, &r));
     *relation = r;
-    if (c.all->provider == &sc_provider_sampled_files)
+    if (c.all->backing.provider == &sc_provider_sampled_files)
         return read_footers(&c, c.numbers.v, r->n_files, r->files);
     for (size_t i = 0; i < c.numbers.n; i++)
         r->files[i] = c.all->files[c.numbers.v[i]];
@@ -111,5 +112,6 @@ struct sc_error *sc_files_read_footers(struct sc_run *x, const bool *is_chosen, 
 }
 
 struct sc_error *sc_files_read_all_footers(struct sc_run *x, const struct sc_relation **relation) {
-    return (*relation)->provider == &sc_provider_sampled_files ? sc_files_read_footers(x, NULL, relation) : NULL;
+    return (*relation)->backing.provider == &sc_provider_sampled_files ? sc_files_read_footers(x, NULL, relation)
+                                                                       : NULL;
 }

@@ -233,10 +233,10 @@ static struct sc_error *check_table(struct sc_run *x, const struct sc_table *fou
     SC_TRY(sc_run_list_partitions(x, NULL, 0, &listed));
     if (!t->path.n)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming from a table that does not consist of files"});
-    for (uint32_t i = 0; i < t->n_partitions; i++) {
-        if (t->partitions[i].location.n)
+    for (uint32_t i = 0; i < t->partitions.n; i++) {
+        if (t->partitions.v[i].location.n)
             return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming from a table whose partitions were relocated"});
-        SC_TRY(sc_partition_check_format(x->a, t, &t->partitions[i]));
+        SC_TRY(sc_partition_check_format(x->a, t, &t->partitions.v[i]));
     }
     return NULL;
 }

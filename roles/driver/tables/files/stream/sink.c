@@ -355,8 +355,8 @@ struct sc_error *sc_sink_table(struct sc_run *x, const struct sc_stream_spec *sp
     t.schema = SC_STR("");
     t.name = SC_STR("");
     t.external = true;
-    t.tracks_partitions = t.partitions_pending = t.in_metastore = false;
-    t.n_partitions = 0;
+    t.partitions.is_tracked = t.partitions.is_pending = t.in_metastore = false;
+    t.partitions.n = 0;
     SC_TRY(add_options(x->a, spec, &t));
     SC_TRY(sc_run_absolute(x, &t.path));
     return open_sink(x, spec, &t, ret);

@@ -39,7 +39,7 @@ struct sc_error *sc_sink_log_exists(struct sc_arena *a, const struct sc_scope *s
     enum sc_storage_kind kind = sc_storage_kind(storage, t->path);
     struct sc_listing found = {0};
     *ret = false;
-    if (!t->path.n || t->n_more_paths || s->skips_probes || sc_uri_is_http(t->path) ||
+    if (!t->path.n || t->dataframe.n_more_paths || s->skips_probes || sc_uri_is_http(t->path) ||
         sc_conf_flag(s->conf, "spark.sql.streaming.fileStreamSink.ignoreMetadata", false))
         return NULL;
     struct sc_str log = sc_path_join(a, t->path, SC_STR(SC_SINK_LOG_NAME));

@@ -280,7 +280,7 @@ static struct sc_error *detach(const struct file_source *s, struct sc_arena *a, 
         return sc_error_no_memory();
     *copy = **relation;
     copy->name = sc_str_c(name);
-    copy->table = NULL;
+    copy->backing.table = NULL;
     *relation = copy;
     return NULL;
 }

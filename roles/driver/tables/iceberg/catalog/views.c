@@ -49,10 +49,10 @@ static struct sc_error *read_namespace(struct sc_arena *a, const struct sc_json_
     SC_JSON_EACH(part, version, "default-namespace")
         SC_TRY_ALLOC(sc_vec_push(a, &parts, part->text));
     if (sc_str_ieqc(parts.v[0], SC_CATALOG_NAME))
-        t->view_schema = parts.n == 2 && parts.v[1].n ? parts.v[1] : SC_STR("default");
+        t->view.schema = parts.n == 2 && parts.v[1].n ? parts.v[1] : SC_STR("default");
     else
-        t->view_schema = sc_name_mark(a, (struct sc_name_parts){parts.v, (uint32_t)parts.n});
-    return t->view_schema.p ? NULL : sc_error_no_memory();
+        t->view.schema = sc_name_mark(a, (struct sc_name_parts){parts.v, (uint32_t)parts.n});
+    return t->view.schema.p ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *read_properties(struct sc_run *x, const struct sc_iceberg_metadata *m, struct sc_table *t) {
@@ -83,8 +83,8 @@ static struct sc_error *read_view(struct sc_run *x, const struct sc_iceberg_meta
                 "The view %s has no query for Spark. That for " SC_STR_FMT
                 " is read as Spark's SQL, in which it may mean something else.",
                 m->name, SC_STR_ARG(dialect));
-    t->view_text = sc_json_get_text(query, "sql");
-    t->view_mode = SC_VIEW_BINDING;
+    t->view.text = sc_json_get_text(query, "sql");
+    t->view.mode = SC_VIEW_BINDING;
     SC_TRY_ALLOC(t->columns = SC_NEW_N(x->a, struct sc_table_column, columns->n));
     for (const struct sc_field *f = columns->fields; t->n_columns < columns->n; f++)
         t->columns[t->n_columns++] = (struct sc_table_column){f->name, f->type, f->nullable, f->comment};
@@ -159,16 +159,16 @@ static struct sc_error *write_properties(struct sc_arena *a, const struct sc_tab
 
 static struct sc_error *write_query(const struct put *p, struct sc_arena *a, struct sc_iceberg_metadata *m) {
     const struct sc_table *view = p->view;
-    const struct sc_str of_session[] = {SC_STR(SC_CATALOG_NAME), view->view_schema};
+    const struct sc_str of_session[] = {SC_STR(SC_CATALOG_NAME), view->view.schema};
     struct sc_name_parts current = {of_session, SC_COUNTOF(of_session)};
-    struct sc_iceberg_view_definition d = {view->view_text, .now_ms = p->x->env.now_us / 1000};
+    struct sc_iceberg_view_definition d = {view->view.text, .now_ms = p->x->env.now_us / 1000};
     struct sc_json_tree *properties = sc_json_editable(m->properties);
     struct sc_buf b = {0};
     struct sc_str names;
-    if (view->view_schema.n && memchr(view->view_schema.p, SC_PATH_PART[0], view->view_schema.n))
+    if (view->view.schema.n && memchr(view->view.schema.p, SC_PATH_PART[0], view->view.schema.n))
         return cannot(m, "the schemas of SET PATH; reset it, and qualify the names");
-    if (sc_is_marked(view->view_schema))
-        SC_TRY(sc_name_unmark(a, view->view_schema, &current));
+    if (sc_is_marked(view->view.schema))
+        SC_TRY(sc_name_unmark(a, view->view.schema, &current));
     d.catalog = sc_str_eq(current.v[0], view->catalog) ? SC_STR("") : current.v[0];
     d.namespace = (struct sc_name_parts){current.v + 1, current.n - 1};
     SC_TRY_ALLOC(d.columns.fields = SC_NEW_N(a, struct sc_field, view->n_columns));
@@ -206,7 +206,7 @@ static struct sc_error *try_to_put(void *arg, struct sc_commit_attempt *attempt)
     SC_TRY(is_new ? begin_document(p, &c)
                   : sc_iceberg_view_parse(attempt->a, c.before.path, c.before.name, c.base.json, &c.after));
     SC_TRY(write_properties(attempt->a, p->view, is_new, &c.after));
-    if (!p->view->path.n || p->view->view_settings.n) /* which only an analysis of the query gives it */
+    if (!p->view->path.n || p->view->view.settings.n) /* which only an analysis of the query gives it */
         SC_TRY(write_query(p, attempt->a, &c.after));
     struct sc_error *e = sc_iceberg_kind_of(p->ns)->swap_view(p->x, p->ns, &c);
     attempt->outcome = c.outcome;

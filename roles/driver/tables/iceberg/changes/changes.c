@@ -83,7 +83,7 @@ static struct sc_error *make_relation(const struct sc_iceberg_table *t, struct s
     const int64_t first = snapshots.n ? snapshots.v[0]->id : 0,
                   last = snapshots.n ? snapshots.v[snapshots.n - 1]->id : 0;
     const int64_t identity[] = {first, last, rows.schema->id};
-    (*ret)->deferred_hash = sc_hash_bytes(identity, sizeof identity) | 1;
+    (*ret)->backing.hash = sc_hash_bytes(identity, sizeof identity) | 1;
     (*ret)->name = sc_str_c(sc_arena_printf(t->a, "%s (snapshots %" PRId64 " to %" PRId64 ")", t->name, first, last));
     return (*ret)->name.p ? NULL : sc_error_no_memory();
 }

@@ -14,13 +14,13 @@ static struct sc_error *describe_columns(struct sc_arena *a, struct sc_schema co
 
 static struct sc_error *describe_partitioning(const struct sc_iceberg_table *t, struct sc_table *ret) {
     struct sc_str *names = SC_NEW_N(t->a, struct sc_str, t->metadata.spec->fields.n);
-    SC_TRY_ALLOC(ret->partition_names = names);
+    SC_TRY_ALLOC(ret->partition_names.v = names);
     SC_JSON_EACH(field, t->metadata.spec->json, "fields") {
         if (sc_str_ieqc(sc_json_get_text(field, "transform"), "void"))
             continue;
         const char *sql = sc_iceberg_stored_term_sql(t->a, &t->metadata, field, false);
         SC_TRY_ALLOC(sql);
-        names[ret->n_partition_names++] = sc_str_c(sql);
+        names[ret->partition_names.n++] = sc_str_c(sql);
     }
     return NULL;
 }
@@ -88,7 +88,7 @@ struct sc_error *sc_iceberg_describe(struct sc_run *x, const struct sc_table *ta
     SC_TRY(sc_iceberg_table_open(x, table, &t));
     *ret = sc_table_borrow(table);
     ret->path = t.root;
-    ret->n_partition_names = 0;
+    ret->partition_names.n = 0;
     if (!sc_iceberg_selects_rows(t.version.selector)) {
         const struct sc_relation *relation;
         SC_TRY(sc_provider_open(x, table, &relation));

@@ -149,12 +149,12 @@ static struct sc_error *declared_fields(const struct sc_iceberg_table *t, const 
                    : sc_iceberg_column_term(t, c->partition_columns[i - c->n_partition].name, identity, &term));
         SC_TRY(declare(t, term, ret));
     }
-    if (!c->n_bucket_columns)
+    if (!c->buckets.n_columns)
         return NULL;
-    if (c->n_bucket_columns > 1 || c->n_sort_columns || !c->n_buckets || c->n_buckets > INT32_MAX)
+    if (c->buckets.n_columns > 1 || c->buckets.n_sort || !c->buckets.n || c->buckets.n > INT32_MAX)
         return SC_ICEBERG_REFUSE(t, "buckets need one column, a positive number and no SORTED BY");
-    SC_TRY(sc_iceberg_column_term(t, c->bucket_columns[0],
-                                  (struct sc_transform){SC_TRANSFORM_BUCKET, (int32_t)c->n_buckets}, &term));
+    SC_TRY(sc_iceberg_column_term(t, c->buckets.columns[0],
+                                  (struct sc_transform){SC_TRANSFORM_BUCKET, (int32_t)c->buckets.n}, &term));
     return declare(t, term, ret);
 }
 

@@ -31,7 +31,7 @@ static const struct table_kind {
     {"position_deletes", sc_iceberg_positions_columns, sc_iceberg_positions_rows, SC_INSPECT_SNAPSHOT},
 };
 
-struct opened { /* a relation's provider_state */
+struct opened { /* a relation's backing.state */
     const struct table_kind *kind;
     struct sc_iceberg_inspection in; /* of the statement that opened it, which may have ended; without rows */
     struct sc_iceberg_column root;
@@ -52,7 +52,7 @@ static struct sc_error *choose_columns(struct sc_arena *a, const struct opened *
 
 static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply) {
     const struct sc_logical *node = request->relation;
-    const struct opened *o = (const void *)node->relation.rel->provider_state.p;
+    const struct opened *o = (const void *)node->relation.rel->backing.state.p;
     struct sc_iceberg_inspection in = o->in;
     struct sc_iceberg_version *v = &in.table.version;
     struct sc_iceberg_column used;
@@ -123,9 +123,9 @@ struct sc_error *sc_iceberg_metadata_table(const struct sc_iceberg_table *t, con
                               SC_STR(SC_ICEBERG_FORMAT),
                               .schema = {o->root.type->n_fields, (struct sc_field *)(uintptr_t)o->root.type->fields},
                               .analyzed_rows = (uint64_t)SC_MAX(n_files, (int64_t)ASSUMED_ROWS),
-                              .provider = &provider,
-                              .provider_state = {(const char *)o, sizeof *o},
-                              .deferred_hash =
+                              .backing.provider = &provider,
+                              .backing.state = {(const char *)o, sizeof *o},
+                              .backing.hash =
                                   sc_hash_bytes(t->version.json.p, t->version.json.n) + (s ? (uint64_t)s->id : 0)};
     return NULL;
 }

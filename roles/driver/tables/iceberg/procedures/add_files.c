@@ -267,7 +267,7 @@ struct sc_error *sc_iceberg_migrate(struct sc_iceberg_invocation *c) {
     struct sc_namespace ns;
     SC_TRY(sc_run_find(x, &c->table_name, &source));
     if (source->catalog.n || source->temporary || source->is_view || !sc_format_is_files(x, source->format) ||
-        source->n_buckets)
+        source->buckets.n)
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, source)},
                       {"operation", "migrate, which takes a table of files without buckets in " SC_CATALOG_NAME
                                     ". Copy its rows with CREATE TABLE … AS SELECT"});

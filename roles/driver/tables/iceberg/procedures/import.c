@@ -366,7 +366,7 @@ static struct sc_error *check_footers(struct importer *im) {
     if (first == r->n_files || !sc_format_has(r->format, SC_FORMAT_TABLE_DATA))
         return NULL;
     unprobed.skips_probes = true;
-    SC_TRY(sc_scope_for_table(x->a, &unprobed, r->table, &scope));
+    SC_TRY(sc_scope_for_table(x->a, &unprobed, r->backing.table, &scope));
     im->footers = *scope->env;
     return sc_storage_for_each(x->a, im->footers.storage, r->files[first].splits->path, r->n_files, check_stored_types,
                                im);

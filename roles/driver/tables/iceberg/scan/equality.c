@@ -95,7 +95,8 @@ static struct sc_error *find_key(const struct sc_iceberg_source *source, int64_t
 }
 
 static struct sc_error *plan_join(struct planner *p, const struct kind *kind, struct sc_iceberg_anti_joins *to) {
-    const struct sc_relation like = {SC_STR("equality deletes"), .provider = p->data->relation.provider};
+    const struct sc_relation like = {SC_STR("equality deletes"),
+                                     .backing.provider = p->data->relation.backing.provider};
     struct sc_iceberg_cursor ids = sc_iceberg_cursor(kind->first->equality_ids);
     struct sc_iceberg_builder deletes;
     struct sc_exprs tests = {0};

@@ -16,7 +16,7 @@ struct sc_iceberg_source {
 };
 
 static inline const struct sc_file_set *sc_iceberg_set_of(const struct sc_relation *r) {
-    return r->deferred;
+    return r->backing.deferred;
 }
 
 /* ---- relation.c ---- */

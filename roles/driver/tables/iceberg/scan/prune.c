@@ -271,7 +271,7 @@ static struct sc_error *skip(const struct pruner *p, sc_statistics_reader *reade
     for (uint32_t i = p->source->schema->columns.n; i < relation.schema.n; i++)
         is_constant[i] = relation.in_folders[i];
     relation.in_folders = is_constant;
-    relation.deferred = &set;
+    relation.backing.deferred = &set;
     node.relation.rel = &relation;
     request.relation = &node;
     return request.n_filters ? sc_file_set_skip(p->source->table.x, &request, files) : NULL;

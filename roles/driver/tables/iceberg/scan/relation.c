@@ -100,14 +100,14 @@ static struct sc_error *add_columns(const struct sc_iceberg_source *source, stru
         for (uint32_t k = 0; i < own.n && k < specs.n; k++)
             is_constant[i] &= sc_iceberg_is_constant(specs.entries[k].value, rows.schema->root.children.v[i]);
     }
-    return rows.is_internal ? NULL : sc_iceberg_metadata_columns(a, &source->table.metadata, &r->metadata_columns);
+    return rows.is_internal ? NULL : sc_iceberg_metadata_columns(a, &source->table.metadata, &r->hidden.metadata);
 }
 
 /* What a file stores under the name of a computed column must not be taken for it. */
 static struct sc_error *map_columns(const struct sc_iceberg_source *source, const struct sc_relation *r,
                                     const struct sc_column_mapping **ret) {
     struct sc_arena *a = source->table.a;
-    const uint32_t n = r->schema.n + r->metadata_columns.n;
+    const uint32_t n = r->schema.n + r->hidden.metadata.n;
     struct sc_column_mapping *root = SC_NEW(a, struct sc_column_mapping);
     struct sc_column_mapping *children = SC_NEW_N(a, struct sc_column_mapping, n);
     if (!root || !children)
@@ -115,7 +115,7 @@ static struct sc_error *map_columns(const struct sc_iceberg_source *source, cons
     SC_TRY(sc_iceberg_mapping(a, source->table.name, &source->schema->root, source->names, false, root));
     for (uint32_t i = 0; i < n; i++) {
         const struct sc_str name =
-            (i < r->schema.n ? r->schema.fields[i] : r->metadata_columns.fields[i - r->schema.n]).name;
+            (i < r->schema.n ? r->schema.fields[i] : r->hidden.metadata.fields[i - r->schema.n]).name;
         children[i] = i < root->n_children ? root->children[i] : (struct sc_column_mapping){name, name, UNUSED_ID};
     }
     root->children = children;
@@ -166,8 +166,8 @@ struct sc_error *sc_iceberg_relation(const struct sc_iceberg_table *t, struct sc
                                  rows.snapshot ? (uint64_t)rows.snapshot->id : 0,
                                  sc_hash_bytes(rows.tasks.v, rows.tasks.n * sizeof(void *)) *
                                      (rows.tasks.n ? (uint64_t)sc_when(t->x->s->env.clock).of_day : 0)};
-    *r = (struct sc_relation){sc_str_c(t->name), .provider = &sc_provider_iceberg,
-                              .deferred_hash = sc_hash_bytes(identity, sizeof identity) | 1};
+    *r = (struct sc_relation){sc_str_c(t->name), .backing.provider = &sc_provider_iceberg,
+                              .backing.hash = sc_hash_bytes(identity, sizeof identity) | 1};
     SC_TRY(make_source(t, rows, source));
     SC_TRY(add_columns(source, rows, r));
     SC_TRY(map_columns(source, r, &set.mapping));

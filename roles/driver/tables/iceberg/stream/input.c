@@ -52,8 +52,8 @@ static struct sc_error *describe(struct sc_run *x, struct sc_stream_input *input
         return SC_ICEBERG_STREAM_ERR(&t, "the reader's schema is not the table's");
     const char *name = sc_arena_printf(x->a, "IcebergSource[%s]", t.name);
     SC_TRY_ALLOC(name);
-    input->relation =
-        (struct sc_relation){sc_str_c(name), r->format, .schema = r->schema, .origin_type = r->origin_type};
+    input->relation = (struct sc_relation){sc_str_c(name), r->format, .schema = r->schema,
+                                           .hidden.origin_type = r->hidden.origin_type};
     return NULL;
 }
 

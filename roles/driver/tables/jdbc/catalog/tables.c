@@ -92,7 +92,7 @@ static const char *unsupported_clause(const struct sc_ast_create *c) {
         return "constraints, DEFAULT COLLATION, LIKE and CLONE; use CREATE TABLE … AS SELECT";
     if (c->stored_as.n || (c->format.n && !sc_str_ieq(c->format, sc_str_c(sc_provider_jdbc.name))) || c->location.p)
         return "a format or a location; leave them out";
-    if (c->n_partition || c->n_partition_columns || c->n_bucket_columns || c->n_cluster || c->n_properties)
+    if (c->n_partition || c->n_partition_columns || c->buckets.n_columns || c->n_cluster || c->n_properties)
         return "partitioning and properties; put the database's own clauses into the option createTableOptions";
     return NULL;
 }

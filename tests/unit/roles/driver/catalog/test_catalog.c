@@ -89,12 +89,12 @@ static void names_resolve_as_in_spark(void **state) {
     assert_int_equal(fact(w, 3, "spark_catalog", "default", "T", false).kind, SC_FACT_RELATION);
     assert_int_equal(fact(w, 3, "other", "default", "t", false).kind, SC_FACT_ABSENT);
     assert_int_equal(fact(w, 2, "", "nowhere", "t", false).kind, SC_FACT_ABSENT);
-    struct sc_table v = {.is_view = true, .temporary = true, .name = SC_STR("t"), .view_text = SC_STR("select 1"), .view_schema = SC_STR("s"),
-                         .n_columns = 1, .columns = &column, .names_given = true};
+    struct sc_table v = {.is_view = true, .temporary = true, .name = SC_STR("t"), .view.text = SC_STR("select 1"), .view.schema = SC_STR("s"),
+                         .n_columns = 1, .columns = &column, .view.names_given = true};
     assert_null(sc_table_set_put(&w->temporary, &v, false, false));
     struct sc_fact f = fact(w, 1, "", "", "t", false); /* a temporary view hides the table */
     assert_int_equal(f.kind, SC_FACT_VIEW);
-    assert_true(sc_str_eqc(f.view_text, "select 1") && sc_str_eqc(f.view_schema, "s") && f.n_view_columns == 1 && sc_str_eqc(f.promise[0].name, "x"));
+    assert_true(sc_str_eqc(f.view.text, "select 1") && sc_str_eqc(f.view.schema, "s") && f.n_view_columns == 1 && sc_str_eqc(f.promise[0].name, "x"));
     assert_int_equal(fact(w, 2, "", "default", "t", false).kind, SC_FACT_RELATION);
 }
 
@@ -193,9 +193,9 @@ static struct sc_table lasting(const char *name, const char *comment) {
     columns[0] = (struct sc_table_column){SC_STR("a"), sc_type_of(SC_T_DECIMAL), false, SC_STR("its comment"), SC_STR("1 + 1")};
     columns[1] = (struct sc_table_column){SC_STR("b"), sc_type_of(SC_T_STRING), true, {0}, {0}};
     return (struct sc_table){.schema = SC_STR("s"), .name = sc_str_c(name), .comment = sc_str_c(comment), .created_us = -5, .n_columns = 2, .columns = columns,
-                             .n_options = 1, .options = &option, .format = SC_STR("csv"), .path = SC_STR("/nowhere/t"), .n_partition = 1, .n_buckets = 3,
-                             .n_bucket_columns = 1, .bucket_columns = &bucket,
-                             .metric_text = SC_STR("version: 0.1"), .n_cluster = 1, .cluster = &bucket};
+                             .n_options = 1, .options = &option, .format = SC_STR("csv"), .path = SC_STR("/nowhere/t"), .n_partition = 1, .buckets.n = 3,
+                             .buckets.n_columns = 1, .buckets.columns = &bucket,
+                             .view.metric_text = SC_STR("version: 0.1"), .cluster.n = 1, .cluster.v = &bucket};
 }
 
 /* Names and comments of the tables that a new process finds in the folder. */
@@ -217,8 +217,8 @@ static const char *found(struct sc_arena *a, struct sc_str folder) {
         assert_int_equal(v[i]->n_columns, 2);
         assert_true(sc_str_eq(v[i]->columns[0].default_sql, want.columns[0].default_sql) && !v[i]->columns[1].default_sql.p);
         assert_true(sc_type_eq(v[i]->columns[0].type, want.columns[0].type) && !v[i]->columns[0].nullable);
-        assert_true(v[i]->n_partition == 1 && v[i]->n_buckets == 3 && v[i]->created_us == -5 && sc_str_eq(v[i]->bucket_columns[0], want.bucket_columns[0]));
-        assert_true(sc_str_eq(v[i]->metric_text, want.metric_text) && v[i]->n_cluster == 1 && sc_str_eq(v[i]->cluster[0], want.cluster[0]));
+        assert_true(v[i]->n_partition == 1 && v[i]->buckets.n == 3 && v[i]->created_us == -5 && sc_str_eq(v[i]->buckets.columns[0], want.buckets.columns[0]));
+        assert_true(sc_str_eq(v[i]->view.metric_text, want.view.metric_text) && v[i]->cluster.n == 1 && sc_str_eq(v[i]->cluster.v[0], want.cluster.v[0]));
     }
     sc_hold_release(&hold);
     sc_catalog_free(c);

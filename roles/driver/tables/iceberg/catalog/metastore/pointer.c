@@ -116,7 +116,7 @@ static struct sc_error *describe(const struct sc_iceberg_move *s, struct sc_meta
     SC_TRY(sc_parameters_set(a, &t->parameters, SC_STR(SC_METASTORE_TABLE_TYPE),
                              sc_str_c(s->table->is_view ? SC_ICEBERG_VIEW_TYPE : "ICEBERG")));
     if (s->table->is_view)
-        t->original_text = t->expanded_text = s->table->view_text;
+        t->original_text = t->expanded_text = s->table->view.text;
     SC_TRY(sc_parameters_set(a, &t->parameters, SC_STR(SC_METASTORE_METADATA), pointer));
     if (previous.n)
         SC_TRY(sc_parameters_set(a, &t->parameters, SC_STR("previous_" SC_METASTORE_METADATA), previous));

@@ -275,7 +275,7 @@ static void metadata_columns_are_there_for_who_names_them(void **state) {
     hidden[0] = (struct sc_field){SC_STR("_file"), sc_type_of(SC_T_STRING), false};
     hidden[1] = (struct sc_field){SC_STR("_pos"), sc_type_of(SC_T_LONG), false};
     hidden[2] = (struct sc_field){SC_STR("_deleted"), sc_type_of(SC_T_BOOLEAN), false};
-    ice = (struct sc_relation){SC_STR("ice"), SC_STR("parquet"), .schema = {2, own}, .metadata_columns = {3, hidden}};
+    ice = (struct sc_relation){SC_STR("ice"), SC_STR("parquet"), .schema = {2, own}, .hidden.metadata = {3, hidden}};
     assert_null(sql_catalog_add(*state, &ice));
     check(*state, cases, SC_COUNTOF(cases));
 
@@ -284,7 +284,7 @@ static void metadata_columns_are_there_for_who_names_them(void **state) {
     assert_null(sql_catalog_run(*state, "select _metadata, _pos from ice", &plan));
     while (plan->n_children) plan = plan->children[0];
     const struct sc_relation *shown = plan->relation.rel;
-    assert_int_equal(shown->first_metadata_column, 2);
+    assert_int_equal(shown->hidden.first_metadata, 2);
     assert_int_equal(shown->schema.n, 6);
     assert_true(sc_str_eqc(shown->schema.fields[3].name, "_pos") && !shown->in_folders[3]);
     assert_true(sc_str_eqc(shown->schema.fields[5].name, "_metadata") && shown->in_folders[5]);
