@@ -2,6 +2,7 @@
  * replaces the plan and keeps the accumulators. The execution's end gets the last plan with their totals. */
 #include "base/vec.h"
 #include "decoder.h"
+#include "metrics/events/algorithms.h"
 
 enum {
     RUNNING_MAX = 4096,
@@ -128,12 +129,13 @@ static bool add_subtree(struct sc_logged_execution *x, json_t *json) {
     json = skip_adapters(json);
     struct sc_str name = sc_str_trim(sc_str_c(sc_log_string(json, "nodeName"))),
                   detail = sc_str_c(sc_log_string(json, "simpleString"));
-    json_t *stage = json_object_get(json_object_get(json, "metadata"), SC_LOG_STAGE_KEY);
+    json_t *metadata = json_object_get(json, "metadata"), *stage = json_object_get(metadata, SC_LOG_STAGE_KEY);
     if (sc_str_starts(detail, name))
         detail = sc_str_trim(sc_str_sub(detail, name.n, detail.n));
     uint32_t index = (uint32_t)x->nodes.n;
     struct sc_plan_node node = {keep_text(x, name, DETAIL_BYTES_MAX), keep_text(x, detail, DETAIL_BYTES_MAX),
                                 .stage = stage ? (uint32_t)sc_log_number(stage) : UINT32_MAX};
+    node.algorithms = sc_algorithms_parse(sc_str_c(sc_log_string(metadata, SC_LOG_ALGORITHMS_KEY)));
     if (!node.name || !node.detail || !sc_vec_push(&x->plan_arena, &x->nodes, node) ||
         !add_metrics(x, index, json_object_get(json, "metrics")))
         return false;

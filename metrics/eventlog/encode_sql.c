@@ -1,6 +1,7 @@
 /* SQL executions. An operator's metrics are summed by the driver, so they are logged as its accumulators, which
  * belong to a final plan. The progress of a running execution has both in one event, which Spark skips. */
 #include "encoder.h"
+#include "metrics/events/algorithms.h"
 #include "metrics/events/statement.h"
 
 enum {
@@ -48,6 +49,8 @@ static void put_node(struct sc_log_encoder *encoder, const struct sc_plan_node *
     sc_json_open(out, "metadata", '{');
     if (node->stage != UINT32_MAX)
         sc_json_quoted_uint(out, SC_LOG_STAGE_KEY, node->stage);
+    if (node->algorithms)
+        sc_json_string(out, SC_LOG_ALGORITHMS_KEY, SC_ALGORITHMS_TEXT(node->algorithms));
     sc_json_close(out, '}');
     sc_log_put_string(out, "nodeName", requires_child(sc_str_c(name)) ? SC_F("%.200s ", name) : name);
     sc_log_put_string(out, "simpleString", description);

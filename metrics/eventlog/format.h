@@ -18,8 +18,9 @@
 /* A property of a job that is in the log only to show a stage of the job that it names (encoder.h). */
 #define SC_LOG_PARENT_JOB_PROPERTY "sparkc.job.parent"
 #define SC_LOG_STAGE_JOBS 1000000000u /* the first id of such jobs */
-/* A key of a plan node's metadata. */
+/* Keys of a plan node's metadata. */
 #define SC_LOG_STAGE_KEY "sparkc.stage"
+#define SC_LOG_ALGORITHMS_KEY "sparkc.algorithms"
 
 /* Spark counts SQL executions from 0. */
 #define SC_LOG_FIRST_EXECUTION 1u

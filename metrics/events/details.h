@@ -104,6 +104,7 @@ struct sc_plan_node {
     uint64_t rows, time_ns, peak_bytes, spill_bytes;
     bool has_files; /* a write of files that has ended */
     uint64_t written_files, written_bytes;
+    uint32_t algorithms; /* the set that it has used (algorithms.h) */
 };
 
 struct sc_plan_info {

@@ -40,6 +40,7 @@ struct sc_error *sc_executor_list_figures(struct sc_arena *a, const struct sc_op
         v[i].cpu_ns = ops[i].cpu_ns;
         v[i].spilled = ops[i].spilled_bytes;
         v[i].peak = ops[i].peak_bytes;
+        v[i].algorithms = ops[i].algorithms;
         v[i].is_cut_short = ops[i].is_cut_short;
         (*ret)[(*ret_n)++] = &v[i];
     }

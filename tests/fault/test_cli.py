@@ -190,6 +190,7 @@ def what_is_larger_than_memory_goes_to_disk():
         expect(name, sql(query, *small).stdout, sql(query, "-S").stdout)
         plan = sql("EXPLAIN ANALYZE " + query, *small).stdout
         assert re.search(name + r"\b.*spill: [0-9.]+ MiB", plan), f"{name} does not tell what it spilled: {plan}"
+        assert re.search(name + r"\b.*used: .*(Grace partitioning|external merge sort)", plan), f"{name} does not tell how: {plan}"
         nothing_left()
 
 

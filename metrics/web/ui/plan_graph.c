@@ -1,4 +1,5 @@
 /* A physical plan as a tree, with its inputs at the top as Spark draws it. The layout is Wetherell and Shannon's. */
+#include "metrics/events/algorithms.h"
 #include "metrics/status/plan_tree.h"
 #include "view.h"
 
@@ -25,7 +26,8 @@ struct graph {
 static const char *shorten(char text[DETAIL_BYTES], const char *detail) {
     const struct sc_str noise[] = {SC_STR("`spark_catalog`."), SC_STR("`default`."), SC_STR("`")};
     const char *plan_stage = strstr(detail, ", stage "); /* of an exchange; numbered within the query */
-    struct sc_str rest = plan_stage ? (struct sc_str){detail, (size_t)(plan_stage - detail)} : sc_str_c(detail);
+    const char *end = plan_stage ? plan_stage : strstr(detail, " (estimate: ");
+    struct sc_str rest = end ? (struct sc_str){detail, (size_t)(end - detail)} : sc_str_c(detail);
     if (sc_str_starts(rest, SC_STR("(keys=")) && sc_str_ends(rest, SC_STR(")")))
         rest = sc_str_sub(rest, 1, rest.n - 1);
     size_t n = 0;
@@ -45,7 +47,7 @@ static double height_of(const struct sc_plan_node *op) {
     char detail[DETAIL_BYTES];
     bool has_detail = *shorten(detail, op->detail);
     bool has_memory = op->has_metrics && (op->peak_bytes || op->spill_bytes);
-    return 16 + LINE_HEIGHT * (1 + has_detail + op->has_metrics + op->has_files + has_memory) +
+    return 16 + LINE_HEIGHT * (1 + has_detail + op->has_metrics + op->has_files + has_memory + (op->algorithms != 0)) +
            (op->has_metrics ? 10 : 1);
 }
 
@@ -133,6 +135,8 @@ static void put_node(struct sc_ui_view *v, const struct graph *g, uint32_t i) {
         sc_html(v->out, ">stage %" PRIu32 "</a>", op->stage);
     }
     sc_html(v->out, "</div><div class=\"soft\">%.80s</div>", shorten(detail, op->detail));
+    if (op->algorithms)
+        sc_html(v->out, "<div class=\"soft\">%s</div>", SC_ALGORITHMS_TEXT(op->algorithms));
     if (op->has_metrics)
         put_metrics(v, op, share);
     sc_html(v->out, "</div>\n");

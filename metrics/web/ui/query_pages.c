@@ -1,4 +1,5 @@
 /* /SQL/ and /SQL/execution/. */
+#include "metrics/events/algorithms.h"
 #include "table.h"
 
 #define EXECUTION(field) offsetof(struct sc_status_execution, field)
@@ -102,10 +103,22 @@ static void put_operator_time(struct sc_ui_view *v, const void *record) {
     sc_html(v->out, "<td class=\"n\">%s</td>", SC_AMOUNT_TEXT(SC_UNIT_NS, op->time_ns));
 }
 
+static uint64_t algorithms_of(const struct sc_ui_view *v, const void *record) {
+    const struct sc_plan_node *op = record;
+    (void)v;
+    return op->algorithms;
+}
+
+static void put_algorithms(struct sc_ui_view *v, const void *record) {
+    const struct sc_plan_node *op = record;
+    sc_html(v->out, "<td>%s</td>", SC_ALGORITHMS_TEXT(op->algorithms));
+}
+
 static void put_operators(struct sc_ui_view *v, const struct sc_status_plan *plan) {
     static const struct sc_ui_column columns[] = {
         {"Operator", SC_COLUMN_TEXT, OPERATOR(name)},
         {"Details", SC_COLUMN_LONG_TEXT, OPERATOR(detail)},
+        {"Algorithms", SC_COLUMN_CUSTOM, .is_optional = true, .cell = put_algorithms, .key = algorithms_of},
         {"Rows", SC_COLUMN_COUNT, OPERATOR(rows)},
         {"Time", SC_COLUMN_COUNT, OPERATOR(time_ns), .cell = put_operator_time},
         {"Peak memory", SC_COLUMN_BYTES, OPERATOR(peak_bytes), .is_optional = true},

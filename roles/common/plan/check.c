@@ -1,4 +1,5 @@
 /* Is a stage consistent? Every ordinal names a column of its type, operators have what they need, outputs follow from inputs. */
+#include "algorithms/windows.h"
 #include "base/storage.h"
 #include "code.h"
 #include "methods.h"
@@ -77,6 +78,13 @@ static const char *check_scan(const struct sc_plan *n) {
     return conditions_ok(s->filters, s->n_filters, &n->out) ? NULL : "a scan's filter is not a predicate on its columns";
 }
 
+static bool searches_ok(const struct sc_plan *n) {
+    const uint32_t searches = n->join.searches;
+    if (searches && !n->join.condition) return false;
+    if (searches == SC_ALGORITHM_BIT(SUBSTRING_SEARCH)) return !n->join.n_keys;
+    return !(searches & ~(SC_ALGORITHM_BIT(DISJUNCT_HASHING) | SC_ALGORITHM_BIT(RANGE_SEARCH)));
+}
+
 static const char *check_join(const struct sc_plan *n) {
     const struct sc_schema *l = &n->children[0]->out, *r = &n->children[1]->out;
     enum sc_join_type t = n->join.type;
@@ -87,6 +95,7 @@ static const char *check_join(const struct sc_plan *n) {
         if (!sc_type_eq(x->type, y->type) || !expr_ok(x, l, NULL) || !expr_ok(y, r, NULL)) return "a join's keys do not match its inputs";
     }
     if (n->join.condition && (n->join.condition->type->id != SC_T_BOOLEAN || !expr_ok(n->join.condition, l, r))) return "a join's condition is not a predicate on its inputs";
+    if (!searches_ok(n)) return "a join's algorithm does not apply to it";
     if (n->join.null_aware && t != SC_JOIN_MARK) return "a null-aware join is not a mark join";
     if (n->join.filter_only && (t != SC_JOIN_SEMI || n->join.n_keys != 1 || n->join.condition ||
                                 n->join.left_keys[0]->kind != SC_X_COLUMN))
@@ -186,6 +195,7 @@ static const char *check_window(const struct sc_plan *n) {
         for (uint32_t k = 0; k < c->n_args; k++)
             if (!expr_ok(c->args[k], in, NULL)) return "a window function's argument does not match its input";
         if (f->frame.start > SC_BOUND_FOLLOWING || f->frame.end < SC_BOUND_PRECEDING || f->frame.end > SC_BOUND_UNBOUNDED_FOLLOWING) return "a window frame has invalid bounds";
+        if (!sc_window_algorithm_fits(f)) return "a window function's algorithm does not apply to it";
         for (int k = 0; k < 2; k++) {
             const struct sc_expr *b = f->bounds[k];
             bool wanted = !f->frame.rows && sc_bound_has_offset(k ? f->frame.end : f->frame.start);

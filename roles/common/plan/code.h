@@ -14,7 +14,7 @@
 #include "plan.h"
 
 #define SC_PLAN_MAGIC "SCP1"
-#define SC_PLAN_VERSION 5u
+#define SC_PLAN_VERSION 6u
 #define SC_PLAN_HEAD 20u        /* bytes before the body */
 #define SC_PLAN_NODES_MAX 65536u /* and ids below it: they index metrics */
 #define SC_PLAN_PARTS_MAX 65536u

@@ -121,6 +121,7 @@ static bool get_join(struct decode *d, struct sc_plan *x) {
     unsigned flags = sc_get_u8(&d->r);
     x->join.null_aware = flags & 1;
     x->join.filter_only = flags & 4;
+    x->join.searches = flags & 8 ? sc_get_u32(&d->r) : 0;
     size_t n = sc_get_count(&d->r, 11);
     if (x->join.type >= SC_JOIN_TYPE_COUNT || n > UINT16_MAX) return false;
     x->join.left_keys = got(d, SC_NEW_N(d->a, const struct sc_expr *, n));
@@ -145,6 +146,7 @@ static bool get_window(struct decode *d, struct sc_plan *x) {
         struct sc_window_fn *f = &x->window.fns[x->window.n_fns];
         unsigned flags = sc_get_u8(&d->r);
         f->ignore_nulls = flags & 2;
+        f->algorithm = sc_get_u8(&d->r);
         f->frame = (struct sc_frame_spec){.rows = flags & 1, .start = sc_get_u8(&d->r)};
         f->frame.end = sc_get_u8(&d->r);
         f->frame.start_rows = sc_get_svarint(&d->r);

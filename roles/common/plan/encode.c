@@ -47,7 +47,8 @@ static void put_values(struct sc_buf *b, const struct sc_plan *n) {
 
 static void put_join(struct sc_buf *b, const struct sc_plan *n) {
     sc_put_u8(b, n->join.type);
-    sc_put_u8(b, (uint8_t)(n->join.null_aware | (n->join.condition != NULL) << 1 | n->join.filter_only << 2));
+    sc_put_u8(b, (uint8_t)(n->join.null_aware | (n->join.condition != NULL) << 1 | n->join.filter_only << 2 | (n->join.searches != 0) << 3));
+    if (n->join.searches) sc_put_u32(b, n->join.searches);
     sc_put_varint(b, n->join.n_keys);
     for (uint32_t i = 0; i < n->join.n_keys; i++) {
         sc_put_u8(b, n->join.null_safe && n->join.null_safe[i]);
@@ -65,6 +66,7 @@ static void put_window(struct sc_buf *b, const struct sc_plan *n) {
     for (uint32_t i = 0; i < n->window.n_fns; i++) {
         const struct sc_window_fn *f = &n->window.fns[i];
         sc_put_u8(b, (uint8_t)(f->frame.rows | f->ignore_nulls << 1 | (f->bounds[0] != NULL) << 2 | (f->bounds[1] != NULL) << 3));
+        sc_put_u8(b, f->algorithm);
         sc_put_u8(b, f->frame.start);
         sc_put_u8(b, f->frame.end);
         sc_put_svarint(b, f->frame.start_rows);

@@ -5,6 +5,7 @@
 #include "code.h"
 #include "sources/jdbc.h"
 #include "methods.h"
+#include "metrics/events/algorithms.h"
 #include "outline.h"
 #include "roles/common/serde/forms.h"
 #include "write_label.h"
@@ -64,6 +65,12 @@ static void put_read_schema(struct text *t, const char *before, const struct sc_
 static const char *node_name(const struct sc_plan *n) {
     if (n->op == SC_OP_JOIN && n->join.filter_only)
         return "RuntimeFilter";
+    if (n->op == SC_OP_LOOP_JOIN && n->join.searches)
+        return n->join.searches == SC_ALGORITHM_BIT(RANGE_SEARCH)       ? "RangeJoin"
+               : n->join.searches == SC_ALGORITHM_BIT(SUBSTRING_SEARCH) ? "SubstringJoin"
+                                                                        : "DisjunctiveJoin";
+    if (n->op == SC_OP_AGGREGATE && !n->agg.n_groups) return "UngroupedAggregate";
+    if (n->op == SC_OP_WINDOW && n->window.most) return "TopNWindow";
     if (n->op == SC_OP_PYTHON && sc_is_java_job(n->python.record)) return "JVM";
     return sc_plan_is_dataset_scan(n) ? "InMemoryTableScan" : op_name((enum sc_op)n->op);
 }
@@ -108,6 +115,7 @@ static void put_join(struct text *t, const struct sc_plan *n) {
     if (!n->join.condition) return;
     sc_put_c(&t->b, ", ");
     put_expr(t, n->join.condition);
+    if (n->join.searches) sc_put_fmt(&t->b, ", using [%s]", SC_ALGORITHMS_TEXT(n->join.searches));
 }
 
 static void put_project(struct text *t, const struct sc_plan *n) {
@@ -145,6 +153,7 @@ static void put_window(struct text *t, const struct sc_plan *n) {
         if (f->ignore_nulls) sc_put_c(&t->b, " ignore nulls");
         sc_put_c(&t->b, " ");
         sc_frame_put(&t->b, &f->frame);
+        if (f->algorithm) sc_put_fmt(&t->b, " using %s", sc_algorithm_name(f->algorithm));
     }
     put_list(t, "], [", n->window.partition, n->window.n_partition);
     sc_put_c(&t->b, ", [");
@@ -223,13 +232,25 @@ static void put_size(struct text *t, const char *name, uint64_t bytes) {
     sc_put_fmt(&t->b, ", %s: %.1f %s", name, v, units[u]);
 }
 
-/* What the operator did, when the query ran. */
+/* Of the operators that have a choice of algorithms. */
+static void put_estimate(struct text *t, const struct sc_plan *n, const char *before, const char *after) {
+    const bool is_join = (n->op == SC_OP_JOIN || n->op == SC_OP_LOOP_JOIN) && !n->join.filter_only;
+    if ((is_join || n->op == SC_OP_AGGREGATE || n->op == SC_OP_WINDOW) && n->est_rows >= 0)
+        sc_put_fmt(&t->b, n->est_rows < 1e15 ? "%sestimate: %.0f%s" : "%sestimate: %.3g%s", before, n->est_rows, after);
+}
+
+/* What the operator is expected to do, and what it did when the query ran. */
 static void put_figures(struct text *t, const struct sc_plan *n) {
-    if (!t->how->figures || n->id >= t->how->n_figures) return;
+    if (!t->how->figures || n->id >= t->how->n_figures) {
+        put_estimate(t, n, " (", ")");
+        return;
+    }
     const struct sc_op_figures *f = &t->how->figures[n->id];
     sc_put_fmt(&t->b, " (rows: %" PRIu64 ", batches: %" PRIu64 ", time: %.1f ms", f->rows, f->batches, (double)f->cpu_ns / 1e6);
     if (f->peak) put_size(t, "memory", f->peak);
     if (f->spilled) put_size(t, "spill", f->spilled);
+    put_estimate(t, n, ", ", "");
+    if (f->algorithms) sc_put_fmt(&t->b, ", used: [%s]", SC_ALGORITHMS_TEXT(f->algorithms));
     sc_put_c(&t->b, ")");
 }
 
@@ -302,6 +323,7 @@ void sc_plan_put_line(struct sc_buf *b, struct sc_arena *scratch, const struct s
     struct text t = {.a = scratch, .b = *b};
     sc_put_c(&t.b, node_name(p));
     put_details(&t, p);
+    put_estimate(&t, p, " (", ")");
     *b = t.b;
 }
 
@@ -368,6 +390,7 @@ static void put_about(struct text *t, const struct sc_plan *n) {
         sc_put_fmt(&t->b, "Join type: %s\nJoin condition: ", sc_join_name((enum sc_join_type)n->join.type));
         if (n->join.condition) put_expr(t, n->join.condition);
         else sc_put_c(&t->b, "None");
+        if (n->join.searches) sc_put_fmt(&t->b, "\nUsing: [%s]", SC_ALGORITHMS_TEXT(n->join.searches));
         break;
     case SC_OP_AGGREGATE:
         put_part(t, "Keys", n->agg.groups, n->agg.n_groups);

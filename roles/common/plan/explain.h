@@ -40,6 +40,7 @@ struct sc_stage_profile; /* driver/scheduler/profile.h */
 /* What an operator did, over all tasks: for EXPLAIN ANALYZE. */
 struct sc_op_figures {
     uint64_t rows, batches, cpu_ns, spilled, peak; /* rows and batches that it gave; bytes */
+    uint32_t algorithms;                           /* the set that any task has used (metrics/events/algorithms.h) */
     struct { /* of the stage that it is the root of, unless that is a gang; else zero */
         uint32_t tasks, skewed_tasks;
         uint64_t input_rows, busiest_rows; /* from splits and partitions: in all, and on the executor that had most */

@@ -8,7 +8,8 @@
 const char *sc_operator_name(const struct sc_plan *p);
 const char *sc_stage_exchange_name(const struct sc_stage *s);
 
-/* These append the line without figures; it begins with the name above. `scratch` gets the texts of expressions. */
+/* These append the line with its estimate but no figures; it begins with the name above. `scratch` gets the texts of
+ * expressions. */
 void sc_plan_put_line(struct sc_buf *b, struct sc_arena *scratch, const struct sc_plan *p);
 void sc_stage_put_exchange(struct sc_buf *b, struct sc_arena *scratch, const struct sc_stage *s);
 

@@ -30,6 +30,7 @@ struct sc_window_fn {
     const struct sc_expr *call;      /* SC_X_AGG, or SC_X_CALL of a window function; args: columns, and literals where they say how far
                                       * or how many, or are null */
     bool ignore_nulls;
+    uint8_t algorithm;               /* enum sc_algorithm: algorithms/windows.h */
     struct sc_frame_spec frame;
     const struct sc_expr *bounds[2]; /* RANGE with PRECEDING or FOLLOWING: the column with the order's value that the frame begins, ends with */
 };
@@ -116,6 +117,7 @@ struct sc_plan {
             const struct sc_expr **left_keys, **right_keys; /* over each child's own output; equal types */
             bool *null_safe;                    /* per key: null matches null (<=>, INTERSECT, grouping joins); NULL: none */
             const struct sc_expr *condition;    /* further condition over left and right columns, or NULL */
+            uint32_t searches;                  /* a set of enum sc_algorithm: the indexes by the condition (algorithms/joins.h) */
         } join;
         struct {
             uint8_t phase;                      /* enum sc_agg_phase */

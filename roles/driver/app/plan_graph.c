@@ -136,6 +136,7 @@ void sc_plan_graph_measure(struct sc_plan_graph *g, uint32_t first_stage, const 
         node->time_ns = f->cpu_ns;
         node->peak_bytes = f->peak;
         node->spill_bytes = f->spilled;
+        node->algorithms = f->algorithms;
         measure_files(g, i, figures, n_figures);
     }
 }

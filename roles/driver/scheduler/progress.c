@@ -67,7 +67,8 @@ static void keep_operators(struct job *j, struct task_report *report, const Sc__
     }
     for (report->n_ops = 0; report->ops && report->n_ops < n; report->n_ops++) {
         const Sc__OpFigures *f = m->figures[report->n_ops];
-        report->ops[report->n_ops] = (struct reported_op){f->op, f->rows, f->cpu_ns, f->spilled, f->peak};
+        report->ops[report->n_ops] =
+            (struct reported_op){f->op, f->algorithms, f->rows, f->cpu_ns, f->spilled, f->peak};
     }
 }
 
@@ -210,6 +211,7 @@ static void add_operators(struct sc_live_figures *to, const struct task_report *
         f->rows += op->rows;
         f->cpu_ns += op->cpu_ns;
         f->spilled += op->spilled;
+        f->algorithms |= op->algorithms;
         f->peak = SC_MAX(f->peak, op->peak);
     }
 }

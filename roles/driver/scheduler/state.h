@@ -34,7 +34,7 @@ struct task_report { /* the latest TaskProgress of an attempt (progress.c) */
     uint64_t splits_done, splits;
     struct sc_task_metrics metrics;
     struct reported_op {
-        uint32_t op;
+        uint32_t op, algorithms;
         uint64_t rows, cpu_ns, spilled, peak;
     } *ops;
     uint32_t n_ops, ops_capacity;

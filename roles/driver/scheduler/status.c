@@ -70,6 +70,7 @@ static void add_figures(struct job *j, const Sc__TaskStatus *u) {
         to->batches += f->batches;
         to->cpu_ns += f->cpu_ns;
         to->spilled += f->spilled;
+        to->algorithms |= f->algorithms;
         to->peak = SC_MAX(to->peak, f->peak); /* of one task */
     }
 }

@@ -22,6 +22,7 @@
 #ifndef SC_EXECUTOR_OPERATOR_H
 #define SC_EXECUTOR_OPERATOR_H
 
+#include "metrics/events/algorithms.h"
 #include "roles/common/expr/eval/program.h"
 #include "roles/common/expr/properties.h"
 #include "roles/common/formats/format.h"
@@ -128,6 +129,7 @@ struct sc_node {
     const bool *used;                  /* as sc_node_new got it; NULL: every column may be read */
     struct sc_exec *exec;
     struct sc_account mem;             /* what its pages and tables count on */
+    _Atomic uint32_t algorithms;       /* the set that it has used: sc_node_uses */
     struct sc_key_filter *filters;     /* a scan's */
     const struct sc_row_filter *bound; /* a scan's or an aggregate's: of a TOPN that its rows go to, or NULL */
     const uint32_t *partitions;        /* a source whose morsels are partitions with these numbers; else NULL */
@@ -149,6 +151,12 @@ struct sc_node {
         bool complete;
     } run;
 };
+
+/* Reports an algorithm for EXPLAIN ANALYZE and the UI. Any thread, as often as once a batch. */
+static inline void sc_node_uses(struct sc_node *node, enum sc_algorithm algorithm) {
+    if (!(atomic_load_explicit(&node->algorithms, memory_order_relaxed) >> algorithm & 1))
+        atomic_fetch_or_explicit(&node->algorithms, (uint32_t)1 << algorithm, memory_order_relaxed);
+}
 
 /* Makes a plan node's operator in x->arena. used[c] tells whether anyone reads column c of its output (others may be left
  * empty: SC_P_NONE); it sets child_used[i][c] for what it reads of each child. */

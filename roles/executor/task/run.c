@@ -574,12 +574,13 @@ static void *work(void *thread) {
     return NULL;
 }
 
-static void add_memory_figures(const struct run *r, struct sc_op_metrics *ops) {
+static void add_node_figures(const struct run *r, struct sc_op_metrics *ops) {
     const struct sc_task_spec *t = r->x.spec;
     for (struct sc_node *n = r->pipes.nodes; n; n = n->next) {
         if (!ops || !n->plan || n->plan->id >= t->n_metrics) continue;
         ops[n->plan->id].spilled_bytes += atomic_load(&n->mem.spilled);
         ops[n->plan->id].peak_bytes += atomic_load(&n->mem.peak);
+        ops[n->plan->id].algorithms |= atomic_load(&n->algorithms);
     }
 }
 
@@ -596,7 +597,7 @@ static void read_run(struct run *r, struct sc_op_metrics *ops, struct sc_task_po
     }
     sc_pipes_position(&r->pipes, ops, t->n_metrics, ret);
     pthread_mutex_unlock(&r->lock);
-    add_memory_figures(r, ops);
+    add_node_figures(r, ops);
 }
 
 bool sc_task_watch_read(struct sc_task_watch *w, struct sc_op_metrics *ret_ops, struct sc_task_position *ret) {
@@ -657,7 +658,7 @@ struct sc_error *sc_task_run(const struct sc_task_spec *t) {
     if (!e) e = run_threads(&r);
     for (struct sc_node *n = r.pipes.nodes; n; n = n->next)
         if (n->release) n->release(n);
-    add_memory_figures(&r, t->metrics);
+    add_node_figures(&r, t->metrics);
     sc_file_cache_free(r.x.own_files);
     sc_pool_free(r.x.pool);
     sc_arena_free(&r.x.arena);

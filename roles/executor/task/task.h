@@ -45,6 +45,7 @@ struct sc_block_source {
 /* Figures of one operator, by plan id, summed over threads when the task ends. */
 struct sc_op_metrics {
     uint64_t rows, batches, cpu_ns, spilled_bytes, peak_bytes;
+    uint32_t algorithms; /* as in its struct sc_node */
     bool is_cut_short; /* a source: the operators above it, such as a limit, have wanted no more of its rows */
 };
 

@@ -160,6 +160,7 @@ struct sc_error *sc_join_operator(struct sc_planner *p, const struct sc_logical 
     ret->root->join.null_aware = j->null_aware;
     ret->root->join.condition = rest;
     ret->root->join.n_keys = (uint32_t)j->keys[0].n;
+    SC_TRY(sc_physical_choose_search(p, ret->root));
     if (!keys) return NULL;
     SC_TRY(sc_physical_bind_all(p, j->keys[0].v, j->keys[0].n, &f[0], &ret->root->join.left_keys));
     SC_TRY(sc_physical_bind_all(p, j->keys[1].v, j->keys[1].n, &f[1], &ret->root->join.right_keys));

@@ -261,7 +261,7 @@ static struct sc_error *into_join(struct sc_planner *p, struct sc_plan *join, st
     }
     SC_TRY_ALLOC(join->join.condition = sc_opt_join_bool(p->o.a, SC_F_AND, all.v, all.n));
     preds->n = 0;
-    return NULL;
+    return sc_physical_choose_search(p, join);
 }
 
 /* A scan takes the conditions that cannot fail: it may check them in any order and on any rows. */

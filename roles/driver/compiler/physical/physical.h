@@ -204,6 +204,10 @@ struct sc_error *sc_physical_join_hint(struct sc_planner *p, const struct sc_log
                                        const double weight[2], struct sc_join_choice *ret);
 struct sc_error *sc_physical_hint(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 
+/* algorithms.c */
+struct sc_error *sc_physical_choose_search(const struct sc_planner *p, struct sc_plan *join); /* by its condition */
+void sc_physical_choose_window_algorithm(const struct sc_planner *p, struct sc_window_fn *f);
+
 /* determinacy.c */
 bool sc_physical_is_volatile(const struct sc_plan *n); /* may it return other rows for the same input? */
 void sc_physical_find_determinacy(struct sc_stage *st); /* sets determinate and order_use */

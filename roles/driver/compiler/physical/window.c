@@ -118,6 +118,7 @@ static struct sc_error *add_window(struct sc_planner *p, const struct sc_logical
         SC_TRY(sc_physical_bind(p, fns[i].call, f, NULL, &fns[i].call));
         for (int k = 0; k < 2; k++)
             if (fns[i].bounds[k]) SC_TRY(sc_physical_bind(p, fns[i].bounds[k], f, NULL, &fns[i].bounds[k]));
+        sc_physical_choose_window_algorithm(p, &fns[i]);
         SC_TRY_ALLOC(sc_vec_push(p->o.a, &c.out, n->out[n->n_out - n->window.n + i]));
     }
     SC_TRY(sc_physical_bind_all(p, partition, w->n_partition, f, &bound));

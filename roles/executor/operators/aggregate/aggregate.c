@@ -220,6 +220,7 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
         }
         for (uint32_t k = 0; k < missing; k++) rows[miss[k]] = c->groups[codes[miss[k]]] = s->found[k];
     }
+    sc_node_uses(&s->op->node, SC_ALGORITHM_DICTIONARY_LOOKUP);
     if (s->op->n_aggs > 1 && !s->op->cells.selectors.n && c->n <= SORT_GROUPS && n >= c->n * SORT_ROWS) return update_sorted(s, in, sel, n);
     return update(s, in, sel, n, m->rows);
 }
@@ -267,6 +268,7 @@ static struct sc_error *push_numbers(struct agg_state *s, const struct sc_batch 
         c->missed += n_miss;
     }
     *ret = true;
+    sc_node_uses(&s->op->node, SC_ALGORITHM_ARRAY_LOOKUP);
     return update(s, in, sel, n, m->rows);
 }
 
@@ -336,6 +338,7 @@ static struct sc_error *push_hash(struct agg_state *s, const struct sc_batch *in
         unsigned char **rows = look == sel ? m->rows : s->found;
         uint32_t end = at;
         SC_TRY(find_groups(s, look + from, n_look - from, m->hash + from, rows, &done));
+        sc_node_uses(&op->node, s->loose.state == SC_LOOSE_NOW ? SC_ALGORITHM_NO_PREAGGREGATION : s->table->listed ? SC_ALGORITHM_SORTED_GROUPING : SC_ALGORITHM_HASH_TABLE);
         if (look == sel)
             end += done;
         else
@@ -419,6 +422,7 @@ static struct sc_error *try_streaming(struct sc_exec *x, struct sc_aggregate *op
         if (p->agg.groups[g]->kind == SC_X_COLUMN) SC_TRY(sc_owned_find(x, p->children[0], p->agg.groups[g]->col, &op->owned));
     }
     if (!op->owned) return NULL;
+    sc_node_uses(&op->node, SC_ALGORITHM_STREAMING_AGGREGATION);
     op->node.sink = NULL;
     op->node.transform = &stream;
     op->node.copies = true;

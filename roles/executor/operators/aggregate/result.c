@@ -36,6 +36,7 @@ struct sc_error *sc_aggregate_finish(struct sc_node *node, uint32_t round, uint6
     if (round) return NULL;
     SC_TRY(sc_pairs_finish(op, &pairs, &op->n_parts));
     if (pairs) {
+        sc_node_uses(node, SC_ALGORITHM_DISTINCT_PAIRS);
         op->how = SC_FROM_PAIRS;
         return NULL;
     }

@@ -189,6 +189,7 @@ struct sc_error *sc_agg_save_some(struct sc_agg_mover *m, const struct sc_groups
 }
 
 struct sc_error *sc_agg_save(struct sc_agg_mover *m, struct sc_groups *g, struct sc_agg_spill *to) {
+    sc_node_uses(&m->op->node, SC_ALGORITHM_PARTITIONING);
     struct sc_row_cursor all = {.rows = &g->rows, .end = g->rows.n};
     to->used = true;
     for (uint32_t n, few = sc_agg_few(&g->rows, m->work.cap);;) {

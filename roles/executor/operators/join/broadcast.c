@@ -163,6 +163,7 @@ static void adopt(struct sc_join *join, struct sc_join_broadcast *t) {
     join->null_key = built->null_key;
     join->has_null = built->has_null;
     join->dir = built->dir;
+    atomic_store(&join->node.algorithms, atomic_load(&built->node.algorithms));
     join->node.run.complete = true;
     for (struct sc_key_filter *f = join->filters; f; f = f->next_of_join) {
         const struct sc_key_filter *from = built->filters;

@@ -1,10 +1,6 @@
 /* Building a join's operator and its right side. The protocol is in join.h. */
-#include "roles/common/column/sizes.h"
-#include "disjuncts.h"
-#include "substrings.h"
 #include "merge.h"
-#include "range.h"
-#include "roles/common/plan/optimizations.h"
+#include "search.h"
 #include "roles/executor/memory/each.h"
 
 #define JOB_PAGES 8u /* whose rows one job inserts */
@@ -195,7 +191,8 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         for (uint32_t c = 0; c < op->layout->n; c++) op->has_null[c] |= s->rows.has_null[c];
     }
     SC_TRY(sc_join_filters_init(op));
-    if (sc_join_searches(op) && op->rows >= (op->substring ? 2 : SC_SIZE(RANGE_JOIN_ROWS, 0))) op->loop = false;
+    if (op->n_searches && op->rows >= op->searches[0]->min_rows) op->loop = false;
+    if (op->loop) sc_node_uses(&op->node, SC_ALGORITHM_NESTED_LOOP);
     if (op->loop || !op->rows) return NULL;
     if (op->filter_only) return fill_filters(op);
     uint32_t ways = choose_ways(op, bytes);
@@ -213,10 +210,10 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         SC_TRY(sc_rows_pin_all(&op->sides[t].rows));
         *ret_jobs += (op->sides[t].rows.n_pages + JOB_PAGES - 1) / JOB_PAGES;
     }
-    if (sc_join_searches(op)) SC_TRY(try_condition(op));
-    if (sc_join_dir_is_of_condition(&op->dir)) return NULL;
+    if (op->n_searches) SC_TRY(try_condition(op));
+    if (op->dir.index) return NULL;
     bool direct = op->n_keys == 1 && op->integer[0] && !op->null_safe;
-    return sc_join_dir_init(&op->dir, &op->node.mem, op->rows, direct ? min : 1, direct ? max : 0);
+    return sc_join_dir_init(&op->dir, &op->node, op->rows, direct ? min : 1, direct ? max : 0);
 }
 
 static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *ret_jobs) {
@@ -226,6 +223,7 @@ static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *r
     if (!op->dir.merge) return NULL;
     SC_TRY(sc_merge_decide(op));
     if (!op->dir.merge) *ret_jobs = node->exec->width; /* partitions after all */
+    else sc_node_uses(node, SC_ALGORITHM_MERGE_JOIN);
     return NULL;
 }
 
@@ -235,6 +233,7 @@ struct sc_error *sc_join_spread(struct sc_join *op, uint32_t t) {
     unsigned char *rows[SC_JOIN_FILTER_ROWS], *one;
     struct sc_error *e = NULL;
     if (!from->layout) return NULL;
+    if (op->n_keys) sc_node_uses(&op->node, SC_ALGORITHM_PARTITIONING);
     for (uint32_t n; !e;) {
         e = sc_row_cursor_next(&all, SC_COUNTOF(rows), rows, &n);
         if (e || !n) break;
@@ -267,7 +266,7 @@ static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t 
         }
         for (uint32_t p = (uint32_t)i * JOB_PAGES; p < r->n_pages && p < (i + 1) * JOB_PAGES; p++) {
             sc_join_filters_fill_page(op, r, p);
-            if (!sc_join_dir_is_of_condition(&op->dir)) sc_join_dir_insert(&op->dir, op, sc_rows_first(r, p), r->pages[p].n, node->exec->width > 1);
+            if (!op->dir.index) sc_join_dir_insert(&op->dir, op, sc_rows_first(r, p), r->pages[p].n, node->exec->width > 1);
         }
         return NULL;
     }
@@ -387,26 +386,15 @@ static struct sc_error *columns_new(struct sc_exec *x, struct sc_join *op, const
     return probe_layout_new(x, op, p, child_used[0]);
 }
 
-struct sides {
-    uint32_t n_left;
-    bool seen[2];
-};
-
-static bool note_side(const struct sc_expr *e, void *ctx) {
-    struct sides *s = ctx;
-    if (e->kind == SC_X_COLUMN) s->seen[e->col >= s->n_left] = true;
-    return true;
-}
-
-bool sc_join_reads_only(const struct sc_join *j, const struct sc_expr *e, bool build_side) {
-    struct sides s = {j->n_left};
-    sc_expr_walk(e, note_side, &s);
-    return s.seen[build_side] && !s.seen[!build_side];
-}
-
 static bool is_integer(const struct sc_expr *e) {
     enum sc_phys p = sc_phys_of(e->type);
     return p == SC_P_I8 || p == SC_P_I16 || p == SC_P_I32 || p == SC_P_I64;
+}
+
+static struct sc_error *add_search(struct sc_exec *x, struct sc_join *op, const struct sc_plan *p, sc_join_search_new *make) {
+    SC_TRY(make(x, p, &op->searches[op->n_searches]));
+    op->n_searches += op->searches[op->n_searches] != NULL;
+    return NULL;
 }
 
 static struct sc_error *join_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used, bool loop,
@@ -436,10 +424,9 @@ static struct sc_error *join_new(struct sc_exec *x, const struct sc_plan *p, con
         SC_TRY(sc_program_compile(&x->arena, p->join.right_keys, op->n_keys, &x->env, &op->right_keys));
     }
     if (!p->join.condition) return NULL;
-    if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_RANGE_JOINS)) SC_TRY(sc_range_bounds_find(x, op, p->join.condition));
-    if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_DISJUNCTIVE_JOINS)) SC_TRY(sc_disjuncts_find(x, op, p->join.condition));
-    if (sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_WORD_JOINS) && !op->n_keys && !op->disjuncts && !sc_range_is_band(op->bounds))
-        SC_TRY(sc_substring_find(x, op, p->join.condition));
+    if (p->join.searches & SC_ALGORITHM_BIT(DISJUNCT_HASHING)) SC_TRY(add_search(x, op, p, sc_disjunct_search_new));
+    if (p->join.searches & SC_ALGORITHM_BIT(RANGE_SEARCH)) SC_TRY(add_search(x, op, p, sc_range_search_new));
+    if (p->join.searches == SC_ALGORITHM_BIT(SUBSTRING_SEARCH)) SC_TRY(add_search(x, op, p, sc_substring_search_new));
     return sc_program_compile(&x->arena, &p->join.condition, 1, &x->env, &op->condition);
 }
 

@@ -4,10 +4,8 @@
 #include "base/rand.h"
 #include "roles/common/column/sizes.h"
 #include "base/vec.h"
-#include "disjuncts.h"
 #include "merge.h"
-#include "range.h"
-#include "substrings.h"
+#include "search.h"
 #include "roles/executor/memory/each.h"
 
 #define PTR_BITS 48
@@ -25,8 +23,7 @@ struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to,
 }
 
 size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows) {
-    if (j->substring) return rows * SC_SUBSTRING_ROW_BYTES;
-    return rows * (j->disjuncts ? sc_disjuncts_row_bytes(j->disjuncts) : j->bounds ? SC_RANGE_ROW_BYTES : 2 * sizeof(uint64_t));
+    return rows * (j->n_searches ? j->searches[0]->row_bytes : 2 * sizeof(uint64_t));
 }
 
 static int by_value(const void *a, const void *b) { return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b); }
@@ -49,14 +46,20 @@ static struct sc_error *has_long_chains(const struct sc_join *j, const struct sc
 }
 
 struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d) {
-    if (j->substring) return sc_substring_words_build(j, pages, d);
-    bool worth = sc_join_searches(j) && (!j->n_keys || pages->rows >= SC_SIZE(RANGE_JOIN_ROWS, 0));
+    bool worth = j->n_searches && (!j->n_keys || pages->rows >= j->searches[0]->min_rows);
     if (worth && j->n_keys) SC_TRY(has_long_chains(j, pages, &worth));
-    if (worth && j->disjuncts) SC_TRY(sc_disjunct_chains_build(j, pages, d));
-    return worth && !d->chains ? sc_range_build(j, pages, d) : NULL;
+    for (uint32_t i = 0; worth && i < j->n_searches; i++) {
+        *d = (struct sc_join_dir){0};
+        SC_TRY(j->searches[i]->build(j->searches[i], j, pages, &d->index));
+        if (!d->index) continue;
+        d->index->search = i;
+        sc_node_uses(&j->node, j->searches[i]->algorithm);
+        break;
+    }
+    return NULL;
 }
 
-struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem, uint64_t rows, int64_t min, int64_t max) {
+struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_node *join, uint64_t rows, int64_t min, int64_t max) {
     uint64_t span = (uint64_t)max - (uint64_t)min;
     *d = (struct sc_join_dir){.min = min, .n = 2, .shift = 63};
     if (min <= max && span < rows * DIRECT_SPREAD + FEW_SLOTS) {
@@ -66,22 +69,19 @@ struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem,
         for (; d->n < rows; d->n *= 2) d->shift--;
     }
     void *p;
-    SC_TRY(sc_mem_alloc(mem, d->n * sizeof *d->slots, &p));
+    sc_node_uses(join, d->direct ? SC_ALGORITHM_ARRAY_LOOKUP : SC_ALGORITHM_HASH_TABLE);
+    SC_TRY(sc_mem_alloc(&join->mem, d->n * sizeof *d->slots, &p));
     d->slots = p;
     return NULL;
 }
 
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem) {
     if (d->slots) sc_mem_free(mem, d->slots, d->n * sizeof *d->slots);
-    sc_range_free(d->range, mem);
-    sc_disjunct_chains_free(d->chains, mem);
-    sc_substring_words_free(d->words, mem);
+    if (d->index) sc_mem_free(mem, d->index, d->index->bytes);
     sc_merge_free(d->merge);
-    d->words = NULL;
     d->merge = NULL;
     d->slots = NULL;
-    d->range = NULL;
-    d->chains = NULL;
+    d->index = NULL;
 }
 
 /* A null in a key that is not null-safe: never found. */

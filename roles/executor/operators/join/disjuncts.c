@@ -1,31 +1,23 @@
-#include "disjuncts.h"
-
+/* Disjunctive joins: an index (search.h) for conditions such as a = b OR c = d.
+ *
+ * Each disjunct has a hash for the rows of either side: of the join's keys and of the values that its equalities
+ * compare. A row has none if such a value is null, or if it fails a conjunct that reads only its side. A build row is
+ * in one chain for each of its hashes. A probe row follows the chains of its own in turn, and passes over the rows
+ * with which it shares the hash of an earlier disjunct, so no pair is proposed twice.
+ *
+ * A row whose values cannot be computed is proposed with every row of the other side. */
 #include "base/map.h"
 #include "roles/common/column/sizes.h"
-#include "base/vec.h"
-#include "range.h"
+#include "search.h"
 
-/* Equalities, and guards of each side, that one disjunct uses. Those of an AND count for every disjunct inside it, so
- * without a limit the work for a row would be quadratic in the size of the condition. */
-#define TERMS_MAX 8U
 #define NO_HASH 0U
 
-enum side { PROBE, BUILD };
-
-struct half { /* of a disjunct: what it asks of one side */
-    const struct sc_expr *guards[TERMS_MAX], *keys[TERMS_MAX];
-    uint32_t n_guards;
-    struct sc_program *guard, *key; /* NULL: there is none */
-};
-
-struct disjunct {
-    struct half of[2];
-    bool null_safe[TERMS_MAX];
-    uint32_t n_keys;
-};
-
-struct sc_disjuncts {
-    SC_VEC(struct disjunct) all;
+struct disjunct_search {
+    struct sc_join_search base;
+    struct sc_disjuncts disjuncts;
+    struct programs {
+        struct sc_program *guard, *key; /* NULL: there is none */
+    } * programs;                       /* by disjunct, then by side */
 };
 
 struct link {
@@ -34,7 +26,7 @@ struct link {
 };
 
 struct sc_disjunct_chains {
-    size_t bytes;
+    struct sc_join_index base;
     uint64_t n_rows, slot_mask;
     uint32_t n_disjuncts;
     uint64_t failed; /* the chain of the rows whose values cannot be computed; they are in no other */
@@ -43,121 +35,11 @@ struct sc_disjunct_chains {
     struct link links[]; /* by row, then by disjunct */
 };
 
-/* ---- The condition ---- */
-
-static bool add_guard(const struct sc_join *j, const struct sc_expr *e, struct disjunct *d) {
-    for (int side = PROBE; side <= BUILD; side++) {
-        struct half *h = &d->of[side];
-        if (h->n_guards == TERMS_MAX || !sc_join_reads_only(j, e, side == BUILD) || !sc_expr_is_deterministic(e))
-            continue;
-        h->guards[h->n_guards++] = e;
-        return true;
-    }
-    return false;
-}
-
-static bool add_equality(const struct sc_join *j, const struct sc_expr *e, struct disjunct *d) {
-    if (d->n_keys == TERMS_MAX || !(sc_expr_is_call(e, SC_F_EQ) || sc_expr_is_call(e, SC_F_EQ_NULL)))
-        return false;
-    const bool is_build_first = sc_join_reads_only(j, e->args[0], true);
-    const struct sc_expr *probe = e->args[is_build_first];
-    const struct sc_expr *build = e->args[!is_build_first];
-    if (!sc_join_reads_only(j, probe, false) || !sc_join_reads_only(j, build, true) ||
-        !sc_type_eq(probe->type, build->type) || !sc_expr_is_deterministic(e))
-        return false;
-    d->of[PROBE].keys[d->n_keys] = probe;
-    d->of[BUILD].keys[d->n_keys] = build;
-    d->null_safe[d->n_keys++] = e->fn == SC_F_EQ_NULL;
-    return true;
-}
-
-/* Returns whether it has taken all. */
-static bool add_conjuncts(const struct sc_join *j, const struct sc_expr *e, struct disjunct *d) {
-    bool are_taken = true;
-    for (uint32_t i = 0; sc_expr_is_call(e, SC_F_AND) && i < e->n_args; i++)
-        are_taken &= add_conjuncts(j, e->args[i], d);
-    return sc_expr_is_call(e, SC_F_AND) ? are_taken : add_equality(j, e, d) || add_guard(j, e, d);
-}
-
-struct search {
-    const struct sc_join *join;
-    struct sc_arena *a;
-    struct sc_disjuncts *found;
-};
-
-static struct sc_error *split(const struct search *s, const struct sc_expr *e, const struct disjunct *around,
-                              bool *ret);
-
-/* Splits the first conjunct of e that is an OR of both sides and can be split. */
-static struct sc_error *split_conjunct(const struct search *s, const struct sc_expr *e, const struct disjunct *around,
-                                       bool *ret) {
-    *ret = false;
-    for (uint32_t i = 0; sc_expr_is_call(e, SC_F_AND) && i < e->n_args && !*ret; i++)
-        SC_TRY(split_conjunct(s, e->args[i], around, ret));
-    SC_TRY(sc_disjuncts_of_choice(s->a, s->join, &e));
-    if (!sc_expr_is_call(e, SC_F_OR))
-        return NULL;
-    const size_t first = s->found->all.n;
-    bool has_equality = false;
-    SC_TRY(split(s, e, around, ret));
-    for (size_t i = first; i < s->found->all.n; i++)
-        has_equality |= s->found->all.v[i].n_keys > around->n_keys;
-    *ret &= has_equality;
-    if (!*ret)
-        s->found->all.n = first;
-    return NULL;
-}
-
-/* Adds disjuncts of which every pair that satisfies e satisfies one. *ret false: some pairs cannot be looked up. */
-static struct sc_error *split(const struct search *s, const struct sc_expr *e, const struct disjunct *around,
-                              bool *ret) {
-    struct disjunct d = *around;
-    *ret = true;
-    if (!add_guard(s->join, e, &d)) { /* with one, as in OR b IS NULL, every pair that is proposed satisfies e */
-        for (uint32_t i = 0; sc_expr_is_call(e, SC_F_OR) && i < e->n_args && *ret; i++)
-            SC_TRY(split(s, e->args[i], around, ret));
-        if (sc_expr_is_call(e, SC_F_OR))
-            return NULL;
-        const bool is_exact = add_conjuncts(s->join, e, &d);
-        SC_TRY(split_conjunct(s, e, &d, ret));
-        if (*ret)
-            return NULL;
-        *ret = d.n_keys > 0 || is_exact;
-    }
-    if (*ret)
-        SC_TRY_ALLOC(sc_vec_push(s->a, &s->found->all, d));
-    return NULL;
-}
-
-struct sc_error *sc_disjuncts_find(struct sc_exec *x, struct sc_join *j, const struct sc_expr *condition) {
-    const struct search s = {j, &x->arena, SC_NEW(&x->arena, struct sc_disjuncts)};
-    struct disjunct around = {0};
-    bool is_split;
-    SC_TRY_ALLOC(s.found);
-    add_conjuncts(j, condition, &around);
-    SC_TRY(split_conjunct(&s, condition, &around, &is_split));
-    for (size_t i = 0; i < s.found->all.n; i++) {
-        struct disjunct *d = &s.found->all.v[i];
-        for (struct half *h = d->of; h < d->of + 2; h++) {
-            if (h->n_guards)
-                SC_TRY(sc_program_compile(s.a, h->guards, h->n_guards, &x->env, &h->guard));
-            if (d->n_keys)
-                SC_TRY(sc_program_compile(s.a, h->keys, d->n_keys, &x->env, &h->key));
-        }
-    }
-    j->disjuncts = is_split ? s.found : NULL;
-    return NULL;
-}
-
-size_t sc_disjuncts_row_bytes(const struct sc_disjuncts *d) {
-    return sizeof(unsigned char *) + d->all.n * (sizeof(struct link) + 2 * sizeof(uint64_t));
-}
-
 /* ---- Hashes ---- */
 
 struct hasher { /* of the batches of one side */
     const struct sc_disjuncts *disjuncts;
-    enum side side;
+    enum sc_side side;
     struct runs {
         struct sc_run *guard, *key;
     } * runs;
@@ -169,10 +51,11 @@ struct hasher { /* of the batches of one side */
     struct sc_arena *key_heap;
 };
 
-static struct sc_error *hasher_init(struct hasher *h, const struct sc_join *j, enum side side, struct sc_arena *mem) {
+static struct sc_error *hasher_init(struct hasher *h, const struct disjunct_search *s, const struct sc_join *j,
+                                    enum sc_side side, struct sc_arena *mem) {
     const size_t cap = j->node.exec->cap_rows;
-    const size_t n = j->disjuncts->all.n;
-    *h = (struct hasher){.disjuncts = j->disjuncts, .side = side};
+    const size_t n = s->disjuncts.all.n;
+    *h = (struct hasher){.disjuncts = &s->disjuncts, .side = side};
     SC_TRY_ALLOC(h->runs = SC_NEW_N(mem, struct runs, n));
     SC_TRY_ALLOC(h->hashes = SC_NEW_N(mem, uint64_t, cap * n));
     SC_TRY_ALLOC(h->failed = SC_NEW_N(mem, bool, cap));
@@ -181,7 +64,7 @@ static struct sc_error *hasher_init(struct hasher *h, const struct sc_join *j, e
     SC_TRY_ALLOC(h->key_buf = sc_arena_alloc(mem, cap * sizeof(sc_i128)));
     SC_TRY_ALLOC(h->key_heap = sc_arena_child(mem));
     for (size_t k = 0; k < n; k++) {
-        const struct half *half = &j->disjuncts->all.v[k].of[side];
+        const struct programs *half = &s->programs[2 * k + side];
         if (half->guard)
             SC_TRY(sc_run_new(half->guard, &h->runs[k].guard));
         if (half->key)
@@ -199,8 +82,8 @@ static void hasher_free(struct hasher *h) {
 
 /* Sets the hashes of disjunct k for those of the selected rows that have one. */
 static struct sc_error *hash_disjunct(struct hasher *h, size_t k, struct sc_batch in, const uint64_t *key_hashes) {
-    const struct disjunct *d = &h->disjuncts->all.v[k];
-    struct sc_vec values[TERMS_MAX];
+    const struct sc_disjunct *d = &h->disjuncts->all.v[k];
+    struct sc_vec values[SC_DISJUNCT_TERMS_MAX];
     if (h->runs[k].guard) {
         uint32_t n;
         SC_TRY(sc_run_filter(h->runs[k].guard, &in, h->sel, &n));
@@ -314,9 +197,9 @@ static bool has_long_chains(const struct sc_disjunct_chains *c) {
     return pairs >= (double)SC_SIZE(RANGE_JOIN_ROWS, 0) * (double)c->n_rows * c->n_disjuncts;
 }
 
-static struct sc_error *chains_new(struct sc_join *j, const struct sc_join_pages *pages,
+static struct sc_error *chains_new(struct sc_join *j, size_t n_disjuncts, const struct sc_join_pages *pages,
                                    struct sc_disjunct_chains **ret) {
-    const uint64_t n_links = pages->rows * j->disjuncts->all.n;
+    const uint64_t n_links = pages->rows * n_disjuncts;
     uint64_t n_slots = 1;
     while (n_slots < n_links)
         n_slots *= 2;
@@ -325,7 +208,7 @@ static struct sc_error *chains_new(struct sc_join *j, const struct sc_join_pages
     void *memory;
     SC_TRY(sc_mem_alloc(&j->node.mem, bytes, &memory));
     struct sc_disjunct_chains *c = *ret = memory;
-    *c = (struct sc_disjunct_chains){bytes, 0, n_slots - 1, (uint32_t)j->disjuncts->all.n};
+    *c = (struct sc_disjunct_chains){{bytes}, 0, n_slots - 1, (uint32_t)n_disjuncts};
     c->slots = (void *)(c->links + n_links);
     c->rows = (void *)(c->slots + n_slots);
     for (const struct sc_join_page *page = pages->v; page < pages->v + pages->n; page++)
@@ -334,24 +217,24 @@ static struct sc_error *chains_new(struct sc_join *j, const struct sc_join_pages
     return NULL;
 }
 
-struct sc_error *sc_disjunct_chains_build(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d) {
-    *d = (struct sc_join_dir){0};
-    SC_TRY(chains_new(j, pages, &d->chains));
+/* Declines where the join's range search tells the rows apart better. */
+static struct sc_error *build(const struct sc_join_search *search, struct sc_join *j, const struct sc_join_pages *pages,
+                              struct sc_join_index **ret) {
+    const struct disjunct_search *s = (const void *)search;
+    struct sc_disjunct_chains *c;
+    SC_TRY(chains_new(j, s->disjuncts.all.n, pages, &c));
     struct sc_arena mem = {0};
     struct hasher h;
-    struct sc_error *e = hasher_init(&h, j, BUILD, &mem);
+    struct sc_error *e = hasher_init(&h, s, j, SC_BUILD, &mem);
     if (!e)
-        e = fill(j, d->chains, &h, &mem);
+        e = fill(j, c, &h, &mem);
     hasher_free(&h);
     sc_arena_free(&mem);
-    if (!e && sc_range_is_band(j->bounds) && has_long_chains(d->chains))
-        sc_join_dir_free(d, &j->node.mem);
+    if (!e && j->n_searches > 1 && has_long_chains(c))
+        sc_mem_free(&j->node.mem, c, c->base.bytes);
+    else
+        *ret = &c->base;
     return e;
-}
-
-void sc_disjunct_chains_free(struct sc_disjunct_chains *c, struct sc_account *mem) {
-    if (c)
-        sc_mem_free(mem, c, c->bytes);
 }
 
 /* ---- Probing ---- */
@@ -367,17 +250,18 @@ struct sc_disjunct_probe {
     struct place *places; /* likewise */
 };
 
-struct sc_error *sc_disjunct_probe_new(const struct sc_join *j, struct sc_arena *mem, struct sc_disjunct_probe **ret) {
+static struct sc_error *open_cursor(const struct sc_join_search *search, const struct sc_join *j, struct sc_arena *mem,
+                                    void **ret) {
     struct sc_disjunct_probe *p = *ret = SC_NEW(mem, struct sc_disjunct_probe);
     SC_TRY_ALLOC(p);
     SC_TRY_ALLOC(p->key_hashes = SC_NEW_N(mem, uint64_t, j->node.exec->cap_rows));
     SC_TRY_ALLOC(p->places = SC_NEW_N(mem, struct place, j->node.exec->cap_rows));
-    return hasher_init(&p->hasher, j, PROBE, mem);
+    return hasher_init(&p->hasher, (const void *)search, j, SC_PROBE, mem);
 }
 
-void sc_disjunct_probe_free(struct sc_disjunct_probe *p) {
-    if (p)
-        hasher_free(&p->hasher);
+static void close_cursor(void *cursor) {
+    struct sc_disjunct_probe *p = cursor;
+    hasher_free(&p->hasher);
 }
 
 static uint64_t head(const struct sc_disjunct_chains *c, const uint64_t *hashes, uint32_t disjunct) {
@@ -394,7 +278,9 @@ static uint32_t first_shared(const struct link *links, const uint64_t *hashes, u
     return k;
 }
 
-unsigned char *sc_disjunct_next(struct sc_disjunct_probe *p, const struct sc_disjunct_chains *c, uint32_t row) {
+static unsigned char *next(void *cursor, const struct sc_join_index *index, uint32_t row) {
+    struct sc_disjunct_probe *p = cursor;
+    const struct sc_disjunct_chains *c = (const void *)index;
     const uint32_t n = c->n_disjuncts;
     const uint64_t *hashes = &p->hasher.hashes[(size_t)row * n];
     struct place *at = &p->places[row];
@@ -415,26 +301,48 @@ unsigned char *sc_disjunct_next(struct sc_disjunct_probe *p, const struct sc_dis
     }
 }
 
-uint32_t sc_disjunct_look(struct sc_disjunct_probe *p, const struct sc_disjunct_chains *c, const struct sc_batch *in,
-                          const uint64_t *hash, const uint32_t *sel, uint32_t n, uint32_t *rows,
-                          unsigned char **heads) {
-    struct sc_batch part = *in;
-    uint32_t found = 0;
-    part.sel = sel;
-    part.n_sel = n;
+static struct sc_error *seek(void *cursor, const struct sc_join_index *index, const struct sc_batch *in,
+                             const uint64_t *hash) {
+    struct sc_disjunct_probe *p = cursor;
+    const struct sc_disjunct_chains *c = (const void *)index;
+    const uint32_t *sel = in->sel, n = in->n_sel;
     for (uint32_t i = 0; i < n; i++)
         p->key_hashes[sel[i]] = hash[i];
-    hash_rows(&p->hasher, &part, p->key_hashes);
+    hash_rows(&p->hasher, in, p->key_hashes);
     for (uint32_t i = 0; i < n; i++) { /* a loop of its own, so that the cache misses overlap */
         const uint64_t *hashes = &p->hasher.hashes[(size_t)sel[i] * c->n_disjuncts];
         p->places[sel[i]] = (struct place){p->hasher.failed[sel[i]] ? 0 : head(c, hashes, 0), 0};
         for (uint32_t k = 1; k < c->n_disjuncts; k++)
             __builtin_prefetch(&c->slots[hashes[k] & c->slot_mask]);
     }
-    for (uint32_t i = 0; i < n; i++) {
-        rows[found] = sel[i];
-        heads[found] = sc_disjunct_next(p, c, sel[i]);
-        found += heads[found] != NULL;
+    return NULL;
+}
+
+struct sc_error *sc_disjunct_search_new(struct sc_exec *x, const struct sc_plan *p, const struct sc_join_search **ret) {
+    struct disjunct_search *s = SC_NEW(&x->arena, struct disjunct_search);
+    SC_TRY_ALLOC(s);
+    SC_TRY(sc_disjuncts_find(&x->arena, p, &s->disjuncts));
+    const size_t n = s->disjuncts.all.n;
+    if (!n)
+        return NULL;
+    SC_TRY_ALLOC(s->programs = SC_NEW_N(&x->arena, struct programs, 2 * n));
+    for (size_t i = 0; i < 2 * n; i++) {
+        const struct sc_disjunct *d = &s->disjuncts.all.v[i / 2];
+        const struct sc_disjunct_half *h = &d->of[i % 2];
+        if (h->n_guards)
+            SC_TRY(sc_program_compile(&x->arena, h->guards, h->n_guards, &x->env, &s->programs[i].guard));
+        if (d->n_keys)
+            SC_TRY(sc_program_compile(&x->arena, h->keys, d->n_keys, &x->env, &s->programs[i].key));
     }
-    return found;
+    const size_t row_bytes = sizeof(unsigned char *) + n * (sizeof(struct link) + 2 * sizeof(uint64_t));
+    s->base = (struct sc_join_search){SC_ALGORITHM_DISJUNCT_HASHING,
+                                      row_bytes,
+                                      SC_SIZE(RANGE_JOIN_ROWS, 0),
+                                      build,
+                                      open_cursor,
+                                      close_cursor,
+                                      seek,
+                                      next};
+    *ret = &s->base;
+    return NULL;
 }

@@ -20,9 +20,7 @@
  * chain's hashes; or, for one integer key in a dense range, addresses by the key itself, where all rows of a chain match.
  * A string key that comes as codes of a dictionary looks up each value once (codes.c).
  * A nested loop join has no directory: every build row is compared with every probe row, page by page.
- * Where the condition compares the sides by order and keys are missing or shared by many rows, the directory is a sorted one: range.h.
- * Where it requires one of several equalities, there are chains for each: disjuncts.h.
- * Where it looks for words in a text, an automaton finds them: substrings.h.
+ * Where the plan names a search by the condition, and keys are missing or shared by many rows, the directory is an index: search.h.
  * Sides that do not fit but come in the order of a key need no partitions: merge.h. */
 #ifndef SC_EXECUTOR_JOIN_H
 #define SC_EXECUTOR_JOIN_H
@@ -50,10 +48,8 @@ struct sc_join_dir {
     bool direct;       /* slot = key - min */
     bool chained;      /* some slot has several rows */
     int64_t min;
-    struct sc_range *range; /* instead of all the above; or NULL */
-    struct sc_merge *merge; /* likewise */
-    struct sc_disjunct_chains *chains; /* likewise */
-    struct sc_substring_words *words;  /* likewise */
+    struct sc_join_index *index; /* instead of all the above (search.h); or NULL */
+    struct sc_merge *merge;      /* likewise */
 };
 
 struct sc_join_pages { /* pinned build rows */
@@ -85,9 +81,8 @@ struct sc_join {
     uint32_t n_keys, n_left, n_right;
     const bool *null_safe; /* NULL: none */
     struct sc_program *left_keys, *right_keys, *condition;
-    const struct sc_range_bounds *bounds; /* of the condition; NULL: none */
-    const struct sc_disjuncts *disjuncts; /* likewise */
-    const struct sc_substring *substring; /* likewise */
+    const struct sc_join_search *searches[2]; /* by the condition, as planned: the second serves if the first declines */
+    uint32_t n_searches;
     const struct sc_layout *layout; /* of build rows: keys, then other columns */
     uint32_t *stored;               /* right's column for each of the layout behind the keys */
     struct sc_join_cols out, early; /* columns that come out, without those that the condition needs before: `early` */
@@ -113,12 +108,8 @@ static inline bool sc_join_keeps_right(uint8_t t) {
     return t == SC_JOIN_RIGHT || t == SC_JOIN_FULL || t == SC_JOIN_RIGHT_SEMI || t == SC_JOIN_RIGHT_ANTI;
 }
 static inline uint32_t sc_join_way(const struct sc_join *j, uint64_t hash) { return (uint32_t)(hash >> 8) & (j->ways - 1); }
-static inline bool sc_join_searches(const struct sc_join *j) { return j->bounds || j->disjuncts || j->substring; } /* by its condition */
-static inline bool sc_join_dir_is_of_condition(const struct sc_join_dir *d) { return d->range || d->chains || d->words; }
 
 /* ---- build.c ---- */
-/* Does a part of the condition read columns of that side, and none of the other? */
-bool sc_join_reads_only(const struct sc_join *j, const struct sc_expr *e, bool build_side);
 /* Moves the build rows of one thread into partitions. */
 struct sc_error *sc_join_spread(struct sc_join *j, uint32_t thread);
 
@@ -128,10 +119,10 @@ void sc_join_leave_broadcast(struct sc_join_broadcast *b);
 /* ---- dir.c ---- */
 struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page);
 size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows); /* about */
-/* Makes d->range, d->chains or d->words of these pinned rows; none where keys tell rows apart well enough. */
+/* Makes d->index of these pinned rows; none where keys tell rows apart well enough. */
 struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d);
 /* Room for the rows, by key when `min` and `max` allow it (min > max: unknown). */
-struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_account *mem, uint64_t rows, int64_t min, int64_t max);
+struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_node *join, uint64_t rows, int64_t min, int64_t max);
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem);
 /* Inserts n rows that lie side by side. `shared`: other threads do so, too. */
 void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, unsigned char *row, uint32_t n, bool shared);

@@ -2,10 +2,8 @@
  * order of the probe rows, keeps those that match, and puts them out. Where every probe row has at most one match the
  * columns of the probe side are passed on as they are, and build columns are written beside them; else both are gathered.
  * What depends on a row having no match, or any, comes out after the last round. */
-#include "disjuncts.h"
 #include "merge.h"
-#include "range.h"
-#include "substrings.h"
+#include "search.h"
 #include "roles/executor/memory/each.h"
 
 #define PREFETCH_ROWS 1024u /* of the build side: fewer stay in the first cache */
@@ -28,9 +26,7 @@ struct sc_join_probe {
     uint32_t *open_rows, n_open, open_at, burst;
     unsigned char **open_heads;
     struct sc_join_codes codes;
-    struct sc_range_probe *range;
-    struct sc_disjunct_probe *disjuncts;
-    struct sc_substring_probe *substring;
+    void *cursors[2]; /* by search */
     struct sc_merge_probe *merge;
     bool refused;          /* the batch, by the merge: nothing has come of it */
     bool exact;            /* open_heads match, and nothing else in their chains does */
@@ -82,9 +78,7 @@ struct sc_error *sc_join_probe_new(struct sc_join *op, struct sc_join_probe **re
     uint32_t cap = op->node.exec->cap_rows;
     *p = (struct sc_join_probe){.op = op, .dir = &op->dir, .cap = cap, .own_found = true, .last = true};
     SC_TRY(sc_join_frame_init(op, &p->mem, &p->frame));
-    if (op->bounds) SC_TRY(sc_range_probe_new(op, &p->mem, &p->range));
-    if (op->disjuncts) SC_TRY(sc_disjunct_probe_new(op, &p->mem, &p->disjuncts));
-    if (op->substring) SC_TRY(sc_substring_probe_new(op, &p->mem, &p->substring));
+    for (uint32_t i = 0; i < op->n_searches; i++) SC_TRY(op->searches[i]->open(op->searches[i], op, &p->mem, &p->cursors[i]));
     SC_TRY_ALLOC(p->vals = SC_NEW_N(&p->mem, struct sc_vec, op->n_keys));
     SC_TRY_ALLOC(p->keys = SC_NEW_N(&p->mem, struct sc_vec, op->n_keys));
     SC_TRY_ALLOC(p->key_heap = sc_arena_child(&p->mem));
@@ -111,9 +105,7 @@ void sc_join_probe_free(struct sc_join_probe *p) {
     if (!p) return;
     loop_unpin(p);
     sc_join_codes_free(&p->codes);
-    sc_range_probe_free(p->range);
-    sc_disjunct_probe_free(p->disjuncts);
-    sc_substring_probe_free(p->substring);
+    for (uint32_t i = 0; i < SC_COUNTOF(p->cursors) && p->cursors[i]; i++) p->op->searches[i]->close(p->cursors[i]);
     sc_merge_probe_free(p->merge);
     sc_run_free(p->keys_run);
     sc_run_free(p->condition_run);
@@ -163,6 +155,28 @@ static struct sc_error *eval_keys(struct sc_join_probe *p, const struct sc_batch
     return NULL;
 }
 
+/* The build row that comes after b for a probe row. */
+static inline unsigned char *follow(struct sc_join_probe *p, bool searches, uint32_t row, const unsigned char *b) {
+    if (!searches) return sc_join_next(b);
+    const struct sc_join_index *index = p->dir->index;
+    return p->op->searches[index->search]->next(p->cursors[index->search], index, row);
+}
+
+/* As sc_join_dir_look, in the index, for the first n rows of p->idx. */
+static struct sc_error *search(struct sc_join_probe *p, uint32_t n) {
+    const struct sc_join_index *index = p->dir->index;
+    struct sc_batch part = *p->in;
+    part.sel = p->idx;
+    part.n_sel = n;
+    if (n) SC_TRY(p->op->searches[index->search]->seek(p->cursors[index->search], index, &part, p->hash));
+    for (uint32_t i = 0; i < n; i++) {
+        p->open_rows[p->n_open] = p->idx[i];
+        p->open_heads[p->n_open] = follow(p, true, p->idx[i], NULL);
+        p->n_open += p->open_heads[p->n_open] != NULL;
+    }
+    return NULL;
+}
+
 static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
     const struct sc_join *op = p->op;
     const uint32_t *sel = in->sel ? in->sel : p->ident;
@@ -179,40 +193,32 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
         p->thread = p->page = p->page_row = p->outer = 0;
         return NULL;
     }
-    if (p->dir->words) return sc_substring_look(p->substring, p->dir->words, in, p->open_rows, p->open_heads, &p->n_open);
     SC_TRY(eval_keys(p, in));
-    if (!p->dir->slots && !sc_join_dir_is_of_condition(p->dir) && !p->merge) return NULL;
+    if (!p->dir->slots && !p->dir->index && !p->merge) return NULL;
     n = with_keys(p, sel, n, p->idx);
     if (p->merge) {
         p->over = p->refused = !sc_merge_begin(p->merge, p->keys, p->idx, n);
         p->tail_due &= !p->refused;
         return NULL;
     }
-    if (op->n_keys == 1 && !op->null_safe && !p->dir->direct && !sc_join_dir_is_of_condition(p->dir) && sc_join_codes_begin(&p->codes, &p->keys[0])) {
+    if (op->n_keys == 1 && !op->null_safe && !p->dir->direct && !p->dir->index && sc_join_codes_begin(&p->codes, &p->keys[0])) {
         const struct sc_join_scratch s = {p->at, p->rows, p->ptrs, p->hash};
+        sc_node_uses(&p->op->node, SC_ALGORITHM_DICTIONARY_LOOKUP);
         p->n_open = sc_join_codes_look(&p->codes, p->dir, op, &p->keys[0], p->idx, n, &s, p->open_rows, p->open_heads, &p->exact);
         return NULL;
     }
     if (!p->dir->direct)
         for (uint32_t k = 0; k < op->n_keys; k++) sc_vec_hash(&p->keys[k], p->idx, n, k > 0, p->hash);
-    p->n_open = p->dir->range    ? sc_range_look(p->range, p->dir->range, in, p->hash, p->idx, n, p->open_rows, p->open_heads)
-                : p->dir->chains ? sc_disjunct_look(p->disjuncts, p->dir->chains, in, p->hash, p->idx, n, p->open_rows, p->open_heads)
-                                 : sc_join_dir_look(p->dir, &p->keys[0], p->hash, p->idx, n, p->open_rows, p->open_heads);
+    if (p->dir->index) SC_TRY(search(p, n));
+    else p->n_open = sc_join_dir_look(p->dir, &p->keys[0], p->hash, p->idx, n, p->open_rows, p->open_heads);
     if (op->rows > PREFETCH_ROWS)
         for (uint32_t i = 0; i < p->n_open; i++) __builtin_prefetch(p->open_heads[i]);
     return NULL;
 }
 
-/* The build row that comes after b for a probe row. */
-static inline unsigned char *follow(struct sc_join_probe *p, bool searches, uint32_t row, const unsigned char *b) {
-    if (!searches) return sc_join_next(b);
-    if (p->dir->words) return sc_substring_next(p->substring, p->dir->words, row);
-    return p->dir->range ? sc_range_next(p->range, p->dir->range, row) : sc_disjunct_next(p->disjuncts, p->dir->chains, row);
-}
-
 /* A few rows of every chain, and twice as many in the next round: most chains end with the first. */
 static void next_few_pairs(struct sc_join_probe *p, const uint64_t *done) {
-    bool searches = sc_join_dir_is_of_condition(p->dir);
+    bool searches = p->dir->index != NULL;
     uint32_t n = 0, open = 0;
     for (uint32_t i = 0; i < p->n_open; i++) {
         uint32_t row = p->open_rows[i];
@@ -250,7 +256,7 @@ static void warm_chains(unsigned char *const *heads, uint32_t n) {
 }
 
 static void next_pairs(struct sc_join_probe *p) {
-    bool searches = sc_join_dir_is_of_condition(p->dir);
+    bool searches = p->dir->index != NULL;
     const bool warms = !searches && p->dir->chained && p->op->rows > WARM_ROWS;
     uint32_t n = 0, i = p->open_at;
     for (; i < p->n_open && n < p->cap; i++) {

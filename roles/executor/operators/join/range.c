@@ -1,24 +1,24 @@
-#include "range.h"
+/* Range joins: an index (search.h) for conditions that compare a value of the probe side with one of the build side by < <= > >=, as in
+ * t BETWEEN since AND until, overlapping intervals, or t < until OR until IS NULL.
+ *
+ * Up to two such comparisons become words, turned so that a match needs word(build row) <= word(probe row) in both. Build rows are
+ * sorted by the hash of their keys, if there are any, and the first word: a binary search finds the last that may match. From there
+ * a probe goes backwards, and a tree of the least second words leads it past those that cannot: O(log n) for each row found.
+ *
+ * Since the index only proposes pairs, words may be coarse (of strings: eight bytes). */
+#include "search.h"
 
-#include "roles/common/column/collation.h"
+#include "roles/common/column/sizes.h"
 #include "roles/common/value/decimal.h"
 #include "roles/executor/operators/sort/sort.h"
 
 #define FAN 8u     /* children of a node of the tree: a cache line */
 #define LEVELS 22u /* enough for 2^64 rows */
+#define ROW_BYTES 34u
 
-enum side { PROBE, BUILD };
-
-struct bound {
-    const struct sc_expr *value[2]; /* by side */
-    bool null_matches[2];           /* … OR value IS NULL */
-    bool turned;                    /* the build side's is the greater one */
-    bool strict;
-};
-
-struct sc_range_bounds {
-    struct bound v[2];
-    uint32_t n;
+struct range_search {
+    struct sc_join_search base;
+    struct sc_range_bounds bounds;
     struct sc_program *values[2]; /* by side */
 };
 
@@ -28,74 +28,11 @@ struct entry { /* as sort.h has them: two words of key, one that parts ties, the
 };
 
 struct sc_range {
-    size_t bytes;
+    struct sc_join_index base;
     uint64_t n;
     uint64_t *least[LEVELS]; /* [l][i]: the least second word of entries i * FAN^l …; level 0 is the entries' own */
     struct entry v[];
 };
-
-/* ---- The condition ---- */
-
-static bool have_words(const struct sc_type *a, const struct sc_type *b) {
-    if (a->id != b->id || (a->scale != b->scale && a->id != SC_T_DECIMAL)) return false;
-    switch (sc_phys_of(a)) {
-    case SC_P_I8:
-    case SC_P_I16:
-    case SC_P_I32:
-    case SC_P_I64:
-    case SC_P_I128:
-    case SC_P_F32:
-    case SC_P_F64: return true;
-    case SC_P_STR: return sc_collation_is_binary(a->collation) && sc_collation_is_binary(b->collation);
-    default: return false;
-    }
-}
-
-static bool read_bound(const struct sc_join *j, const struct sc_expr *e, struct bound *ret) {
-    const struct sc_expr *or_null = NULL;
-    if (sc_expr_is_call(e, SC_F_OR) && e->n_args == 2) {
-        uint32_t k = sc_expr_is_call(e->args[1], SC_F_IS_NULL);
-        if (!sc_expr_is_call(e->args[k], SC_F_IS_NULL)) return false;
-        or_null = e->args[k]->args[0];
-        e = e->args[!k];
-    }
-    bool less = sc_expr_is_call(e, SC_F_LT) || sc_expr_is_call(e, SC_F_LE);
-    if (!less && !sc_expr_is_call(e, SC_F_GT) && !sc_expr_is_call(e, SC_F_GE)) return false;
-    bool build_first = sc_join_reads_only(j, e->args[0], true);
-    const struct sc_expr *probe = e->args[build_first], *build = e->args[!build_first];
-    if (!sc_join_reads_only(j, probe, false) || !sc_join_reads_only(j, build, true) || !have_words(probe->type, build->type) || !sc_expr_is_deterministic(e)) return false;
-    *ret = (struct bound){{probe, build}, .turned = less != build_first, .strict = e->fn == SC_F_LT || e->fn == SC_F_GT};
-    for (int s = 0; or_null && s < 2; s++) ret->null_matches[s] = sc_expr_eq(or_null, ret->value[s]);
-    return !or_null || ret->null_matches[PROBE] || ret->null_matches[BUILD];
-}
-
-/* Two that close in from both ends are the best. */
-static void collect(struct sc_arena *a, const struct sc_join *j, const struct sc_expr *e, struct sc_range_bounds *to) {
-    struct bound b;
-    for (uint32_t i = 0; sc_expr_is_call(e, SC_F_AND) && i < e->n_args; i++) collect(a, j, e->args[i], to);
-    if (!read_bound(j, e, &b)) {
-        const struct sc_expr *solved[2];
-        for (uint32_t i = 0, n = sc_range_solve_difference(a, e, solved); i < n; i++) collect(a, j, solved[i], to);
-        return;
-    }
-    if (to->n < 2) to->v[to->n++] = b;
-    else if (to->v[0].turned == to->v[1].turned) to->v[1] = b;
-}
-
-struct sc_error *sc_range_bounds_find(struct sc_exec *x, struct sc_join *j, const struct sc_expr *condition) {
-    struct sc_range_bounds *b = SC_NEW(&x->arena, struct sc_range_bounds);
-    const struct sc_expr **values = SC_NEW_N(&x->arena, const struct sc_expr *, 4);
-    if (!b || !values) return sc_error_no_memory();
-    collect(&x->arena, j, condition, b);
-    for (int side = 0; side < 2 && b->n; side++, values += 2) {
-        for (uint32_t i = 0; i < b->n; i++) values[i] = b->v[i].value[side];
-        SC_TRY(sc_program_compile(&x->arena, values, b->n, &x->env, &b->values[side]));
-    }
-    j->bounds = b->n ? b : NULL;
-    return NULL;
-}
-
-bool sc_range_is_band(const struct sc_range_bounds *b) { return b && b->n == 2 && b->v[0].turned != b->v[1].turned; }
 
 /* ---- Words ---- */
 
@@ -118,14 +55,14 @@ static uint64_t word_of(const struct sc_vec *v, uint32_t row, unsigned more_scal
 }
 
 /* to[row].word for the selected rows of one side. */
-static void put_words(const struct sc_range_bounds *bounds, enum side side, struct sc_run *run, const struct sc_batch *in, struct entry *to) {
-    const uint64_t any = side == BUILD ? 0 : UINT64_MAX;
+static void put_words(const struct sc_range_bounds *bounds, enum sc_side side, struct sc_run *run, const struct sc_batch *in, struct entry *to) {
+    const uint64_t any = side == SC_BUILD ? 0 : UINT64_MAX;
     struct sc_vec values[2];
     struct sc_error *e = sc_run_eval(run, in, values);
-    uint32_t known = e ? 0 : bounds->n; /* the error is the condition's to raise: range.h */
+    uint32_t known = e ? 0 : bounds->n; /* the error is the condition's to raise: search.h */
     sc_error_free(e);
     for (uint32_t k = 0; k < 2; k++) {
-        const struct bound *b = &bounds->v[k];
+        const struct sc_range_bound *b = &bounds->v[k];
         const unsigned more_scale = k < known ? (unsigned)SC_MAX(b->value[!side]->type->scale - b->value[side]->type->scale, 0) : 0;
         for (uint32_t i = 0; i < sc_batch_count(in); i++) {
             uint32_t row = sc_batch_row(in, i);
@@ -135,14 +72,14 @@ static void put_words(const struct sc_range_bounds *bounds, enum side side, stru
                 continue;
             }
             *word = word_of(&values[k], row, more_scale) ^ (b->turned ? UINT64_MAX : 0);
-            *word -= side == PROBE && b->strict && values[k].phys != SC_P_STR && *word && *word != UINT64_MAX;
+            *word -= side == SC_PROBE && b->strict && values[k].phys != SC_P_STR && *word && *word != UINT64_MAX;
         }
     }
 }
 
 /* ---- Building ---- */
 
-static struct sc_error *fill(const struct sc_join *j, const struct sc_join_pages *pages, struct sc_arena *mem, struct sc_run *run, struct entry *to) {
+static struct sc_error *fill(const struct range_search *s, const struct sc_join *j, const struct sc_join_pages *pages, struct sc_arena *mem, struct sc_run *run, struct entry *to) {
     struct sc_frame frame;
     SC_TRY(sc_join_frame_init(j, mem, &frame));
     unsigned char **rows = SC_NEW_N(mem, unsigned char *, frame.cap);
@@ -157,7 +94,7 @@ static struct sc_error *fill(const struct sc_join *j, const struct sc_join_pages
                 memcpy(&to[i].hash, row, sizeof to[i].hash);
             }
             SC_TRY(sc_join_frame_load(j, &frame, rows, n));
-            put_words(j->bounds, BUILD, run, &frame.b, to);
+            put_words(&s->bounds, SC_BUILD, run, &frame.b, to);
         }
     }
     return NULL;
@@ -176,28 +113,26 @@ static void make_tree(struct sc_range *r) {
     }
 }
 
-struct sc_error *sc_range_build(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d) {
-    _Static_assert((SC_RANGE_ROW_BYTES - sizeof(struct entry)) * (FAN - 1) >= sizeof(uint64_t), "room for the tree");
+static struct sc_error *build(const struct sc_join_search *search, struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_index **ret) {
+    const struct range_search *s = (const void *)search;
+    _Static_assert((ROW_BYTES - sizeof(struct entry)) * (FAN - 1) >= sizeof(uint64_t), "room for the tree");
     const struct sc_cancel *cancel = &j->node.exec->cancel;
-    size_t bytes = sizeof(struct sc_range) + pages->rows * SC_RANGE_ROW_BYTES;
+    size_t bytes = sizeof(struct sc_range) + pages->rows * ROW_BYTES;
     void *p;
     SC_TRY(sc_mem_alloc(&j->node.mem, bytes, &p));
-    *d = (struct sc_join_dir){.range = p};
-    *d->range = (struct sc_range){bytes, pages->rows};
+    struct sc_range *r = p;
+    *r = (struct sc_range){{bytes}, pages->rows};
+    *ret = &r->base;
     struct sc_arena mem = {0};
     struct sc_run *run = NULL;
-    struct sc_error *e = sc_run_new(j->bounds->values[BUILD], &run);
-    if (!e) e = fill(j, pages, &mem, run, d->range->v);
+    struct sc_error *e = sc_run_new(s->values[SC_BUILD], &run);
+    if (!e) e = fill(s, j, pages, &mem, run, r->v);
     sc_run_free(run);
     sc_arena_free(&mem);
     SC_TRY(e);
-    sc_sort_entries(&(struct sc_sort_form){.words = 2, .cancel = cancel}, (uint64_t *)(void *)d->range->v, pages->rows);
-    make_tree(d->range);
+    sc_sort_entries(&(struct sc_sort_form){.words = 2, .cancel = cancel}, (uint64_t *)(void *)r->v, pages->rows);
+    make_tree(r);
     return sc_cancel_check(cancel);
-}
-
-void sc_range_free(struct sc_range *r, struct sc_account *mem) {
-    if (r) sc_mem_free(mem, r, r->bytes);
 }
 
 /* ---- Probing ---- */
@@ -209,20 +144,24 @@ struct sc_range_probe {
     uint64_t *end;        /* likewise: entries before this are still to look at */
 };
 
-struct sc_error *sc_range_probe_new(const struct sc_join *j, struct sc_arena *mem, struct sc_range_probe **ret) {
+static struct sc_error *open_cursor(const struct sc_join_search *search, const struct sc_join *j, struct sc_arena *mem, void **ret) {
+    const struct range_search *s = (const void *)search;
     struct sc_range_probe *p = *ret = SC_NEW(mem, struct sc_range_probe);
     SC_TRY_ALLOC(p);
-    p->bounds = j->bounds;
+    p->bounds = &s->bounds;
     SC_TRY_ALLOC(p->wanted = SC_NEW_N(mem, struct entry, j->node.exec->cap_rows));
     SC_TRY_ALLOC(p->end = SC_NEW_N(mem, uint64_t, j->node.exec->cap_rows));
-    return sc_run_new(j->bounds->values[PROBE], &p->run);
+    return sc_run_new(s->values[SC_PROBE], &p->run);
 }
 
-void sc_range_probe_free(struct sc_range_probe *p) {
-    if (p) sc_run_free(p->run);
+static void close_cursor(void *cursor) {
+    struct sc_range_probe *p = cursor;
+    sc_run_free(p->run);
 }
 
-unsigned char *sc_range_next(struct sc_range_probe *p, const struct sc_range *r, uint32_t row) {
+static unsigned char *next(void *cursor, const struct sc_join_index *index, uint32_t row) {
+    struct sc_range_probe *p = cursor;
+    const struct sc_range *r = (const void *)index;
     const struct entry *w = &p->wanted[row];
     uint64_t end = p->end[row];
     uint32_t level = 0;
@@ -239,13 +178,11 @@ static inline bool is_within(const struct entry *e, const struct entry *w) {
     return (e->hash < w->hash) | ((e->hash == w->hash) & (e->word[0] <= w->word[0]));
 }
 
-uint32_t sc_range_look(struct sc_range_probe *p, const struct sc_range *r, const struct sc_batch *in, const uint64_t *hash, const uint32_t *sel,
-                       uint32_t n, uint32_t *rows, unsigned char **heads) {
-    struct sc_batch part = *in;
-    uint32_t found = 0;
-    part.sel = sel;
-    part.n_sel = n;
-    if (n) put_words(p->bounds, PROBE, p->run, &part, p->wanted);
+static struct sc_error *seek(void *cursor, const struct sc_join_index *index, const struct sc_batch *in, const uint64_t *hash) {
+    struct sc_range_probe *p = cursor;
+    const struct sc_range *r = (const void *)index;
+    const uint32_t *sel = in->sel, n = in->n_sel;
+    put_words(p->bounds, SC_PROBE, p->run, in, p->wanted);
     for (uint32_t i = 0; i < n; i++) {
         p->wanted[sel[i]].hash = hash[i];
         p->end[sel[i]] = 0;
@@ -255,10 +192,20 @@ uint32_t sc_range_look(struct sc_range_probe *p, const struct sc_range *r, const
             uint64_t *end = &p->end[sel[i]];
             *end += left / 2 * is_within(&r->v[*end + left / 2 - 1], &p->wanted[sel[i]]);
         }
-    for (uint32_t i = 0; i < n; i++) {
-        rows[found] = sel[i];
-        heads[found] = sc_range_next(p, r, sel[i]);
-        found += heads[found] != NULL;
+    return NULL;
+}
+
+struct sc_error *sc_range_search_new(struct sc_exec *x, const struct sc_plan *p, const struct sc_join_search **ret) {
+    struct range_search *s = SC_NEW(&x->arena, struct range_search);
+    const struct sc_expr **values = SC_NEW_N(&x->arena, const struct sc_expr *, 4);
+    if (!s || !values) return sc_error_no_memory();
+    s->base = (struct sc_join_search){SC_ALGORITHM_RANGE_SEARCH, ROW_BYTES, SC_SIZE(RANGE_JOIN_ROWS, 0), build, open_cursor, close_cursor, seek, next};
+    s->bounds = sc_range_bounds_find(&x->arena, p);
+    if (!s->bounds.n) return NULL;
+    for (int side = 0; side < 2; side++, values += 2) {
+        for (uint32_t i = 0; i < s->bounds.n; i++) values[i] = s->bounds.v[i].value[side];
+        SC_TRY(sc_program_compile(&x->arena, values, s->bounds.n, &x->env, &s->values[side]));
     }
-    return found;
+    *ret = &s->base;
+    return NULL;
 }

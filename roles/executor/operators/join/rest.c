@@ -131,11 +131,12 @@ static struct sc_error *piece_next(struct rest_state *s) {
     s->cursor = (struct sc_row_cursor){0};
     s->flow = SC_NEED_INPUT;
     bool last = s->to.thread == width;
+    if (!last) sc_node_uses(&op->node, SC_ALGORITHM_MULTIPLE_PASSES);
     sc_join_probe_pass(s->probe, &s->dir, s->found, last);
     if (!pages->rows) return NULL;
     SC_TRY(sc_join_dir_of_condition(op, pages, &s->dir));
-    if (sc_join_dir_is_of_condition(&s->dir)) return NULL;
-    SC_TRY(sc_join_dir_init(&s->dir, &op->node.mem, pages->rows, 1, 0));
+    if (s->dir.index) return NULL;
+    SC_TRY(sc_join_dir_init(&s->dir, &op->node, pages->rows, 1, 0));
     for (size_t i = 0; i < pages->n; i++) sc_join_dir_insert(&s->dir, op, pages->v[i].first, pages->v[i].n, false);
     return NULL;
 }

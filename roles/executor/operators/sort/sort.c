@@ -118,6 +118,7 @@ struct sc_error *sc_sort_part_write(struct sc_sort *op, struct sc_sort_part *p) 
     SC_TRY_ALLOC(run);
     run->next = p->runs;
     p->runs = run;
+    sc_node_uses(&op->node, SC_ALGORITHM_EXTERNAL_SORT);
     struct sc_error *e = sc_sort_part_form(op, p, &mem, &f);
     if (!e) e = sc_sort_part_sort(op, p, &f);
     if (!e) e = copy_sorted(op, p, &f, p->n, run);

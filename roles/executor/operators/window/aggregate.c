@@ -75,7 +75,7 @@ struct sc_error *sc_win_agg_open(struct sc_winfn_state *s) {
         a->ident[i] = i;
     }
     SC_TRY_ALLOC(a->values = SC_NEW_N(s->mem, const struct sc_value *, s->cap));
-    if (s->fn->slides != SC_WIN_BY_STATE) SC_TRY(sc_win_sliding_open(s));
+    if (s->fn->plan->algorithm == SC_ALGORITHM_TWO_STACKS || s->fn->plan->algorithm == SC_ALGORITHM_SLIDING_MULTISET) SC_TRY(sc_win_sliding_open(s));
     return sc_frame_init(&a->saved, s->mem, f->cols, f->n_cols, 64);
 }
 
@@ -170,9 +170,8 @@ static struct sc_error *first_rows(struct sc_winfn_state *s, struct sc_win_reade
 static struct sc_error *fresh(struct sc_winfn_state *s, uint64_t from, uint64_t to, uint64_t part, uint64_t part_end) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
-    const struct sc_frame_spec *spec = &s->fn->plan->frame;
     const struct sc_win_agg *kept = s->prepared ? s->prepared->agg : NULL;
-    bool slides = spec->start != SC_BOUND_UNBOUNDED_PRECEDING && !f->subtract;
+    bool slides = s->fn->plan->algorithm == SC_ALGORITHM_SEGMENT_TREE || s->fn->plan->algorithm == SC_ALGORITHM_TWO_STACKS;
     if (kept && kept->n_prefixes && from < to) {
         SC_TRY(first_rows(s, &a->add, a->states, to));
         if (from) SC_TRY(first_rows(s, &a->del, a->lesses, from));
@@ -269,7 +268,7 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
     size_t size = sc_win_state_bytes(f);
     struct sc_arena *heap;
     SC_TRY(sc_win_frames(s, p));
-    if (s->fn->slides == SC_WIN_BY_BAG) return sc_win_by_bag(s, p, out, c);
+    if (s->fn->plan->algorithm == SC_ALGORITHM_SLIDING_MULTISET) return sc_win_by_bag(s, p, out, c);
     SC_TRY(sc_frame_heap(out, c, &heap));
     SC_TRY(clear_up(s));
     for (uint32_t i = 0; i < p->n; i++) {
@@ -279,7 +278,7 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
             a->any = false;
             sc_win_tree_free(s);
         }
-        if (s->fn->slides == SC_WIN_BY_SUFFIXES && to - from > SC_SIZE(WINDOW_TREE_ROWS, 0) && to - from <= SC_SIZE(WINDOW_SUFFIX_ROWS, 0)) {
+        if (s->fn->plan->algorithm == SC_ALGORITHM_TWO_STACKS && to - from > SC_SIZE(WINDOW_TREE_ROWS, 0) && to - from <= SC_SIZE(WINDOW_SUFFIX_ROWS, 0)) {
             a->snap[i] = a->snaps + size * i;
             SC_TRY(sc_win_by_suffixes(s, from, to, p->part[i], a->snap[i]));
             continue;
@@ -295,6 +294,6 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
         a->snap[i] = a->snaps + size * i;
         memcpy(a->snap[i], a->state, f->state_size);
     }
-    if (s->fn->slides == SC_WIN_BY_SUFFIXES) SC_TRY(sc_win_suffixes_merge(s));
+    if (s->fn->plan->algorithm == SC_ALGORITHM_TWO_STACKS) SC_TRY(sc_win_suffixes_merge(s));
     return (f->agg->type->id == SC_T_ARRAY ? finish_lists : finish)(s, p->n, heap, out, c);
 }

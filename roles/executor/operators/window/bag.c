@@ -33,14 +33,6 @@ struct sc_win_bag {
     uint64_t ranked, rank; /* approx_percentile: of so many values it takes this one */
 };
 
-bool sc_win_bag_ranks(const struct sc_expr *call) {
-    if (call->fn != SC_F_APPROX_PERCENTILE)
-        return call->type->id == SC_T_DOUBLE && sc_percentile_share(call) != NULL;
-    const bool has_keys = (call->phys >= SC_P_I8 && call->phys <= SC_P_I64) || call->phys == SC_P_F64;
-    return has_keys && call->n_args == 3 && call->args[1]->kind == SC_X_LITERAL && !call->args[1]->value->null &&
-           call->args[2]->kind == SC_X_LITERAL && !call->args[2]->value->null;
-}
-
 struct sc_win_bag *sc_win_bag_new(const struct sc_expr *call) {
     struct sc_win_bag *b = calloc(1, sizeof *b);
     if (b)

@@ -7,9 +7,6 @@
 
 struct sc_win_bag;
 
-/* Is it the call of such a percentile? */
-bool sc_win_bag_ranks(const struct sc_expr *call);
-
 struct sc_win_bag *sc_win_bag_new(const struct sc_expr *call); /* NULL: out of memory */
 void sc_win_bag_free(struct sc_win_bag *b);                    /* NULL is fine */
 void sc_win_bag_clear(struct sc_win_bag *b);

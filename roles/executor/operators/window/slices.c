@@ -41,12 +41,9 @@ static bool needs_prefixes(const struct sc_winfn *fn) {
 
 /* May its frames be too long to add up again whenever they move? */
 static bool needs_tree(const struct sc_winfn *fn) {
-    const struct sc_frame_spec *f = &fn->plan->frame;
-    const uint64_t most =
-        fn->slides == SC_WIN_BY_SUFFIXES ? SC_SIZE(WINDOW_SUFFIX_ROWS, 0) : SC_SIZE(WINDOW_TREE_ROWS, 0);
-    const bool is_short =
-        f->rows && f->end != SC_BOUND_UNBOUNDED_FOLLOWING && (sc_i128)f->end_rows - f->start_rows < (sc_i128)most;
-    return !fn->agg.subtract && !is_short;
+    if (fn->plan->algorithm == SC_ALGORITHM_TWO_STACKS)
+        return !sc_window_is_within(&fn->plan->frame, SC_SIZE(WINDOW_SUFFIX_ROWS, 0));
+    return fn->plan->algorithm == SC_ALGORITHM_SEGMENT_TREE;
 }
 
 static struct sc_error *prepare(struct sc_window_op *op, uint64_t i) {
@@ -56,7 +53,7 @@ static struct sc_error *prepare(struct sc_window_op *op, uint64_t i) {
     SC_TRY(sc_win_fn_open(state, fn, &s->range, &s->prepared[i].mem));
     if (fn->kind != SC_WIN_AGG)
         return fn->kind == SC_WIN_VALUE ? sc_win_value_begin(state) : NULL;
-    if (fn->slides == SC_WIN_BY_BAG)
+    if (fn->plan->algorithm == SC_ALGORITHM_SLIDING_MULTISET)
         return NULL;
     if (needs_prefixes(fn))
         SC_TRY(sc_win_agg_take_prefixes(state, s->slice_rows));
@@ -128,7 +125,8 @@ static bool can_be_sliced(const struct sc_winfn *fn) {
         return true;
     for (uint32_t c = 0; c < fn->agg.n_cols; c++)
         is_fixed &= fn->agg.col_phys[c] != SC_P_STR && !fn->agg.cols[c]->n_fields;
-    return !fn->agg.large && fn->slides != SC_WIN_BY_BAG && (is_fixed || id == SC_F_MIN || id == SC_F_MAX);
+    return !fn->agg.large && fn->plan->algorithm != SC_ALGORITHM_SLIDING_MULTISET &&
+           (is_fixed || id == SC_F_MIN || id == SC_F_MAX);
 }
 
 struct sc_error *sc_win_slices_init(struct sc_exec *x, struct sc_window_op *op) {

@@ -21,7 +21,7 @@ struct sc_win_sliding {
 struct sc_error *sc_win_sliding_open(struct sc_winfn_state *s) {
     struct sc_win_sliding *w = SC_NEW(s->mem, struct sc_win_sliding);
     SC_TRY_ALLOC(s->agg->sliding = w);
-    if (s->fn->slides == SC_WIN_BY_BAG)
+    if (s->fn->plan->algorithm == SC_ALGORITHM_SLIDING_MULTISET)
         SC_TRY_ALLOC(w->bag = sc_win_bag_new(s->fn->plan->call));
     else
         SC_TRY_ALLOC(w->behind = sc_arena_alloc(s->mem, MERGED_STATES * sc_win_state_bytes(&s->fn->agg)));
@@ -33,25 +33,6 @@ void sc_win_sliding_close(struct sc_win_sliding *w) {
         return;
     sc_win_bag_free(w->bag);
     sc_arena_free(&w->mem);
-}
-
-static bool has_fixed_state(const struct sc_agg_fn *f) {
-    bool is_fixed = !f->large && !f->position;
-    for (uint32_t c = 0; c < f->n_cols; c++)
-        is_fixed &= f->col_phys[c] != SC_P_STR && !f->cols[c]->n_fields;
-    return is_fixed;
-}
-
-enum sc_win_slides sc_win_sliding_method(const struct sc_winfn *fn, bool optimizes) {
-    const struct sc_frame_spec *f = &fn->plan->frame;
-    const struct sc_expr *call = fn->plan->call;
-    const bool starts_first = f->start == SC_BOUND_UNBOUNDED_PRECEDING;
-    const bool is_whole = starts_first && f->end == SC_BOUND_UNBOUNDED_FOLLOWING;
-    if ((call->fn == SC_F_COUNT && call->distinct) || (optimizes && !is_whole && sc_win_bag_ranks(call)))
-        return SC_WIN_BY_BAG;
-    const bool fits =
-        !starts_first && !fn->agg.subtract && has_fixed_state(&fn->agg) && sc_node_ignores_order(call, NULL);
-    return optimizes && fits ? SC_WIN_BY_SUFFIXES : SC_WIN_BY_STATE;
 }
 
 /* ---- bags ---- */

@@ -95,6 +95,7 @@ struct sc_error *sc_win_tree_build(struct sc_winfn_state *s, uint64_t from, uint
     struct sc_win_tree *t = calloc(1, sizeof *t);
     uint64_t n = to - from, room = sc_mem_available(s->range->op->sort.node.exec->pool) / 8 / (SC_AGG_STATE_COLS * 17);
     SC_TRY_ALLOC(t);
+    sc_node_uses(&s->range->op->sort.node, SC_ALGORITHM_SEGMENT_TREE);
     s->agg->tree = t;
     t->from = from;
     for (t->fan = FAN_MIN; n / t->fan > SC_MAX(room, (uint64_t)4096) && t->fan < UINT32_MAX / 4;) t->fan *= 2;

@@ -1,5 +1,4 @@
 /* The operator: its parts, and rows out. See window.h. */
-#include "roles/common/plan/optimizations.h"
 #include "slices.h"
 
 struct window_state {
@@ -149,16 +148,12 @@ static const struct sc_source_fns source = {start, open, morsel, next, close};
 
 static struct sc_error *fn_new(struct sc_exec *x, struct sc_window_op *op, const struct sc_window_fn *f, struct sc_winfn *fn) {
     const struct sc_expr *call = f->call;
-    bool value = call->fn == SC_F_FIRST || call->fn == SC_F_LAST || call->fn == SC_F_ANY_VALUE || call->fn == SC_F_NTH_VALUE || call->fn == SC_F_LAG || call->fn == SC_F_LEAD;
-    *fn = (struct sc_winfn){.plan = f, .kind = value ? SC_WIN_VALUE : call->kind == SC_X_AGG ? SC_WIN_AGG : SC_WIN_PLACE, .n_args = call->n_args};
+    *fn = (struct sc_winfn){.plan = f, .kind = sc_window_is_value(call) ? SC_WIN_VALUE : call->kind == SC_X_AGG ? SC_WIN_AGG : SC_WIN_PLACE, .n_args = call->n_args};
     SC_TRY_ALLOC(fn->args = SC_NEW_N(&x->arena, uint32_t, call->n_args));
     for (uint32_t i = 0; i < call->n_args; i++) fn->args[i] = call->args[i]->kind == SC_X_COLUMN ? op->sort.row_of[call->args[i]->col] : SC_SORT_NOWHERE;
     for (int i = 0; i < 2; i++)
         if (f->bounds[i]) fn->bounds[i] = op->sort.row_of[f->bounds[i]->col];
-    if (fn->kind != SC_WIN_AGG) return NULL;
-    SC_TRY(sc_agg_fn_get(call, &fn->agg));
-    fn->slides = sc_win_sliding_method(fn, sc_optimizes(x->spec->stage->excluded, SC_OPTIMIZE_SLIDING_STATES));
-    return NULL;
+    return fn->kind == SC_WIN_AGG ? sc_agg_fn_get(call, &fn->agg) : NULL;
 }
 
 struct sc_error *sc_window_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used, struct sc_node **ret) {

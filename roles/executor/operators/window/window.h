@@ -17,6 +17,7 @@
 #define SC_EXECUTOR_WINDOW_H
 
 #include "roles/common/functions/aggregate/aggregate.h"
+#include "roles/common/plan/algorithms/windows.h"
 #include "roles/executor/operators/sort/sort.h"
 
 struct sc_winfn {
@@ -26,7 +27,6 @@ struct sc_winfn {
     uint32_t *args;      /* columns of the row layout; SC_SORT_NOWHERE: a literal */
     uint32_t bounds[2];  /* RANGE by value: the columns with the value that the frame begins and ends with */
     struct sc_agg_fn agg;
-    enum sc_win_slides { SC_WIN_BY_STATE, SC_WIN_BY_SUFFIXES, SC_WIN_BY_BAG } slides;
 };
 
 struct sc_window_op {
@@ -147,7 +147,7 @@ struct sc_win_agg {
     struct sc_agg_arena heap;      /* of the state */
     struct sc_frame saved;         /* one state as columns */
     struct sc_win_tree *tree;
-    struct sc_win_sliding *sliding; /* NULL with SC_WIN_BY_STATE */
+    struct sc_win_sliding *sliding; /* of two stacks and multisets; else NULL */
     bool has_suffixes;              /* then `state` has the rows behind them, up to `to` */
     size_t kept_bytes;              /* of the heap, when it was last cleared up */
     unsigned char *prefixes;        /* state i has the first i * prefix_rows rows, or all that there are */
@@ -164,7 +164,6 @@ struct sc_error *sc_win_reader_load(struct sc_winfn_state *s, struct sc_win_read
 struct sc_error *sc_win_add(struct sc_winfn_state *s, struct sc_win_reader *r, void *const *states, uint64_t from, uint64_t to);
 
 /* ---- sliding.c ---- */
-enum sc_win_slides sc_win_sliding_method(const struct sc_winfn *fn, bool optimizes);
 struct sc_error *sc_win_sliding_open(struct sc_winfn_state *s);
 void sc_win_sliding_close(struct sc_win_sliding *w); /* NULL is fine */
 struct sc_error *sc_win_by_bag(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c);

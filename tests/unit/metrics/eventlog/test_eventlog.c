@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "metrics/events/algorithms.h"
 #include "metrics/events/statement.h"
 #include "metrics/eventlog/feed.h"
 #include "metrics/eventlog/format.h"
@@ -84,8 +85,9 @@ static void describe_details(struct sc_buf *b, const struct sc_event *e) {
         sc_put_fmt(b, " %s", text(e->plan->text));
     for (const struct sc_plan_node *n = e->plan ? e->plan->nodes : NULL; n && n < e->plan->nodes + e->plan->n_nodes;
          n++)
-        sc_put_fmt(b, " node(%s|%s|%u %u %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 ")", n->name, text(n->detail),
-                   n->n_children, n->stage, n->has_metrics, n->rows, n->time_ns, n->peak_bytes, n->spill_bytes);
+        sc_put_fmt(b, " node(%s|%s|%u %u %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %x)", n->name,
+                   text(n->detail), n->n_children, n->stage, n->has_metrics, n->rows, n->time_ns, n->peak_bytes,
+                   n->spill_bytes, n->algorithms);
     if (e->dataset)
         sc_put_fmt(b, " %" PRIu64 " %s %u %" PRIu64, e->dataset->id, text(e->dataset->name), e->dataset->partitions,
                    e->dataset->n_blocks ? e->dataset->blocks[0].disk_bytes : 0);
@@ -288,6 +290,7 @@ static void run_query(struct fixture *f, const struct sc_error *why) {
     run_job(f, 0, 3, NULL);
     run_job(f, 1, 2, why);
     nodes[0] = (struct sc_plan_node){"Join", "b = a", 2, 1, true, 5, 123456789, 1 << 20, 99};
+    nodes[0].algorithms = SC_ALGORITHM_BIT(HASH_TABLE) | SC_ALGORITHM_BIT(PARTITIONING);
     nodes[2].has_metrics = true;
     report_progress(f, &plan);
     const struct sc_statement_object source = {{"view", "v"}, .is_temporary = true};

@@ -1,4 +1,5 @@
 /* The pages of an application: what they show, that text stays text, and that their size is bounded. */
+#include "metrics/events/algorithms.h"
 #include "../../../../support/app_events.h"
 #include "metrics/web/ui/html.h"
 
@@ -186,6 +187,18 @@ static void the_operators_of_a_plan_do_not_overlap(void **state) {
     sc_status_free(s);
 }
 
+static void an_operator_shows_the_algorithms_that_it_has_used(void **state) {
+    (void)state;
+    struct sc_status *s = app_events_start(SC_STATUS_DEFAULT_LIMITS);
+    const struct sc_plan_node node = {"HashJoin", "[a], [b] (estimate: 7)", .has_metrics = true,
+                                      .algorithms = SC_ALGORITHM_BIT(HASH_TABLE) | SC_ALGORITHM_BIT(PARTITIONING)};
+    EMIT(s, SQL_END, .execution = 1, .plan = &(struct sc_plan_info){"text", &node, 1});
+    struct sc_http_response page = app_events_page(s, "/SQL/execution/?id=0");
+    assert_int_equal(count((const char *)page.body.p, ">hash table, Grace partitioning<"), 2); /* graph and table */
+    sc_buf_free(&page.body);
+    sc_status_free(s);
+}
+
 static void any_events_give_pages(void **state) {
     (void)state;
     uint64_t seed = 1;
@@ -213,6 +226,7 @@ int main(void) {
         cmocka_unit_test(a_stage_of_100000_tasks_is_paged),
         cmocka_unit_test(a_finding_is_on_the_stage_the_job_and_the_query),
         cmocka_unit_test(the_operators_of_a_plan_do_not_overlap),
+        cmocka_unit_test(an_operator_shows_the_algorithms_that_it_has_used),
         cmocka_unit_test(any_events_give_pages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include <cmocka.h>
 #include <xxhash.h>
 
+#include "metrics/events/algorithms.h"
 #include "roles/common/graph/graph.h"
 #include "roles/common/native/bound.h"
 #include "roles/common/plan/code.h"
@@ -318,6 +319,27 @@ static void inconsistent_plans_are_named(void **state) {
     assert_string_equal(sc_stage_check(&s), "a stage has partition keys without hash partitioning, or hash partitioning without keys");
 }
 
+static void algorithms_that_do_not_apply_are_refused(void **state) {
+    (void)state;
+    struct sql_catalog c;
+    sql_catalog_init(&c);
+    struct sc_query q = query_of(&c, "SELECT min(a.id) OVER (ORDER BY b.id ROWS 1 PRECEDING) FROM range(9) a JOIN range(9) b ON a.id < b.id", 1);
+    struct sc_plan *window = q.stages->root, *join;
+    while (window->op != SC_OP_WINDOW) window = window->children[0];
+    for (join = window; join->op != SC_OP_LOOP_JOIN;) join = join->children[0];
+    assert_null(sc_stage_check(q.stages));
+    const uint8_t wrong[] = {SC_ALGORITHM_NONE, SC_ALGORITHM_SLIDING_MULTISET, SC_ALGORITHM_REMOVABLE_AGGREGATE, UINT8_MAX};
+    for (size_t i = 0; i < SC_COUNTOF(wrong); i++) {
+        window->window.fns->algorithm = wrong[i];
+        assert_string_equal(sc_stage_check(q.stages), "a window function's algorithm does not apply to it");
+    }
+    window->window.fns->algorithm = SC_ALGORITHM_SEGMENT_TREE;
+    assert_null(sc_stage_check(q.stages));
+    join->join.searches |= SC_ALGORITHM_BIT(SUBSTRING_SEARCH);
+    assert_string_equal(sc_stage_check(q.stages), "a join's algorithm does not apply to it");
+    sql_catalog_free(&c);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(every_operator_comes_back_the_same, start, stop),
@@ -327,6 +349,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(damage_is_found, start, stop),
         cmocka_unit_test_setup_teardown(lies_are_refused_or_harmless, start, stop),
         cmocka_unit_test_setup_teardown(inconsistent_plans_are_named, start, stop),
+        cmocka_unit_test_setup_teardown(algorithms_that_do_not_apply_are_refused, start, stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

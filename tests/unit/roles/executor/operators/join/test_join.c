@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "metrics/events/algorithms.h"
 #include "roles/common/formats/format.h"
 #include "roles/common/storage/storage.h"
 #include "tests/support/run_plan.h"
@@ -98,6 +99,7 @@ static struct sc_plan *plan_join(struct sc_arena *a, const struct join *j, const
         uint32_t c = r->n_cols - 1;
         const struct sc_expr *y = sc_expr_column(a, l->n_cols + c, kids[1]->out.fields[c].type, true, (struct sc_str){0});
         p->join.condition = sc_expr_call2(a, SC_F_LT, sc_type_of(SC_T_BOOLEAN), xp_col(a, kids[0], l->n_cols - 1), y);
+        p->join.searches = SC_ALGORITHM_BIT(RANGE_SEARCH);
     }
     return p;
 }

@@ -1,9 +1,9 @@
-/* Conditions that choose among comparisons, as the disjunctions that they imply. See disjuncts.h. */
-#include "disjuncts.h"
+/* Conditions that choose among comparisons, as the disjunctions that they imply. See joins.h. */
+#include "joins.h"
 
 #define BRANCHES_MAX 32u
 
-static bool is_choice(const struct sc_join *j, const struct sc_expr *e) {
+static bool is_choice(const struct sc_plan *j, const struct sc_expr *e) {
     return (e->kind == SC_X_CASE || sc_expr_is_call(e, SC_F_COALESCE)) && e->n_args <= 2 * BRANCHES_MAX &&
            !sc_join_reads_only(j, e, false) && !sc_join_reads_only(j, e, true);
 }
@@ -49,7 +49,7 @@ static struct sc_error *add_branches(struct branches *b, const struct sc_expr *c
     return NULL;
 }
 
-struct sc_error *sc_disjuncts_of_choice(struct sc_arena *a, const struct sc_join *j, const struct sc_expr **e) {
+struct sc_error *sc_disjuncts_of_choice(struct sc_arena *a, const struct sc_plan *j, const struct sc_expr **e) {
     const struct sc_expr *choice = *e;
     struct branches b = {a};
     if (sc_expr_is_call(*e, SC_F_EQ)) {

@@ -1,7 +1,7 @@
-/* abs(a - b) < c and datediff(a, b) <= c, solved for a, so that a range join (range.h) can search by them. */
+/* abs(a - b) < c and datediff(a, b) <= c, solved for a, so that a range join can search by them. */
 #include <math.h>
 
-#include "range.h"
+#include "joins.h"
 #include "roles/common/value/decimal.h"
 
 /* The type in which the difference is exact; NULL: there is none, or no memory. */
