@@ -206,6 +206,7 @@ def skew_is_divided_on_either_side_and_below_a_union(e):
         f"SELECT count(*), sum(x) FROM ({pairs} UNION ALL SELECT i FROM words UNION ALL {full} UNION ALL {pairs})",
     )
     settings = {**NO_BROADCAST, "spark.sql.adaptive.advisoryPartitionSizeInBytes": "100k"}
+    settings["spark.sql.optimizer.excludedRules"] = "ReuseSubplans"  # both copies of the join stay below the union
     for plan in e.plans(*queries, settings=settings):
         assert figure(plan, "Exchange SinglePartition", "of skewed partitions") >= 2, plan
     unpreserved = f"SELECT count(*), sum(n) FROM parts LEFT JOIN {few} s USING (part)"

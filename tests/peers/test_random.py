@@ -21,7 +21,7 @@ from cluster import Cluster  # noqa: E402
 
 SEED, SECONDS = int(os.environ.get("SC_SEED", 2)), os.environ.get("SC_SECONDS")
 ROUNDS, PER_ROUND, MOST_ROWS = 6, 60, 20000
-RULES = sorted(set(re.findall(r'^SC_RULE\("(\w+)", \w+, false', (ROOT / "roles/driver/compiler/optimizer/rules.def").read_text(), re.M)))
+RULES = sorted(set(re.findall(r'^SC_RULE\("(\w+)", \w+, OPTIONAL', (ROOT / "roles/driver/compiler/optimizer/rules.def").read_text(), re.M)))
 RULES += re.findall(r'^SC_OPTIMIZATION\(\w+, "(\w+)"', (ROOT / "roles/common/plan/optimizations.def").read_text(), re.M)
 MARK = "-- query "
 

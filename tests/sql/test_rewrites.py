@@ -17,8 +17,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from harness import WAIT_S, environment, usual_master
 
 SEED = int(os.environ.get("SC_SEED", "1"))
-NAMES = """LookUpConstants,FilterPivotCells,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
-PreaggregateConditions,ShareDistinctValues,RangeJoins,ExtractCommonConjuncts,DisjunctiveJoins,JoinOnElements,
+NAMES = """LookUpConstants,FilterAggregates,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
+PreaggregateConditions,RangeJoins,ExtractCommonConjuncts,DisjunctiveJoins,JoinOnElements,
 GroupByFewerKeys,RunningAggregates,JoinWithoutDuplicates,WindowsAsAggregates,SplitDistinctAggregates""".replace(
     "\n", ""
 )
@@ -146,7 +146,7 @@ def overlapping_conditions():
     ]
     for keys in ("", "g,", "g, solid,"):
         cells = ", ".join(f"{rng.choice(forms).format(f'k > {rng.randrange(45)}')} AS c{i}" for i in range(9))
-        yield "periods", "k], functions", digest(f"SELECT {keys} {cells}, count(*) FROM big GROUP BY ALL")
+        yield "periods", "sum(sum(", digest(f"SELECT {keys} {cells}, count(*) FROM big GROUP BY ALL")
 
 
 def sums():

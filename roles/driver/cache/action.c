@@ -1,7 +1,7 @@
 #include "action.h"
 
 #include "private.h"
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 
 struct sc_observed_input {
     struct sc_observed_input *next;
@@ -107,7 +107,7 @@ static struct sc_error *new_input(struct sc_action *action, const struct sc_logi
 static struct sc_error *is_repeatable(const struct sc_observed_input *in, const struct sc_logical *n, bool *ret) {
     struct sc_fingerprint f;
     SC_TRY(sc_fingerprint(n, NULL, NULL, &f));
-    *ret = sc_opt_is_repeatable(n) && f.files == in->files;
+    *ret = sc_is_repeatable(n) && f.files == in->files;
     return NULL;
 }
 

@@ -5,7 +5,7 @@
 #include "reuse.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/plan/plan.h"
-#include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 #include "roles/driver/compiler/pinning/pinning.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/provider.h"
@@ -99,10 +99,10 @@ bool sc_dataset_should_retry(struct sc_error **e, struct sc_losses *losses) {
 static struct sc_error *estimate(struct sc_run *x, const struct sc_logical *optimized, struct sc_fill *fill) {
     struct sc_opt o;
     SC_TRY(sc_opt_init(&o, x->a, &x->env, optimized));
-    SC_TRY(sc_stats_rows(&o, optimized, &fill->rows));
+    fill->rows = sc_stats_rows(&o, optimized);
     SC_TRY_ALLOC(fill->distinct = SC_NEW_N(x->a, uint64_t, optimized->n_out));
-    sc_stats_count_distinct(&o, optimized, fill->rows, fill->distinct);
-    return NULL;
+    sc_stats_count_distinct(&o, optimized, fill->distinct);
+    return sc_opt_take_error(&o);
 }
 
 /* The statement holds the source, whose plan it goes on with. */

@@ -6,7 +6,7 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/functions/misc/partition.h"
 #include "roles/driver/compiler/choices.h"
-#include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 #include "roles/driver/compiler/shuffle.h"
 #include "roles/driver/session/run.h"
 
@@ -136,10 +136,9 @@ static struct sc_error *run_sample(struct ranges *r, struct sc_opt *o, uint64_t 
 static struct sc_error *take_sample(struct ranges *r) {
     struct sc_compile_env env = r->x->env;
     struct sc_opt o;
-    double estimate;
     env.warner = NULL; /* the plan itself warns of its hints */
     SC_TRY(sc_opt_init(&o, r->x->a, &env, r->input));
-    SC_TRY(sc_stats_rows(&o, r->input, &estimate));
+    double estimate = sc_stats_rows(&o, r->input);
     int64_t each = SC_MIN(sc_conf_int(env.conf, SC_K_RANGE_SAMPLE_SIZE), SAMPLE_ROWS_MAX);
     uint64_t size =
         (uint64_t)SC_MIN(r->are_merged ? (each * r->count + 1) / 2 : each * OVERSAMPLING * r->count, SAMPLE_ROWS_MAX);
@@ -274,7 +273,7 @@ static struct sc_error *add_source_bytes(struct sc_opt *o, const struct sc_logic
     for (uint32_t i = 0; i < n->n_children; i++)
         SC_TRY(add_source_bytes(o, n->children[i], to));
     if (!n->n_children)
-        SC_TRY(sc_stats_bytes(o, n, &bytes));
+        bytes = sc_stats_bytes(o, n);
     *to += bytes;
     return NULL;
 }
@@ -300,7 +299,7 @@ static struct sc_error *count_sort_ranges(const struct walk *w, const struct sc_
         if (!sc_expr_is_deterministic(sort->sort.keys[i].expr)) /* the exchange and the sort each evaluate the keys */
             return NULL;
     SC_TRY(sc_opt_init(&o, w->x->a, &w->x->env, sort));
-    SC_TRY(sc_stats_bytes(&o, sort, &bytes));
+    bytes = sc_stats_bytes(&o, sort);
     if (cheap && !w->is_measured)
         SC_TRY(add_source_bytes(&o, sort, &unfiltered));
     const double advisory = (double)sc_conf_int(conf, SC_K_ADVISORY_PARTITION_BYTES);

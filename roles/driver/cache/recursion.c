@@ -2,7 +2,7 @@
 
 #include "private.h"
 #include "roles/driver/compiler/choices.h"
-#include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 
 #define LARGE_TASKS 16 /* a large input is worth so many tasks of the least size */
 #define JOBS_MAX 128u  /* of one recursion: it bounds the union, and the plans that the statement keeps */
@@ -41,8 +41,7 @@ static bool can_be_job(const struct sc_logical *step) {
 }
 
 static struct sc_error *is_large(struct walk *w, const struct sc_logical *n, bool *ret) {
-    double bytes;
-    SC_TRY(sc_stats_bytes(&w->o, n, &bytes));
+    double bytes = sc_stats_bytes(&w->o, n);
     *ret = sc_choose(w->seed, SC_CHOICE_RECURSION_JOBS, w->n_choices++, bytes >= w->large_bytes);
     return NULL;
 }

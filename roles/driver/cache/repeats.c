@@ -12,7 +12,6 @@
 #define EXAMINED_MAX 64u
 #define TRIALS_MAX 16u
 #define TRIAL_NODES_MAX 5000u /* that all trials together may optimize */
-#define SAVING_MIN 0.03       /* of the statement's cost: less is within the error of the estimates */
 #define SHARED_MARKUP 1.25    /* readers that have few rows in common gain too little for the risk */
 #define COST_MIN (5 * SC_COST_JOB)
 
@@ -59,7 +58,7 @@ static struct sc_error *find_costly(const struct sc_expr *e, void *is_costly, co
 static struct sc_error *set_costly(struct search *s, struct repeat *r) {
     struct sc_logical n = *r->first;
     bool is_streaming = n.op == SC_L_FILTER || n.op == SC_L_PROJECT || n.op == SC_L_UNION || n.op == SC_L_HINT;
-    r->is_costly = n.op == SC_L_RELATION ? !sc_cost_is_cheap_scan(n.relation.rel) : n.n_children && !is_streaming;
+    r->is_costly = n.op == SC_L_RELATION ? !sc_opt_is_cheap_scan(n.relation.rel) : n.n_children && !is_streaming;
     for (uint32_t i = 0; i < n.n_children && !r->is_costly; i++) {
         const struct repeat *child = child_repeat(s, &n, i);
         r->is_costly = child && child->is_costly;
@@ -114,12 +113,11 @@ static bool is_candidate(const struct search *s, const struct repeat *r) {
 static struct sc_error *examine(const struct search *s, struct sc_arena *a, const struct repeat *r, bool *ret) {
     struct sc_ids outer = {0};
     struct sc_opt o;
-    double cost;
     SC_TRY(sc_opt_init(&o, a, s->env, r->first));
     SC_TRY(sc_opt_plan_outer(&o, r->first, &outer));
-    SC_TRY(sc_cost_of_plan(&o, r->first, &cost));
+    const double cost = sc_cost_of_plan(&o, r->first);
     *ret = sc_ids_empty(&outer) && (s->seed || o.has_references || cost * (r->count - 1) > COST_MIN);
-    return NULL;
+    return sc_opt_take_error(&o);
 }
 
 /* ---- trying them ---- */
@@ -145,15 +143,10 @@ static struct sc_error *build(struct search *s, struct sc_arena *a, const struct
 }
 
 static struct sc_error *add_cost(struct sc_parts *parts, struct sc_shared_part *part, double *total) {
-    double cost;
     SC_TRY(sc_parts_finish(parts, part));
-    SC_TRY(sc_cost_of_plan(&part->opt, part->plan, &cost));
-    *total += part->subplan ? cost * SHARED_MARKUP : cost;
-    if (!part->subplan)
-        return NULL;
-    SC_TRY(sc_cost_of_storing(&part->opt, part->plan, &cost));
-    *total += cost;
-    return sc_part_estimate(part, &part->rows);
+    const double cost = sc_cost_of_plan(&part->opt, part->plan);
+    *total += part->subplan ? cost * SHARED_MARKUP + sc_cost_of_storing(&part->opt, part->plan) : cost;
+    return part->subplan ? sc_part_estimate(part, &part->rows) : sc_opt_take_error(&part->opt);
 }
 
 static struct sc_error *estimate_in(struct search *s, struct sc_arena *a, double *ret) {
@@ -203,7 +196,7 @@ static struct sc_error *choose(struct search *s, const struct sc_cancel *cancel,
         n_trials--;
         r->is_shared = true;
         double cost = estimate(s);
-        r->is_shared = isfinite(cost) && sc_choose(s->seed, SC_CHOICE_REUSE_SUBPLAN, i, cost < best * (1 - SAVING_MIN));
+        r->is_shared = isfinite(cost) && sc_choose(s->seed, SC_CHOICE_REUSE_SUBPLAN, i, sc_cost_is_gain(best, cost));
         best = r->is_shared ? cost : best;
         *ret_any |= r->is_shared;
     }
@@ -217,6 +210,7 @@ struct sc_error *sc_share_repeats(struct sc_arena *a, const struct sc_logical *p
     struct search s = {.env = &quiet, .plan = plan, .seed = sc_choices_seed(env->conf, plan)};
     bool is_any_shared = false;
     quiet.warner = NULL;
+    quiet.fired = NULL;
     *ret = plan;
     struct sc_error *e = sc_fingerprint_exact(plan, note_subplan, &s);
     *ret_had_references = s.has_references;

@@ -35,6 +35,7 @@ enum sc_choice {
     SC_CHOICE_COALESCING,
     SC_CHOICE_SKEW,
     SC_CHOICE_MERGED_OUTPUTS,
+    SC_CHOICE_REWRITE,
 };
 
 /* The seed of one plan. It follows from the setting and the plan's shape, so that statements differ in their choices.

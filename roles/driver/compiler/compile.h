@@ -58,6 +58,7 @@ struct sc_compile_env {
     /* Gives relations better statistics once their filters are known, before the rules that compare costs. May be NULL. */
     struct sc_error *(*estimate)(void *arg, struct sc_opt *o, const struct sc_logical **plan);
     void *estimate_arg;
+    uint64_t *fired;   /* gets a bit for each row of optimizer/rules.def that changes a plan; may be NULL */
     uint32_t used_ids; /* attribute IDs up to this one are those of an SC_R_PLAN */
 };
 

@@ -23,6 +23,13 @@ bool sc_logical_is(const struct sc_logical *n, enum sc_logical_trait trait) {
     return (sc_logical_info(n)->traits & trait) != 0;
 }
 
+uint32_t sc_logical_position(const struct sc_logical *n, uint32_t id) {
+    uint32_t at = 0;
+    while (at < n->n_out && n->out[at].id != id)
+        at++;
+    return at;
+}
+
 uint32_t sc_logical_first_own(const struct sc_logical *n) {
     return sc_logical_info(n)->output == SC_L_OUTPUT_OWN ? 0 : n->children[0]->n_out;
 }

@@ -162,6 +162,8 @@ bool sc_logical_is_deterministic(const struct sc_logical *n);
 bool sc_logical_can_run_again(const struct sc_logical *n);
 /* Is its result the same set of rows for any order of its input? For an AGGREGATE or a WINDOW. */
 bool sc_logical_ignores_order(const struct sc_logical *n);
+/* The position of an attribute in n->out; n->n_out: it has none. */
+uint32_t sc_logical_position(const struct sc_logical *n, uint32_t id);
 /* The position in n->out of the first column that is not simply its child's. Not for joins. */
 uint32_t sc_logical_first_own(const struct sc_logical *n);
 

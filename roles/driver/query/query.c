@@ -174,6 +174,8 @@ static struct sc_error *explain(struct sc_run *x, uint8_t mode, const struct sc_
     const struct sc_parts *shared;
     const char *text = "", *before = "", *after = "", *files = "";
     SC_TRY(sc_run_columns(x, (const char *const[]){"~plan", NULL}));
+    uint64_t *fired = x->env.fired = SC_NEW(x->a, uint64_t);
+    SC_TRY_ALLOC(fired);
     SC_TRY(plan(x, analyzed, mode == SC_EXPLAIN_ANALYZE ? SC_READ_FILL : SC_READ_AS_IS, &optimized, &shared, &physical));
     if (mode == SC_EXPLAIN_CODEGEN) {
         text = SC_NO_CODEGEN;
@@ -188,9 +190,10 @@ static struct sc_error *explain(struct sc_run *x, uint8_t mode, const struct sc_
         if (!columns || !l || !o) return sc_error_no_memory();
         before = sc_arena_printf(x->a, "== Analyzed Logical Plan ==\n%s\n%s\n== Optimized Logical Plan ==\n%s\n", columns, l, o);
     } else if (mode == SC_EXPLAIN_COST) {
-        const char *o;
+        const char *o, *rules = sc_opt_fired_rules(x->a, *fired);
+        SC_TRY_ALLOC(rules);
         SC_TRY(sc_logical_explain_cost(x->a, optimized, &x->env, &o));
-        before = sc_arena_printf(x->a, "== Optimized Logical Plan ==\n%s\n", o);
+        before = sc_arena_printf(x->a, "== Optimized Logical Plan ==\n%s\n== Rules That Fired ==\n%s\n\n", o, rules);
     }
     if (!text || !before) return sc_error_no_memory();
     if (mode != SC_EXPLAIN_CODEGEN)

@@ -78,7 +78,6 @@ struct sc_error *sc_run_estimate_scans(void *run, struct sc_opt *o, const struct
     const struct sc_logical *pruned;
     if (!any_wants_estimate(*plan))
         return NULL;
-    o->stats = NULL;
     struct walk w = {run, *o, .keeps_layout = true};
     SC_TRY(sc_opt_prune_columns(&w.opt, *plan, &pruned));
     SC_TRY(sc_opt_map_plan(&w.opt, pruned, note_used, &w.used, &pruned));

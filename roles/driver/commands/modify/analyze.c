@@ -1,6 +1,6 @@
 /* Each kind of clause is analyzed over the join that has its rows, and so sees exactly the columns that it may use. */
 #include "modify.h"
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 #include "roles/driver/session/analyze.h"
 
 struct sc_error *sc_modify_resolve_column(struct sc_modify *m, struct sc_ast_name name, const struct sc_expr **ret) {
@@ -94,7 +94,7 @@ static struct sc_error *analyze_items(const struct sc_modify *m, enum sc_ast_mat
 
 static bool is_repeatable(const struct sc_expr *e, void *unused) {
     (void)unused;
-    return e->kind == SC_X_SUBQUERY ? sc_opt_is_repeatable(e->sub->plan) : sc_node_is_deterministic(e);
+    return e->kind == SC_X_SUBQUERY ? sc_is_repeatable(e->sub->plan) : sc_node_is_deterministic(e);
 }
 
 /* Each branch of a MERGE evaluates ON anew. */

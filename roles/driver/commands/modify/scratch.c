@@ -3,7 +3,7 @@
 #include "base/uuid.h"
 #include "modify.h"
 #include "roles/common/conf/storage.h"
-#include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/tables/snapshot/walk.h"
 
@@ -24,7 +24,7 @@ static struct sc_error *add_input(struct sc_rewriter *r, const struct sc_logical
         n->op == SC_L_SCRIPT || n->op == SC_L_PYTHON_MAP || sc_logical_any_expr(n, sc_opt_calls_python);
     if (n->op == SC_L_RANGE || (n->op == SC_L_RELATION && !sc_subplan_of(n))) {
         SC_TRY(sc_opt_init(&in->o, r->a, in->o.env, n));
-        SC_TRY(sc_stats_bytes(&in->o, n, &bytes));
+        bytes = sc_stats_bytes(&in->o, n);
     }
     if (n->op == SC_L_RELATION) /* long strings are wider than their type tells */
         bytes = SC_MAX(bytes, (double)n->relation.rel->deferred_bytes);

@@ -1,7 +1,7 @@
 /* Logical plans as text. Attributes are shown with their ids: name#id. */
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/python.h"
-#include "stats.h"
+#include "properties/properties.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/native/bound.h"
 
@@ -9,7 +9,6 @@ struct text {
     struct sc_arena *a;
     struct sc_buf b;
     struct sc_opt *cost; /* NULL: estimates are not wanted */
-    struct sc_error *error;
     SC_VEC(const struct sc_subquery *) subqueries; /* of the node being printed */
 };
 
@@ -84,11 +83,8 @@ static void put_join(struct text *t, const struct sc_logical *n) {
 
 static void put_cost(struct text *t, const struct sc_logical *n) {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-    double rows, bytes;
+    double rows = sc_stats_rows(t->cost, n), bytes = sc_stats_bytes(t->cost, n);
     unsigned u = 0;
-    if (!t->error) t->error = sc_stats_rows(t->cost, n, &rows);
-    if (!t->error) t->error = sc_stats_bytes(t->cost, n, &bytes);
-    if (t->error) return;
     for (; bytes >= 1024 && u + 1 < SC_COUNTOF(units); u++) bytes /= 1024;
     sc_put_fmt(&t->b, ", Statistics(sizeInBytes=%.1f %s, rowCount=%.3g)", bytes, units[u], rows);
 }
@@ -227,7 +223,7 @@ struct sc_error *sc_logical_explain_cost(struct sc_arena *a, const struct sc_log
     SC_TRY(sc_opt_init(&o, a, env, plan));
     put_node(&t, plan, &(struct sc_branch){0});
     *ret = sc_buf_detach(&t.b, a).p;
-    if (t.error) return t.error;
+    SC_TRY(sc_opt_take_error(&o));
     SC_TRY_ALLOC(*ret);
     return NULL;
 }

@@ -1,6 +1,6 @@
 /* PushDownLimits: a limit moves below what gives a row for a row, and next to the sort that it belongs to (a top-N); it is
  * repeated in the branches of a union and on the kept side of an outer join. EliminateSorts: an order that nobody sees. */
-#include "optimizer.h"
+#include "properties/properties.h"
 
 static struct sc_error *limited(struct sc_opt *o, const struct sc_logical *n, uint64_t limit, uint64_t offset, const struct sc_logical **ret);
 
@@ -10,7 +10,7 @@ static struct sc_error *enough(struct sc_opt *o, const struct sc_logical *n, uin
     SC_TRY_ALLOC(children);
     memcpy(children, n->children, n->n_children * sizeof *children);
     for (uint32_t i = from; i < to; i++)
-        if (!sc_opt_is_one_row(children[i])) SC_TRY(limited(o, children[i], rows, 0, &children[i]));
+        if (!sc_is_one_row(children[i])) SC_TRY(limited(o, children[i], rows, 0, &children[i]));
     SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, children));
     return NULL;
 }

@@ -7,6 +7,7 @@
 #define SC_OPTIMIZER_H
 
 #include "base/hash_index.h"
+#include "base/map.h"
 #include "base/vec.h"
 #include "roles/common/expr/function.h"
 #include "roles/common/expr/eval/program.h"
@@ -17,10 +18,12 @@ struct sc_opt {
     struct sc_arena *a;
     const struct sc_compile_env *env;
     uint32_t next_id;        /* the next free attribute id */
-    struct sc_stats *stats;  /* stats.h; made on first use */
+    struct sc_error *error;  /* make.h; NULL: none is noted */
+    struct sc_map *stats;    /* properties/properties.h, by the address of the node; made on first use, and copies share it */
     bool has_references;     /* to shared subplans, when sc_opt_init saw the plan */
     bool has_watermark;      /* likewise */
-    uint64_t pattern_nodes;  /* that NotInByNulls has added to the statement */
+    bool has_window;         /* likewise */
+    uint64_t n_copied;       /* nodes that sc_opt_fresh has made */
 };
 
 /* Ready for the rules and their helpers on this plan; refuses plans beyond the limits below. */
@@ -28,12 +31,17 @@ struct sc_error *sc_opt_init(struct sc_opt *o, struct sc_arena *a, const struct 
 
 typedef struct sc_error *(*sc_opt_rule)(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret);
 
-#define SC_RULE(name, fn, required, doc) struct sc_error *fn(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret);
+typedef const struct sc_logical *(*sc_opt_local_rule)(struct sc_opt *o, const struct sc_logical *n); /* notes errors, as in make.h */
+
+#define PLAN(fn) struct sc_error *fn(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret);
+#define EACH(op, fn) const struct sc_logical *fn(struct sc_opt *o, const struct sc_logical *n);
+#define SC_RULE(name, phase, need, what, doc) what
 #include "rules.def"
+#undef PLAN
+#undef EACH
 #undef SC_RULE
 
-/* The steps of sc_optimize, for callers that work in between. The rules of SC_RULES_COST, from ReorderJoins on, need
- * statistics and find no subquery. */
+/* The steps of sc_optimize, for callers that work in between. */
 enum sc_rule_phase { SC_RULES_REWRITE, SC_RULES_COST };
 struct sc_error *sc_opt_expand_subplans(struct sc_opt *o, const struct sc_logical **plan); /* reuse/expand.c */
 struct sc_error *sc_opt_run_rules(struct sc_opt *o, enum sc_rule_phase phase, const struct sc_logical **plan);
@@ -70,6 +78,7 @@ struct sc_error *sc_opt_refs(struct sc_opt *o, const struct sc_expr *e, struct s
 bool sc_opt_has_subquery(const struct sc_expr *e);
 /* May be run on rows where the query would not have run it: sc_expr_is_safe, and subqueries that cannot fail by row. */
 bool sc_opt_is_movable(const struct sc_expr *e);
+static inline bool sc_opt_can_fail(const struct sc_expr *e) { return !sc_expr_is_safe(e); }
 /* Splits nested ANDs, or ORs; appends to `to`. */
 SC_NODISCARD bool sc_opt_split(struct sc_arena *a, const struct sc_expr *e, struct sc_exprs *to);
 SC_NODISCARD bool sc_opt_split_or(struct sc_arena *a, const struct sc_expr *e, struct sc_exprs *to);
@@ -126,6 +135,8 @@ const struct sc_logical *sc_opt_with_children(struct sc_opt *o, const struct sc_
 /* Replaces *plan by a copy of `node` over it, with its columns. */
 struct sc_error *sc_opt_put_above(struct sc_opt *o, struct sc_logical node, const struct sc_logical **plan);
 bool sc_opt_passes_on(const struct sc_logical *n); /* a projection that only leaves columns out */
+const struct sc_logical *sc_opt_below_passing(const struct sc_logical *n); /* the first node that is not such */
+bool sc_opt_is_cheap_scan(const struct sc_relation *r); /* it skips the columns that nobody reads, and needs no parsing */
 bool sc_opt_same_out(const struct sc_logical *a, const struct sc_logical *b); /* same attributes in the same order */
 /* Gives `n` the output of `like`, by a projection when it differs. Attributes of `like` must be in n's output. */
 const struct sc_logical *sc_opt_shape(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *like);
@@ -144,10 +155,11 @@ struct sc_error *sc_opt_map_plan(struct sc_opt *o, const struct sc_logical *n, s
 struct sc_error *sc_opt_map_subquery(struct sc_opt *o, const struct sc_expr *e, sc_opt_expr_fn left, sc_opt_node_fn plan, void *ctx, const struct sc_expr **ret);
 /* Attributes of other queries that the plan takes (SC_X_OUTER), nested subqueries counted, less those it defines itself. */
 struct sc_error *sc_opt_plan_outer(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *ret);
-/* A copy with new ids for every attribute that it defines; out[i] stays at place i. Without subqueries only. */
+/* A copy with new ids for every attribute that it defines; out[i] stays at place i. Without subqueries only.
+ * Copies of copies grow exponentially, so a statement has a budget. A rule that can do without asks first; beyond a far larger one
+ * the statement is refused. */
+bool sc_opt_may_copy(const struct sc_opt *o, const struct sc_logical *n, uint32_t times);
 struct sc_error *sc_opt_fresh(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret);
-/* Same rows whenever it runs: no volatile function that is not pinned, no limit that cuts an undefined order. */
-bool sc_opt_is_repeatable(const struct sc_logical *n);
 
 /* ---- shared between rules ---- */
 /* simplify.c: one expression, folded and simplified. */
@@ -158,14 +170,9 @@ bool sc_opt_widens(const struct sc_type *from, const struct sc_type *to);
 struct sc_error *sc_opt_push(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr *const *preds, size_t n_preds, const struct sc_logical **ret);
 /* outer_join.c: the condition is never true when attribute `id` is null. */
 bool sc_opt_rejects_null(const struct sc_expr *e, uint32_t id);
-/* unique.c: no two rows of n agree in all of `ids` (nulls counted as equal). */
-struct sc_error *sc_opt_is_unique(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *ids, bool *ret);
-/* distinct.c: the x of count(DISTINCT x) or of count(DISTINCT CASE WHEN c THEN x END), if such calls may share its values; else NULL. */
-const struct sc_expr *sc_opt_distinct_value(const struct sc_opt *o, const struct sc_expr *call);
-/* sums.c: may this sum or avg be null although it has had values? Then no rule may take its null for that of no rows. */
+/* grouping/partial.c: may this sum or avg be null although it has had values? Then no rule may take its null for that of no rows. */
 bool sc_opt_overflows_to_null(const struct sc_expr *call);
 bool sc_opt_calls_python(const struct sc_expr *e); /* python.c */
 bool sc_opt_is_plain_key(const struct sc_type *t);  /* keys.c */
-bool sc_opt_is_one_row(const struct sc_logical *n); /* exactly one, always */
 
 #endif

@@ -1,6 +1,8 @@
 /* Logical plans: making nodes, walking them, copies with new attributes. */
 #include "optimizer.h"
 #include "roles/common/expr/expr_index.h"
+#include "roles/common/plan/dataset.h"
+#include "roles/driver/compiler/subplan.h"
 
 static struct sc_logical *node(struct sc_opt *o, enum sc_logical_op op, const struct sc_logical *const *children, uint32_t n) {
     struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
@@ -218,6 +220,15 @@ bool sc_opt_passes_on(const struct sc_logical *n) {
     return n->op == SC_L_PROJECT;
 }
 
+const struct sc_logical *sc_opt_below_passing(const struct sc_logical *n) {
+    while (sc_opt_passes_on(n)) n = n->children[0];
+    return n;
+}
+
+bool sc_opt_is_cheap_scan(const struct sc_relation *r) {
+    return sc_format_has(r->format, SC_FORMAT_COLUMNAR) || sc_str_eqc(r->format, SC_DATASET_FORMAT) || sc_str_eqc(r->format, SC_SUBPLAN_FORMAT);
+}
+
 bool sc_opt_same_out(const struct sc_logical *a, const struct sc_logical *b) {
     if (a->n_out != b->n_out) return false;
     for (uint32_t i = 0; i < a->n_out; i++)
@@ -258,20 +269,25 @@ struct mapping {
     struct sc_opt *o;
     sc_opt_expr_fn fn;
     void *ctx;
+    bool changes;
 };
 
 static struct sc_error *map_expr(const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
-    const struct mapping *m = ctx;
-    return m->fn(m->o, e, m->ctx, ret);
+    struct mapping *m = ctx;
+    SC_TRY(m->fn(m->o, e, m->ctx, ret));
+    m->changes |= *ret != e;
+    return NULL;
 }
 
 struct sc_error *sc_opt_map_exprs(struct sc_opt *o, const struct sc_logical *n, sc_opt_expr_fn fn, void *ctx, const struct sc_logical **ret) {
     *ret = n;
     if (!sc_logical_info(n)->has_exprs) return NULL;
-    struct sc_logical *copy = SC_NEW(o->a, struct sc_logical);
-    SC_TRY_ALLOC(copy);
-    *copy = *n;
-    SC_TRY(sc_logical_map_exprs(o->a, copy, map_expr, &(struct mapping){o, fn, ctx}));
+    struct sc_logical mapped = *n, *copy;
+    struct mapping m = {o, fn, ctx};
+    SC_TRY(sc_logical_map_exprs(o->a, &mapped, map_expr, &m));
+    if (!m.changes) return NULL;
+    SC_TRY_ALLOC(copy = SC_NEW(o->a, struct sc_logical));
+    *copy = mapped;
     *ret = copy;
     return NULL;
 }
@@ -370,37 +386,27 @@ static struct sc_error *fresh_node(struct sc_opt *o, const struct sc_logical *n,
     return NULL;
 }
 
+#define OPTIONAL_COPIES_MAX 2048u /* nodes */
+#define COPIES_MAX 100000u
+#define NODES_PER_COPY 3u /* that a rule puts around it */
+
+static uint64_t count_nodes(const struct sc_logical *n) {
+    uint64_t count = 1;
+    for (uint32_t i = 0; i < n->n_children; i++) count += count_nodes(n->children[i]);
+    return count;
+}
+
+bool sc_opt_may_copy(const struct sc_opt *o, const struct sc_logical *n, uint32_t times) {
+    return o->n_copied + times * (count_nodes(n) + NODES_PER_COPY) <= OPTIONAL_COPIES_MAX;
+}
+
 struct sc_error *sc_opt_fresh(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical **ret) {
+    if ((o->n_copied += count_nodes(n) + NODES_PER_COPY) > COPIES_MAX) return SC_ERR(PLAN_TOO_BIG, {"limit", SC_F("%u", COPIES_MAX)});
     struct fresh f = {.to = SC_NEW_N(o->a, uint32_t, o->next_id)};
     SC_TRY_ALLOC(f.to);
     SC_TRY(fresh_define(o, n, &f));
     return sc_opt_map_plan(o, n, fresh_node, &f, ret);
 }
-
-static bool follows_from_layout(const struct sc_expr *e, void *unused) {
-    (void)unused;
-    return e->kind == SC_X_AGG || sc_node_is_deterministic(e) || sc_node_is_positional(e);
-}
-
-static bool varies(const struct sc_expr *e) { return !sc_expr_is_deterministic(e); }
-static bool varies_if_pinned(const struct sc_expr *e) { return !sc_expr_walk(e, follows_from_layout, NULL); }
-
-static bool is_repeatable(const struct sc_logical *n, bool is_pinned) {
-    const struct sc_logical *from = n;
-    while (from->op == SC_L_LIMIT || from->op == SC_L_PROJECT) from = from->children[0];
-    is_pinned |= n->op == SC_L_PIN || (n->op == SC_L_PROJECT && n->children[0]->op == SC_L_PIN);
-    if (n->op == SC_L_LIMIT && from->op != SC_L_SORT && !is_pinned) return false; /* sorts are stable */
-    if (sc_logical_info(n)->has_exprs ? sc_logical_any_expr(n, is_pinned ? varies_if_pinned : varies) : !sc_logical_is_deterministic(n)) return false;
-    bool exists = n->op == SC_L_JOIN && !n->join.condition && (n->join.type == SC_JOIN_SEMI || n->join.type == SC_JOIN_ANTI || n->join.type == SC_JOIN_MARK);
-    for (uint32_t i = 0; i < n->n_children; i++) {
-        const struct sc_logical *child = n->children[i];
-        while (i == 1 && exists && child->op == SC_L_LIMIT && child->limit.offset == 0) child = child->children[0]; /* any row will do */
-        if (!is_repeatable(child, is_pinned)) return false;
-    }
-    return true;
-}
-
-bool sc_opt_is_repeatable(const struct sc_logical *n) { return is_repeatable(n, false); }
 
 static struct sc_error *add_refs(struct sc_opt *o, const struct sc_expr *e, void *columns, const struct sc_expr **ret) {
     *ret = e;

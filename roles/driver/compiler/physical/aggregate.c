@@ -173,8 +173,7 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     struct sc_frag *f = ret;
     uint32_t n_groups = n->exprs.n_groups;
     const struct sc_expr **groups, **aggs;
-    double rows;
-    SC_TRY(sc_stats_rows(&p->o, n, &rows));
+    double rows = sc_stats_rows(&p->o, n);
     SC_TRY(sc_physical_grouping_sets(p, n, f, &aggs));
     bool from_states = aggs != NULL;
     SC_TRY(from_states ? leading_columns(p, f, n_groups, &groups) : lower_input(p, n, f, &groups, &aggs));

@@ -41,9 +41,8 @@ static struct sc_error *set_leaf(struct sc_division *d, const struct sc_logical 
 
 struct sc_error *sc_division_begin(struct sc_planner *p, const struct sc_logical *input, const struct sc_frag *f,
                                    struct sc_division *ret) {
-    double estimate;
     *ret = (struct sc_division){.p = p, .n_lowered = OWN_NODES | p->key.node << OWN_NODE_BITS};
-    SC_TRY(sc_stats_rows(&p->o, input, &estimate));
+    double estimate = sc_stats_rows(&p->o, input);
     SC_TRY(set_leaf(ret, input, f));
     ret->rows.spread = SC_SPREAD_PARTS;
     ret->rows.correction = f->rows / estimate;
@@ -65,15 +64,11 @@ struct sc_error *sc_division_read(struct sc_planner *p, struct sc_frag *ret) {
 static struct sc_error *lower(struct sc_division *d, const struct sc_logical *plan, struct sc_frag *ret) {
     struct sc_planner *p = d->p;
     const uint32_t n_lowered = p->n_lowered;
-    struct sc_stats *stats = p->o.stats;
     p->division = d;
-    p->o.stats = d->stats;
     p->n_lowered = d->n_lowered;
     SC_TRY(sc_physical_lower(p, plan, ret));
     d->n_lowered = p->n_lowered;
-    d->stats = p->o.stats;
     p->n_lowered = n_lowered;
-    p->o.stats = stats;
     p->division = NULL;
     return NULL;
 }

@@ -17,8 +17,7 @@ struct sc_division {
     const struct sc_expr *range;   /* after sc_division_by_ranges: the leaf's column with each row's range */
     uint32_t n_ranges;
     /* Its plans leave the query's own as it is, so that later iterations decide the same for that. */
-    uint32_t n_lowered;     /* for the keys of their exchanges */
-    struct sc_stats *stats; /* estimating a node changes those of its columns */
+    uint32_t n_lowered; /* for the keys of their exchanges */
 };
 
 /* The bytes above which rows are worth dividing. */

@@ -6,27 +6,15 @@
 
 #define ROW_BYTES 8.0 /* what a row that is made counts for against the least size of a task */
 
-/* *ret is 0 for the input that will be built, which gains nothing from tasks. */
-static struct sc_error *of_join(struct sc_planner *p, const struct sc_logical *join, int side, double *ret) {
-    const struct sc_logical *input = join->children[side], *other = join->children[1 - side];
-    struct sc_ids ids[2] = {{0}, {0}};
-    struct sc_exprs conjuncts = {0};
-    double rows, other_rows, joined_rows;
-    SC_TRY(sc_stats_rows(&p->o, input, &rows));
-    SC_TRY(sc_stats_rows(&p->o, other, &other_rows));
-    SC_TRY(sc_stats_rows(&p->o, join, &joined_rows));
+/* 0 for the input that will be built, which gains nothing from tasks. */
+static double of_join(struct sc_opt *o, const struct sc_logical *join, uint32_t side) {
+    const struct sc_logical *input = join->children[side], *other = join->children[!side];
+    const double rows = sc_stats_rows(o, input), other_rows = sc_stats_rows(o, other);
     const bool is_smaller = side ? rows <= other_rows : rows < other_rows;
-    *ret = 0;
     if (other->op != SC_L_HINT && (is_smaller || input->op == SC_L_HINT))
-        return NULL;
-    if (!sc_ids_add_out(p->o.a, &ids[0], input) || !sc_ids_add_out(p->o.a, &ids[1], other) ||
-        (join->join.condition && !sc_opt_split(p->o.a, join->join.condition, &conjuncts)))
-        return sc_error_no_memory();
-    struct sc_equi key = {0};
-    for (size_t i = 0; i < conjuncts.n && !key.left; i++)
-        SC_TRY(sc_opt_equi(&p->o, conjuncts.v[i], &ids[0], &ids[1], &key));
-    *ret = key.left ? SC_MAX(joined_rows / rows, 1) : other_rows; /* without keys it may try every pair */
-    return NULL;
+        return 0;
+    /* Without keys it may try every pair. */
+    return sc_join_keys_of(o, join).keys[0].n ? SC_MAX(sc_stats_rows(o, join) / rows, 1) : other_rows;
 }
 
 struct sc_error *sc_fanout_descend(struct sc_planner *p, const struct sc_logical *n) {
@@ -38,7 +26,7 @@ struct sc_error *sc_fanout_descend(struct sc_planner *p, const struct sc_logical
     if (p->gang || !parent || at == parent->n_children)
         factor = 0;
     else if (parent->op == SC_L_JOIN)
-        SC_TRY(of_join(p, parent, (int)at, &factor));
+        factor = of_join(&p->o, parent, at);
     else if (parent->op == SC_L_GENERATE)
         factor = sc_stats_list_length(parent->generate.list, INFINITY); /* the stated partitions are the best guess */
     else if (parent->op == SC_L_EXPAND)

@@ -44,17 +44,15 @@ static struct sc_error *expand_states(struct sc_planner *p, const struct sc_grou
 
 struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
                                            const struct sc_expr ***ret_calls) {
-    struct sc_grouping_sets s;
-    double rows, groups;
+    const struct sc_grouping_sets s = sc_grouping_sets_of(&p->o, n);
     *ret_calls = NULL;
-    SC_TRY(sc_grouping_sets_find(&p->o, n, &s));
     if (!s.finest || !sc_optimizes(p->excluded, SC_OPTIMIZE_GROUPING_SETS))
         return NULL;
     for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++)
         if (!sc_node_ignores_order(n->exprs.exprs[i], NULL))
             return NULL;
-    SC_TRY(sc_stats_rows(&p->o, s.finest->children[0], &rows));
-    SC_TRY(sc_stats_rows(&p->o, s.finest, &groups));
+    const double rows = sc_stats_rows(&p->o, s.finest->children[0]);
+    const double groups = sc_stats_rows(&p->o, s.finest);
     if (!s.has_finest && groups > GROUPS_SHARE_MAX * rows)
         return NULL;
     SC_TRY(sc_physical_partial(p, s.finest, groups, f));

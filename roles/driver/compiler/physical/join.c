@@ -4,10 +4,9 @@
 #include "roles/common/plan/optimizations.h"
 
 /* The larger side is worth building when the other one, which would have to be built instead, is so many times larger. */
-#define KEYLESS_TURN_BYTES 4194304.0
+#define KEYLESS_TURN_COST 1048576.0
 #define KEYLESS_TURN_FACTOR 16.0
 #define TURN_FACTOR 2.0
-#define ROW_WEIGHT 48.0 /* bytes */
 
 static struct sc_error *add_key(struct sc_planner *p, struct join *j, const struct sc_expr *left, const struct sc_expr *right, bool null_safe) {
     SC_TRY_ALLOC(sc_vec_push(p->o.a, &j->keys[0], left));
@@ -28,21 +27,10 @@ static struct sc_error *find_compared(struct sc_planner *p, const struct sc_logi
 }
 
 static struct sc_error *find_keys(struct sc_planner *p, const struct sc_logical *n, struct join *j) {
-    struct sc_arena *a = p->o.a;
-    struct sc_ids ids[2] = {{0}, {0}};
-    struct sc_exprs on = {0};
-    for (int i = 0; i < 2; i++) SC_TRY_ALLOC(sc_ids_add_out(a, &ids[i], n->children[i]) ? n : NULL);
-    if (n->join.condition) SC_TRY_ALLOC(sc_opt_split(a, n->join.condition, &on) ? n : NULL);
-    for (size_t i = 0; i < on.n; i++) {
-        struct sc_equi k;
-        SC_TRY(sc_opt_equi(&p->o, on.v[i], &ids[0], &ids[1], &k));
-        if (!k.left) {
-            SC_TRY_ALLOC(sc_vec_push(a, &j->rest, on.v[i]));
-            continue;
-        }
-        SC_TRY(add_key(p, j, k.left, k.right, k.null_safe));
-    }
-    return NULL;
+    const struct sc_join_keys on = sc_join_keys_of(&p->o, n);
+    j->rest = on.rest;
+    for (size_t i = 0; i < on.null_safe.n; i++) SC_TRY(add_key(p, j, on.keys[0].v[i], on.keys[1].v[i], on.null_safe.v[i]));
+    return sc_opt_take_error(&p->o);
 }
 
 static void turn(struct join *j, enum sc_join_type type) {
@@ -58,14 +46,7 @@ static void turn(struct join *j, enum sc_join_type type) {
     j->type = type;
 }
 
-/* In memory a row costs its place in the directory and a cache miss, beside its bytes. */
-static struct sc_error *weigh(struct sc_planner *p, const struct sc_logical *n, double *ret) {
-    double rows;
-    SC_TRY(sc_stats_rows(&p->o, n, &rows));
-    SC_TRY(sc_stats_bytes(&p->o, n, ret));
-    *ret += rows * ROW_WEIGHT;
-    return NULL;
-}
+static double weight_of(double rows, double bytes) { return sc_cost_of_building((struct sc_volume){rows, bytes / SC_MAX(rows, 1)}); }
 
 /* Builds the smaller side where the type of join leaves the choice. */
 static void choose_side(struct join *j) {
@@ -93,7 +74,7 @@ static void choose_side(struct join *j) {
 
 /* On one machine, threads share the probe side. Without keys, the few rows of a small one would leave them all pairs. */
 static void probe_with_larger(const struct sc_planner *p, struct join *j) {
-    if (p->gang && p->topology.slots_each > 1 && !j->keys[0].n && j->type == SC_JOIN_LEFT && j->weight[1] > KEYLESS_TURN_BYTES &&
+    if (p->gang && p->topology.slots_each > 1 && !j->keys[0].n && j->type == SC_JOIN_LEFT && j->weight[1] > KEYLESS_TURN_COST &&
         j->weight[0] * KEYLESS_TURN_FACTOR < j->weight[1])
         turn(j, SC_JOIN_RIGHT);
 }
@@ -185,7 +166,7 @@ static struct sc_error *lower_for_cluster(struct sc_planner *p, struct join *j) 
     for (int i = 0; i < 2; i++) {
         SC_TRY(sc_physical_lower(p, j->child[i], &j->input[i].f));
         SC_TRY(sc_join_resume_exchanges(p, j, i));
-        j->weight[i] = j->input[i].f.bytes + j->input[i].f.rows * ROW_WEIGHT;
+        j->weight[i] = weight_of(j->input[i].f.rows, j->input[i].f.bytes);
         if (p->seed) /* anew once its size is known */
             j->weight[i] = 1 << sc_choose_below(p->seed + sc_physical_has_sizes(p, j->input[i].f.root), SC_CHOICE_BUILD_SIDE, 2 * (uint64_t)p->key.node + i, 5);
     }
@@ -209,10 +190,9 @@ static double correction(const struct join *j) {
 
 struct sc_error *sc_physical_join(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     struct join j = {.type = n->join.type, .null_aware = n->join.null_aware, .child = {n->children[0], n->children[1]}};
-    double rows;
     j.input[1].exchange = 1;
-    SC_TRY(sc_stats_rows(&p->o, n, &rows));
-    for (int i = 0; i < 2; i++) SC_TRY(weigh(p, n->children[i], &j.weight[i]));
+    double rows = sc_stats_rows(&p->o, n);
+    for (int i = 0; i < 2; i++) j.weight[i] = weight_of(sc_stats_rows(&p->o, n->children[i]), sc_stats_bytes(&p->o, n->children[i]));
     SC_TRY(j.null_aware || j.type == SC_JOIN_ANTI_NULL ? find_compared(p, n, &j) : find_keys(p, n, &j));
     SC_TRY(sc_physical_join_hint(p, n, j.keys[0].n > 0, j.weight, &j.hinted));
     if (p->gang) {

@@ -74,7 +74,7 @@ struct sc_error *sc_physical_node(struct sc_planner *p, enum sc_op op, const str
     for (uint32_t i = 0; i < n_out; i++) {
         x->out.fields[i] = (struct sc_field){out[i].name, out[i].type, out[i].nullable};
         ret->cols[i] = out[i].id;
-        width += sc_stats_attr(&p->o, out[i].id)->bytes;
+        width += sc_stats_width(out[i].type);
     }
     ret->root = x;
     ret->rows = rows;
@@ -305,7 +305,7 @@ static struct sc_error *sort_keys(struct sc_planner *p, const struct sc_logical 
 /* Sends the rows to sort to even ranges of the first key, if statistics give its least and greatest value; else to one task. */
 static struct sc_error *exchange_by_statistics(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
     const struct sc_expr *first = n->sort.keys[0].expr;
-    const struct sc_attr_stats *s = first->kind == SC_X_COLUMN ? sc_stats_attr(&p->o, first->col) : NULL;
+    const struct sc_attr_stats *s = first->kind == SC_X_COLUMN ? sc_stats_attr(sc_stats_of(&p->o, n), first->col) : NULL;
     uint32_t parts = sc_exchange_parts(p, f->bytes);
     struct sc_sort_key *keys;
     bool range = s && s->has_range && s->min < s->max && isfinite(s->max - s->min) && first->type->id != SC_T_BOOLEAN; /* two values are none */
@@ -454,8 +454,7 @@ static struct sc_error *append_position(struct sc_planner *p, const struct sc_lo
 /* ---- any node ---- */
 
 static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical *n, bool is_pinned, struct sc_frag *ret) {
-    double rows;
-    SC_TRY(sc_stats_rows(&p->o, n, &rows));
+    double rows = sc_stats_rows(&p->o, n);
     *ret = (struct sc_frag){0};
     switch ((enum sc_logical_op)n->op) { /* no default: the compiler reports a missing operator */
     case SC_L_RELATION:
@@ -507,10 +506,9 @@ static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical
 
 /* An aggregate has corrected its own estimate, which grows less than its input. */
 static struct sc_error *correct_estimate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
-    double estimate;
     if (f->correction <= 0)
         return NULL;
-    SC_TRY(sc_stats_rows(&p->o, n, &estimate));
+    double estimate = sc_stats_rows(&p->o, n);
     double rows = SC_MAX(estimate * f->correction, 1);
     if (n->op == SC_L_AGGREGATE || n->op == SC_L_LIMIT)
         rows = SC_MAX(f->rows, 1);
@@ -541,6 +539,7 @@ struct sc_error *sc_physical_lower(struct sc_planner *p, const struct sc_logical
     p->fanout = fanout;
     if (is_pinned) mark_source(ret->root);
     p->key = parent;
+    SC_TRY(sc_opt_take_error(&p->o));
     return correct_estimate(p, n, ret);
 }
 

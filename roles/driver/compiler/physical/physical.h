@@ -10,7 +10,7 @@
 #include "roles/common/plan/dataset.h"
 #include "roles/common/plan/plan.h"
 #include "roles/driver/compiler/choices.h"
-#include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/optimizer/cost.h"
 #include "stages.h"
 
 struct sc_division;

@@ -244,7 +244,7 @@ static struct sc_error *groups(struct sc_planner *p, struct sc_str record, const
         keys[n_sorted].desc = sc_str_starts(order, SC_STR("D"));
         keys[n_sorted].nulls_last = sc_str_ends(order, SC_STR("L"));
     }
-    SC_TRY(sc_stats_bytes(&p->o, *plan, &bytes));
+    bytes = sc_stats_bytes(&p->o, *plan);
     if (bytes > ORDERED_GROUPS_BYTES_MAX) {
         SC_TRY(repartition(p, SC_PARTITIONING_HASH, count, keys, n_keys, plan));
         return sort_partitions(p, keys, n_sorted, plan);

@@ -83,7 +83,7 @@ static struct sc_error *insert(const struct filter *f, struct sc_plan *scan, uin
 static bool is_large(const struct sc_planner *p, const struct sc_logical *relation, double rows) {
     double row_bytes = 0;
     for (uint32_t i = 0; i < relation->n_out; i++)
-        row_bytes += sc_stats_attr(&p->o, relation->out[i].id)->bytes;
+        row_bytes += sc_stats_width(relation->out[i].type);
     int64_t least = p->settings.filter_scan_bytes;
     return least < 0 ? rows >= SCAN_ROWS_MIN : rows * row_bytes >= (double)least;
 }
@@ -104,7 +104,8 @@ static struct sc_error *consider(const struct filter *f, uint32_t draft, struct 
         return NULL;
     }
     bool needs_key_stage = source->stage.output != SC_OUT_BROADCAST && source->stage.root->out.n > 1;
-    const bool pays = source->rows <= sc_stats_attr(&p->o, relation->out[col].id)->distinct * SELECTIVITY_MAX &&
+    const bool pays = source->rows <= sc_stats_attr(sc_stats_of(&p->o, relation), relation->out[col].id)->distinct *
+                                          SELECTIVITY_MAX &&
                       source->rows * p->topology.executors <= scan->est_rows * KEYS_PER_ROW_MAX;
     if (source->rows > (double)p->settings.filter_keys_max || !(pays || p->seed) ||
         (needs_key_stage && p->n_key_stages == SC_KEY_STAGES_MAX))

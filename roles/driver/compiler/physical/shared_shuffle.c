@@ -14,18 +14,10 @@ static double slots(const struct sc_planner *p) {
     return (double)p->topology.executors * SC_MAX(p->topology.slots_each, 1U);
 }
 
-/* The position of the attribute among the columns of n; n->n_out: it has none. */
-static uint32_t position_of(const struct sc_logical *n, uint32_t id) {
-    uint32_t i = 0;
-    while (i < n->n_out && n->out[i].id != id)
-        i++;
-    return i;
-}
-
 /* Which key of `inner` is e, an expression over n? UINT32_MAX: none, or more than projections lie between them. */
 static uint32_t inner_key(const struct sc_logical *n, const struct sc_expr *e, const struct sc_logical *inner) {
     for (; e->kind == SC_X_COLUMN; n = n->children[0]) {
-        const uint32_t i = position_of(n, e->col);
+        const uint32_t i = sc_logical_position(n, e->col);
         if (n == inner && i < inner->exprs.n_groups)
             return i;
         if (n->op != SC_L_PROJECT || i == n->n_out)
@@ -33,15 +25,6 @@ static uint32_t inner_key(const struct sc_logical *n, const struct sc_expr *e, c
         e = n->exprs.exprs[i];
     }
     return UINT32_MAX;
-}
-
-/* Does the column come straight from files with statistics? For any other, the number of values is a guess. */
-static bool is_counted(const struct sc_planner *p, const struct sc_plan *n, uint32_t col) {
-    while (n && n->op != SC_OP_SCAN) {
-        const bool reads_draft = n->op == SC_OP_READ && n->read.stage < SC_READ_ROUND;
-        n = reads_draft ? p->drafts.v[n->read.stage].stage.root : sc_plan_origin(n, &col);
-    }
-    return n && sc_format_has(n->scan.format, SC_FORMAT_STATISTICS);
 }
 
 static bool is_skewed(const struct sc_planner *p, const struct sc_frag *f) {
@@ -70,13 +53,13 @@ struct sc_error *sc_physical_share_shuffle(struct sc_planner *p, const struct sc
             return NULL;
         bound[k] = groups[i];
         logical[k] = inner->exprs.exprs[i];
-        null_share = SC_MIN(null_share, sc_stats_attr(&p->o, inner->out[i].id)->null_share);
+        null_share = SC_MIN(null_share, sc_stats_attr(sc_stats_of(&p->o, inner), inner->out[i].id)->null_share);
     }
     for (uint32_t i = 0; i < inner->exprs.n_groups; i++)
-        if (groups[i]->kind != SC_X_COLUMN || !(p->seed || is_counted(p, f->root, groups[i]->col)))
+        if (groups[i]->kind != SC_X_COLUMN ||
+            !(p->seed || sc_stats_attr(sc_stats_of(&p->o, inner->children[0]), inner->exprs.exprs[i]->col)->is_counted))
             return NULL;
-    double n_groups;
-    SC_TRY(sc_stats_rows(&p->o, outer, &n_groups));
+    const double n_groups = sc_stats_rows(&p->o, outer);
     const bool pays = n_groups >= GROUPS_PER_SLOT_MIN * slots(p) && null_share * slots(p) <= SLOT_SHARES_MAX;
     if (!sc_physical_choose(p, SC_CHOICE_SHARED_SHUFFLE, pays))
         return NULL;

@@ -141,14 +141,14 @@ static struct sc_error *add_window(struct sc_planner *p, const struct sc_logical
 }
 
 /* Are only the first rows of each partition wanted, and may they be a small part of what a task has? */
-static bool pays_to_cut_early(const struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f) {
+static bool pays_to_cut_early(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f) {
     const struct sc_expr *rank = n->window.fns[0];
     const struct sc_expr *const *partition = rank->args + rank->window->n_args;
     double kept = (double)n->window.most;
     if (!n->window.most || !sc_expr_is_deterministic(rank) || sc_frag_is_together(f, partition, rank->window->n_partition))
         return false;
     for (uint32_t i = 0; i < rank->window->n_partition; i++) {
-        const struct sc_attr_stats *s = partition[i]->kind == SC_X_COLUMN ? sc_stats_attr(&p->o, partition[i]->col) : NULL;
+        const struct sc_attr_stats *s = partition[i]->kind == SC_X_COLUMN ? sc_stats_attr(sc_stats_of(&p->o, n), partition[i]->col) : NULL;
         if (s && s->known && s->distinct < s->of_rows) /* else the estimate is only the row count */
             kept *= s->distinct;
     }

@@ -157,7 +157,7 @@ static struct sc_error *append_ordinal(struct sc_pinner *p, struct rows *r) {
 }
 
 static struct sc_error *number(struct sc_pinner *p, struct rows *r) {
-    const bool needs_key = r->is_laid_out && !sc_opt_is_one_row(r->plan);
+    const bool needs_key = r->is_laid_out && !sc_is_one_row(r->plan);
     struct sc_logical *position;
     r->is_laid_out = false;
     if (!needs_key)

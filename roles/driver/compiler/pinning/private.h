@@ -3,7 +3,7 @@
 #define SC_PINNING_PRIVATE_H
 
 #include "pinning.h"
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 #include "roles/driver/compiler/subplan.h"
 
 struct sc_pinner {

@@ -1,5 +1,6 @@
 /* PIVOT and UNPIVOT. */
 #include "relation.h"
+#include "roles/common/expr/eval/lookup.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/types/types.h"
 
@@ -121,7 +122,10 @@ struct sc_error *sc_an_unpivot(struct sc_an *an, const struct sc_around *around,
 
 /* Spark has two ways, and their answers differ for a value that a group has no rows of. Where all results are numbers or booleans, rows are
  * grouped by the pivot's columns too, then each wanted value's result is one column: null without rows. Otherwise each column is the
- * aggregate filtered by its value: count() is 0 and collect_list() empty. */
+ * aggregate filtered by its value: count() is 0 and collect_list() empty.
+ *
+ * The common functions take the second way and give the answers of the first. That saves a hash table, since the operator finds each
+ * row's cell by a look-up. */
 
 struct pivot {
     struct sc_an *an;
@@ -129,6 +133,7 @@ struct pivot {
     struct sc_source in;
     struct sc_typed *keys, *aggs; /* columns of FOR; aggregates */
     bool filtered;                /* the second way */
+    bool empty_is_null;           /* the answers of the first */
     struct sc_grouping inner;     /* of the rows */
     struct sc_grouping outer;     /* of the inner one's groups; when filtered only its columns count, as those of a Project */
 };
@@ -142,6 +147,16 @@ static bool note_column(const struct sc_expr *e, void *ctx) {
     struct used *u = ctx;
     for (uint32_t i = 0; e->kind == SC_X_COLUMN && i < u->in->n; i++) u->cols[i] |= u->in->cols[i].attr.id == e->col;
     return true;
+}
+
+static bool is_common_function(const struct sc_expr *e) {
+    return e->kind == SC_X_AGG && !e->distinct && !e->filter && e->n_args <= 1 && sc_expr_is_deterministic(e) &&
+           (e->fn == SC_F_SUM || e->fn == SC_F_AVG || e->fn == SC_F_MIN || e->fn == SC_F_MAX || e->fn == SC_F_COUNT);
+}
+
+static bool has_look_up(const struct sc_expr *key) {
+    const struct sc_type *t = key->type;
+    return key->kind == SC_X_COLUMN && (sc_type_is_integral(t) || t->id == SC_T_DATE || (t->id == SC_T_STRING && !t->collation));
 }
 
 static struct sc_error *resolve_pivot(struct pivot *p, struct sc_frame *f) {
@@ -160,6 +175,10 @@ static struct sc_error *resolve_pivot(struct pivot *p, struct sc_frame *f) {
         if (!sc_co_is_comparable(p->keys[i].e->type))
             return sc_error_at(SC_ERR(PIVOT_INCOMPARABLE, {"columnName", sc_an_quote(p->an, r->pivot.columns[i]->name.parts, r->pivot.columns[i]->name.n)}), r->at);
     }
+    p->empty_is_null = !p->filtered && r->pivot.n_columns <= SC_LOOKUP_KEYS;
+    for (uint32_t i = 0; i < r->pivot.n_aggs; i++) p->empty_is_null &= is_common_function(p->aggs[i].e);
+    for (uint32_t i = 0; i < r->pivot.n_columns; i++) p->empty_is_null &= has_look_up(p->keys[i].e);
+    p->filtered |= p->empty_is_null;
     return NULL;
 }
 
@@ -258,10 +277,19 @@ static const struct sc_expr *only_where(struct sc_arena *a, const struct sc_expr
     return copy;
 }
 
+/* CASE WHEN count(*) > 0 THEN count END; NULL: out of memory. */
+static const struct sc_expr *null_without_rows(struct sc_arena *a, const struct sc_expr *count) {
+    const struct sc_expr *rows = count->n_args && count->args[0]->nullable ? sc_expr_call(a, SC_F_COUNT, count->type, NULL, 0) : count;
+    const struct sc_expr *zero = sc_expr_literal(a, count->type, (struct sc_value){0});
+    const struct sc_expr *args[] = {rows && zero ? sc_expr_call2(a, SC_F_GT, sc_type_of(SC_T_BOOLEAN), rows, zero) : NULL, count};
+    return args[0] ? sc_expr_case(a, count->type, args, SC_COUNTOF(args)) : NULL;
+}
+
 /* What aggregate `a` is for the rows where `same` holds. */
 static struct sc_error *cell(struct pivot *p, uint32_t a, const struct sc_expr *same, const struct sc_expr **ret) {
     struct sc_typed x = p->aggs[a];
     struct only only = {p->an->a, same};
+    if (p->empty_is_null && x.e->fn == SC_F_COUNT) SC_TRY_ALLOC(x.e = null_without_rows(p->an->a, x.e));
     if (p->filtered) SC_TRY_ALLOC(x.e = all_only_where(x.e, &only));
     if (only.hidden) return sc_an_unsupported("in this PIVOT, an aggregate passed to a function that contains a subquery (apply the function to the result of PIVOT instead)", x.at);
     SC_TRY(sc_an_regroup(&p->inner, &x));
@@ -284,7 +312,7 @@ static struct sc_error *columns(struct pivot *p, struct sc_frame *f) {
             const struct sc_ast_expr *x = p->r->pivot.aggs[a];
             const struct sc_expr *some = NULL;
             SC_TRY(cell(p, a, same, &some));
-            struct sc_attr t = sc_an_attr(an, name, some->type, !p->filtered || some->nullable);
+            struct sc_attr t = sc_an_attr(an, name, some->type, !p->filtered || p->empty_is_null || some->nullable);
             if (p->r->pivot.n_aggs > 1) {
                 struct sc_str own = x->kind == SC_A_ALIAS ? x->name.parts[0] : sc_label_str(an->a, p->aggs[a].label);
                 const char *both = sc_arena_printf(an->a, SC_STR_FMT "_" SC_STR_FMT, SC_STR_ARG(name), SC_STR_ARG(own));

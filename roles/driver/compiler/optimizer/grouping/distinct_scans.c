@@ -1,157 +1,73 @@
-/* SplitDistinctAggregates: several DISTINCT aggregates directly over a Parquet table, or over joins of such.
+/* SplitDistinctAggregates: several DISTINCT aggregates over a table that is cheap to read again.
+ *
+ *   SELECT g, count(DISTINCT a), count(DISTINCT b) FROM t GROUP BY g
+ *
+ *   Aggregate [g] count(DISTINCT a), count(DISTINCT b)   ->   Aggregate [g] any_value(n), any_value(m)
+ *   +- t                                                      +- Union
+ *                                                                :- Aggregate [g] count(DISTINCT a) AS n, NULL
+ *                                                                +- Aggregate [g] NULL, count(DISTINCT b) AS m
  *
  * RewriteDistinctAggregates would repeat each row for each of them and group by all their arguments, mostly nulls. A
- * columnar scan reads only what it is asked for, so it is cheaper to give each its own scan and a narrow aggregate. A
- * union of these has every group once from each branch, and a last aggregate puts those rows side by side. */
-#include <math.h>
-
+ * columnar scan reads only what it is asked for, so each can have its own scan and a narrow aggregate. */
 #include "roles/common/functions/aggregate/aggregate.h"
-#include "roles/driver/compiler/optimizer/reuse/reuse.h"
+#include "roles/driver/compiler/optimizer/cost.h"
 
-#define ROWS_MIN 100000.0
-#define SELECTIVITY_MIN 0.25 /* every branch evaluates the filters again */
-#define BRANCHES_MAX 256u    /* each has the columns of all */
+#define BRANCHES_MAX 256u /* each has the columns of all */
 
-struct split {
-    const struct sc_logical *aggregate;
-    uint32_t *branch_of; /* by output column, of the functions */
-    uint32_t n_branches, n_distinct;
-};
-
-static bool share_branch(const struct sc_opt *o, const struct sc_expr *a, const struct sc_expr *b) {
-    if (!a->distinct || !b->distinct)
-        return a->distinct == b->distinct;
-    const struct sc_expr *x = sc_opt_distinct_value(o, a), *y = sc_opt_distinct_value(o, b);
-    if (x && y)
-        return sc_expr_eq(x, y);
-    bool same = a->n_args == b->n_args;
-    same &= a->filter && b->filter ? sc_expr_eq(a->filter, b->filter) : a->filter == b->filter;
-    for (uint32_t i = 0; same && i < a->n_args; i++)
-        same = sc_expr_eq(a->args[i], b->args[i]);
-    return same;
+static bool share_branch(const struct sc_expr *a, const struct sc_expr *b) {
+    bool is_same = a->distinct == b->distinct && (!a->distinct || a->n_args == b->n_args);
+    for (uint32_t i = 0; is_same && a->distinct && i < a->n_args; i++)
+        is_same = sc_expr_eq(a->args[i], b->args[i]);
+    return is_same;
 }
 
-static void assign_branches(const struct sc_opt *o, struct split *s) {
-    const struct sc_logical *n = s->aggregate;
-    for (uint32_t i = n->exprs.n_groups; i < n->n_out && s->n_branches <= BRANCHES_MAX; i++) {
-        uint32_t k = n->exprs.n_groups;
-        while (k < i && !share_branch(o, n->exprs.exprs[k], n->exprs.exprs[i]))
+/* The aggregate with the calls of one branch, and nulls in place of the others. */
+static const struct sc_logical *make_branch(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr *first) {
+    struct sc_column_list own = {.n_groups = n->exprs.n_groups}, all = {0};
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        const struct sc_expr *e = n->exprs.exprs[i];
+        const bool is_own = i < n->exprs.n_groups || share_branch(first, e);
+        e = is_own ? sc_list_put(o, &own, e, n->out[i]) : sc_make_null(o, e->type);
+        sc_list_put(o, &all, e, (struct sc_attr){o->next_id++, n->out[i].name, e->type});
+    }
+    const struct sc_logical *groups = sc_opt_rewrite_distinct_aggregates(o, sc_make_aggregate(o, n->children[0], &own));
+    return sc_make_rewritten(o, sc_make_project(o, groups, &all), sc_opt_fresh);
+}
+
+/* One row for each group of the union: of each call the value that is not null. */
+static const struct sc_logical *combine(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *all) {
+    struct sc_column_list picks = {0};
+    struct sc_exprs results = {0};
+    for (uint32_t i = 0; i < all->n_out; i++) {
+        const struct sc_expr *e = sc_make_column(o, &all->out[i]), *of_nothing = NULL;
+        const bool is_key = i < n->exprs.n_groups;
+        e = is_key ? sc_list_add_key(o, &picks, e)
+                   : sc_list_add(o, &picks, sc_make_call(o, SC_F_ANY_VALUE, e->type, e, sc_make_bool(o, true)));
+        if (!is_key && !n->out[i].nullable && sc_opt_note(o, sc_agg_fold_empty(o->a, n->exprs.exprs[i], &of_nothing)))
+            e = sc_make_call(o, SC_F_COALESCE, e->type, e, of_nothing); /* only keeps the column non-nullable */
+        sc_exprs_add(o, &results, e);
+    }
+    return sc_make_results(o, sc_make_aggregate(o, all, &picks), &results, n);
+}
+
+const struct sc_logical *sc_opt_split_distinct_aggregates(struct sc_opt *o, const struct sc_logical *n) {
+    const struct sc_expr *firsts[BRANCHES_MAX];
+    const struct sc_logical *branches[BRANCHES_MAX];
+    uint32_t n_branches = 0, n_distinct = 0;
+    for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++) {
+        uint32_t k = 0;
+        while (k < n_branches && !share_branch(firsts[k], n->exprs.exprs[i]))
             k++;
-        s->branch_of[i] = k < i ? s->branch_of[k] : s->n_branches++;
-        s->n_distinct += k == i && n->exprs.exprs[i]->distinct;
+        if (k == BRANCHES_MAX)
+            return n;
+        if (k == n_branches)
+            n_distinct += (firsts[n_branches++] = n->exprs.exprs[i])->distinct;
     }
-}
-
-/* Adds the rows of its tables to *scanned, or makes that infinite if it does more than filter, project and join. */
-static struct sc_error *add_scanned(struct sc_opt *o, const struct sc_logical *n, double *scanned) {
-    double rows = INFINITY;
-    if (n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_JOIN) {
-        for (uint32_t i = 0; i < n->n_children; i++)
-            SC_TRY(add_scanned(o, n->children[i], scanned));
-        return NULL;
-    }
-    if (n->op == SC_L_RELATION && sc_format_has(n->relation.rel->format, SC_FORMAT_COLUMNAR))
-        SC_TRY(sc_stats_rows(o, n, &rows));
-    *scanned += rows;
-    return NULL;
-}
-
-static struct sc_error *is_cheap_to_repeat(struct sc_opt *o, const struct sc_logical *aggregate, uint32_t n_distinct,
-                                           bool *ret) {
-    double rows, scanned = 0;
-    *ret = false;
-    SC_TRY(add_scanned(o, aggregate->children[0], &scanned));
-    if (isinf(scanned) || !sc_cost_can_read_twice(aggregate))
-        return NULL;
-    SC_TRY(sc_stats_rows(o, aggregate->children[0], &rows));
-    rows *= n_distinct / 2.0; /* the other way costs by the square of their number */
-    *ret = rows >= ROWS_MIN && rows >= SELECTIVITY_MIN * scanned;
-    return NULL;
-}
-
-static struct sc_error *new_attributes(struct sc_opt *o, const struct sc_logical *like, struct sc_attr **ret) {
-    SC_TRY_ALLOC(*ret = SC_NEW_N(o->a, struct sc_attr, like->n_out));
-    for (uint32_t i = 0; i < like->n_out; i++) {
-        const struct sc_attr *t = &like->out[i];
-        (*ret)[i] = (struct sc_attr){o->next_id++, t->name, t->type, t->nullable || i >= like->exprs.n_groups};
-    }
-    return NULL;
-}
-
-/* The aggregate with the functions of one branch, and nulls in place of the others. */
-static struct sc_error *make_branch(struct sc_opt *o, const struct split *s, uint32_t branch,
-                                    const struct sc_logical **ret) {
-    const struct sc_logical *n = s->aggregate;
-    const struct sc_expr **own = SC_NEW_N(o->a, const struct sc_expr *, n->n_out);
-    const struct sc_expr **all = SC_NEW_N(o->a, const struct sc_expr *, n->n_out);
-    struct sc_attr *own_out = SC_NEW_N(o->a, struct sc_attr, n->n_out), *all_out;
-    uint32_t n_own = 0;
-    if (!own || !all || !own_out)
-        return sc_error_no_memory();
-    SC_TRY(new_attributes(o, n, &all_out));
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        bool is_own = i < n->exprs.n_groups || s->branch_of[i] == branch;
-        SC_TRY_ALLOC(all[i] = is_own ? sc_opt_attr(o->a, &n->out[i]) : sc_opt_null(o->a, n->out[i].type));
-        own[n_own] = n->exprs.exprs[i];
-        own_out[n_own] = n->out[i];
-        n_own += is_own;
-    }
-    SC_TRY_ALLOC(*ret = sc_opt_aggregate(o, n->children[0], own, own_out, n_own, n->exprs.n_groups));
-    SC_TRY_ALLOC(*ret = sc_opt_project(o, *ret, all, all_out, n->n_out));
-    return sc_opt_fresh(o, *ret, ret);
-}
-
-/* One row for each group of the union: of each function the value that is not null. */
-static struct sc_error *combine(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *branches,
-                                const struct sc_logical **ret) {
-    const struct sc_expr **picks = SC_NEW_N(o->a, const struct sc_expr *, n->n_out);
-    const struct sc_expr **results = SC_NEW_N(o->a, const struct sc_expr *, n->n_out);
-    const struct sc_expr *ignore_nulls = sc_expr_bool(o->a, true), *of_nothing;
-    struct sc_attr *out;
-    if (!picks || !results || !ignore_nulls)
-        return sc_error_no_memory();
-    SC_TRY(new_attributes(o, n, &out));
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        const struct sc_type *t = n->out[i].type;
-        SC_TRY_ALLOC(picks[i] = sc_opt_attr(o->a, &branches->out[i]));
-        SC_TRY_ALLOC(results[i] = sc_opt_attr(o->a, &out[i]));
-        if (i < n->exprs.n_groups)
-            continue;
-        SC_TRY_ALLOC(picks[i] = sc_expr_call2(o->a, SC_F_ANY_VALUE, t, picks[i], ignore_nulls));
-        if (n->out[i].nullable)
-            continue;
-        SC_TRY(sc_agg_fold_empty(o->a, n->exprs.exprs[i], &of_nothing)); /* only keeps the column non-nullable */
-        SC_TRY_ALLOC(results[i] = sc_expr_call2(o->a, SC_F_COALESCE, t, results[i], of_nothing));
-    }
-    SC_TRY_ALLOC(*ret = sc_opt_aggregate(o, branches, picks, out, n->n_out, n->exprs.n_groups));
-    SC_TRY_ALLOC(*ret = sc_opt_project(o, *ret, results, n->out, n->n_out));
-    return NULL;
-}
-
-static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
-    (void)ctx;
-    struct split s = {.aggregate = n};
-    bool cheap = false;
-    *ret = n;
-    if (n->op != SC_L_AGGREGATE || n->n_out < n->exprs.n_groups + 2)
-        return NULL;
-    SC_TRY_ALLOC(s.branch_of = SC_NEW_N(o->a, uint32_t, n->n_out));
-    assign_branches(o, &s);
-    if (s.n_distinct > 1 && s.n_branches <= BRANCHES_MAX)
-        SC_TRY(is_cheap_to_repeat(o, n, s.n_distinct, &cheap));
-    if (!cheap)
-        return NULL;
-    struct sc_logical *branches = SC_NEW(o->a, struct sc_logical);
-    SC_TRY_ALLOC(branches);
-    *branches = (struct sc_logical){.op = SC_L_UNION, .n_out = n->n_out, .n_children = s.n_branches};
-    SC_TRY(new_attributes(o, n, &branches->out));
-    SC_TRY_ALLOC(branches->children = SC_NEW_N(o->a, const struct sc_logical *, s.n_branches));
-    for (uint32_t i = 0; i < s.n_branches; i++)
-        SC_TRY(make_branch(o, &s, i, &branches->children[i]));
-    return combine(o, n, branches, ret);
-}
-
-struct sc_error *sc_opt_split_distinct_aggregates(struct sc_opt *o, const struct sc_logical *in,
-                                                  const struct sc_logical **ret) {
-    return sc_opt_map_plan(o, in, visit, NULL, ret);
+    const bool has_sets = sc_opt_below_passing(n->children[0])->op == SC_L_EXPAND; /* which share one grouping */
+    if (n_distinct < 2 || has_sets || !sc_can_read_twice(n) || !sc_opt_may_copy(o, n, n_branches))
+        return n;
+    for (uint32_t i = 0; i < n_branches; i++)
+        branches[i] = make_branch(o, n, firsts[i]);
+    const struct sc_logical *candidate = combine(o, n, sc_make_union(o, branches, n_branches));
+    return sc_cost_prefers(o, candidate, sc_opt_rewrite_distinct_aggregates(o, n)) ? candidate : n;
 }

@@ -2,244 +2,187 @@
  *
  *   SELECT a.id, max(b.day) FROM a JOIN b ON a.k = b.k AND b.day < a.day GROUP BY a.id
  *
- * The join's rows grow with the square of a key's. Instead the rows of both sides are sorted together, by k and day,
- * and each row of `a` takes the running aggregates of the rows of `b` before it. */
-#include "calls.h"
-#include "roles/driver/compiler/optimizer/eager.h"
-
-#define PAIRS_MIN 1e5         /* with equal keys */
-#define PAIRS_PER_ROW_MIN 4.0 /* of both inputs */
+ *   Aggregate [a.id] max(b.day)              Aggregate [id] max(m)
+ *   +- Join a.k = b.k, b.day < a.day   ->    +- Filter the rows of a
+ *      :- a                                     +- Window max(b.day) OVER (PARTITION BY k ORDER BY day) AS m
+ *      +- b                                        +- Union a, b
+ *
+ * The join's rows grow with the square of a key's. Instead the rows of both sides are sorted together, and each row of
+ * `a` takes the running aggregates of the rows of `b` before it. An as-of search, which keeps the first pair in an
+ * order of `b`, is such an aggregate too: min_by of each column. */
+#include "partial.h"
 
 enum side { ASKING, AGGREGATED };
 
 struct running {
     struct sc_opt *o;
-    struct sc_eager x; /* its side is the aggregated one */
-    struct sc_ids asking;
+    const struct sc_logical *join, *inputs[2];
+    struct sc_ids ids[2];
     struct sc_exprs keys[2];
     const struct sc_expr *bound[2];
     bool is_strict, descends;
-    struct sc_exprs columns[2]; /* of the union */
-    SC_VEC(struct sc_attr) out;
+    struct sc_column_list branches[2]; /* of the union */
+    SC_VEC(struct sc_attr) out;        /* its columns */
 };
 
-/* ---- the pattern ---- */
-
-static struct sc_error *reads_only(struct sc_opt *o, const struct sc_expr *e, const struct sc_ids *ids, bool *ret) {
-    struct sc_ids refs = {0};
-    SC_TRY(sc_opt_refs(o, e, &refs, NULL));
-    *ret = sc_ids_within(&refs, ids) && sc_expr_is_safe(e);
-    return NULL;
+static bool is_of_side(const struct running *r, const struct sc_expr *e, enum side side) {
+    return sc_reads_only(r->o, e, &r->ids[side]) && sc_expr_is_safe(e);
 }
 
-static struct sc_error *read_inequality(struct running *r, const struct sc_expr *e, bool *ret) {
-    const bool is_less = e->fn == SC_F_LT || e->fn == SC_F_LE, is_greater = e->fn == SC_F_GT || e->fn == SC_F_GE;
-    bool is_asking_first;
-    *ret = e->kind == SC_X_CALL && (is_less || is_greater) && !r->bound[ASKING] &&
-           sc_type_eq(e->args[0]->type, e->args[1]->type) && !e->args[0]->type->n_fields &&
-           !e->args[0]->type->collation;
-    if (!*ret)
-        return NULL;
-    SC_TRY(reads_only(r->o, e->args[0], &r->asking, &is_asking_first));
+/* Is the condition made of equalities and one inequality? `side` is the child to aggregate. */
+static bool read_join(struct running *r, const struct sc_join_keys *j, int side) {
+    const struct sc_logical *join = r->join;
+    const struct sc_expr *e = j->rest.n == 1 ? j->rest.v[0] : NULL;
+    if (!e || (join->join.type != SC_JOIN_INNER && join->join.type != (side ? SC_JOIN_LEFT : SC_JOIN_RIGHT)))
+        return false;
+    const bool is_less = sc_expr_is_call(e, SC_F_LT) || sc_expr_is_call(e, SC_F_LE);
+    if (!(is_less || sc_expr_is_call(e, SC_F_GT) || sc_expr_is_call(e, SC_F_GE)) ||
+        !sc_type_eq(e->args[0]->type, e->args[1]->type) || e->args[0]->type->n_fields || e->args[0]->type->collation)
+        return false;
+    *r = (struct running){r->o,
+                          join,
+                          {join->children[!side], join->children[side]},
+                          {j->sides[!side], j->sides[side]},
+                          {j->keys[!side], j->keys[side]}};
+    const bool is_asking_first = is_of_side(r, e->args[0], ASKING);
     r->bound[ASKING] = e->args[!is_asking_first];
     r->bound[AGGREGATED] = e->args[is_asking_first];
     r->is_strict = e->fn == SC_F_LT || e->fn == SC_F_GT;
     r->descends = is_less == is_asking_first;
-    SC_TRY(reads_only(r->o, r->bound[ASKING], &r->asking, ret));
-    return *ret ? reads_only(r->o, r->bound[AGGREGATED], &r->x.ids, ret) : NULL;
+    bool fits = is_of_side(r, r->bound[ASKING], ASKING) && is_of_side(r, r->bound[AGGREGATED], AGGREGATED);
+    for (size_t i = 0; fits && i < j->keys[0].n; i++)
+        fits = !j->null_safe.v[i] && sc_opt_is_plain_key(j->keys[0].v[i]->type) && sc_expr_is_safe(j->keys[0].v[i]) &&
+               sc_expr_is_safe(j->keys[1].v[i]);
+    return fits;
 }
 
-static struct sc_error *read_pattern(struct running *r, bool *ret) {
-    struct sc_arena *a = r->o->a;
-    const struct sc_logical *agg = r->x.agg, *join = r->x.join;
-    struct sc_exprs on = {0};
-    if (!sc_opt_split(a, join->join.condition, &on) || !sc_ids_add_out(a, &r->x.ids, join->children[r->x.side]) ||
-        !sc_ids_add_out(a, &r->asking, join->children[1 - r->x.side]))
-        return sc_error_no_memory();
-    *ret = true;
-    for (size_t i = 0; *ret && i < on.n; i++) {
-        struct sc_equi k;
-        SC_TRY(sc_opt_equi(r->o, on.v[i], &r->asking, &r->x.ids, &k));
-        if (!k.left || k.null_safe || !sc_opt_is_plain_key(k.left->type) || !sc_expr_is_safe(on.v[i]))
-            SC_TRY(read_inequality(r, on.v[i], ret));
-        else if (!sc_vec_push(a, &r->keys[ASKING], k.left) || !sc_vec_push(a, &r->keys[AGGREGATED], k.right))
-            return sc_error_no_memory();
+/* ---- the union and its window ---- */
+
+/* Its column with these values. Where one is NULL, that side's rows have a null. */
+static const struct sc_expr *column(struct running *r, const struct sc_expr *asking, const struct sc_expr *aggregated) {
+    const struct sc_expr *values[] = {asking, aggregated}, *given = asking ? asking : aggregated;
+    struct sc_attr t = sc_make_attr(r->o, given);
+    for (int side = ASKING; side <= AGGREGATED; side++) {
+        const struct sc_expr *e = values[side] ? values[side] : sc_make_null(r->o, given->type);
+        t.nullable |= sc_list_put(r->o, &r->branches[side], e, sc_make_attr(r->o, e))->nullable;
     }
-    *ret = *ret && r->bound[ASKING];
-    for (uint32_t i = 0; *ret && i < agg->n_out; i++) {
-        const struct sc_expr *e = agg->exprs.exprs[i];
-        if (i < agg->exprs.n_groups)
-            SC_TRY(reads_only(r->o, e, &r->asking, ret));
-        else if ((*ret = !e->filter && e->n_args <= 1 && e->order == SC_ORDER_ARRIVAL))
-            SC_TRY(sc_eager_has_parts(r->o, &r->x, e, ret));
-    }
-    return NULL;
+    SC_APPEND(r->o, &r->out, t);
+    return sc_make_column(r->o, &t);
 }
 
-/* ---- the union ---- */
-
-/* Its column with these values. Where one is NULL, that side's rows have any value if `may_share`, and else a null. */
-static struct sc_error *column(struct running *r, const struct sc_expr *asking, const struct sc_expr *aggregated,
-                               bool may_share, const struct sc_expr **ret) {
-    struct sc_arena *a = r->o->a;
-    const struct sc_expr *given = asking ? asking : aggregated;
-    size_t at = may_share ? 0 : r->out.n;
-    while (at < r->out.n && !sc_expr_eq(r->columns[asking ? ASKING : AGGREGATED].v[at], given))
-        at++;
-    if (at == r->out.n) {
-        const struct sc_expr *values[] = {asking, aggregated};
-        struct sc_attr t = {r->o->next_id++, given->kind == SC_X_COLUMN ? given->name : SC_STR("value"), given->type};
-        for (int side = ASKING; side <= AGGREGATED; side++) {
-            const struct sc_expr *e = values[side] ? values[side] : sc_opt_null(a, given->type);
-            SC_TRY_ALLOC(e ? sc_vec_push(a, &r->columns[side], e) : NULL);
-            t.nullable |= e->nullable;
-        }
-        SC_TRY_ALLOC(sc_vec_push(a, &r->out, t));
-    }
-    SC_TRY_ALLOC(*ret = sc_opt_attr(a, &r->out.v[at]));
-    return NULL;
-}
-
-static struct sc_error *drop_null(struct sc_opt *o, const struct sc_expr *e, const struct sc_logical **plan) {
-    if (!e->nullable)
-        return NULL;
-    SC_TRY_ALLOC(e = sc_expr_call(o->a, SC_F_IS_NOT_NULL, sc_type_of(SC_T_BOOLEAN), &e, 1));
-    SC_TRY_ALLOC(*plan = sc_opt_filter(o, *plan, &e, 1));
-    return NULL;
+/* A key that is also a value of the asking side is sorted once. */
+static const struct sc_expr *asking_column(struct running *r, const struct sc_expr *e) {
+    for (size_t i = 0; i < r->out.n; i++)
+        if (sc_expr_eq(r->branches[ASKING].exprs.v[i], e))
+            return sc_make_column(r->o, &r->out.v[i]);
+    return column(r, e, NULL);
 }
 
 /* Asking rows with a null need no filter: no aggregated row is in their partition, or before them. */
-static struct sc_error *unite(const struct running *r, const struct sc_logical **ret) {
+static const struct sc_logical *unite(struct running *r) {
     struct sc_opt *o = r->o;
-    const uint32_t n = (uint32_t)r->out.n;
-    struct sc_logical *both = SC_NEW(o->a, struct sc_logical);
-    const struct sc_logical **sides = SC_NEW_N(o->a, const struct sc_logical *, 2);
-    struct sc_attr *out = SC_NEW_N(o->a, struct sc_attr, n);
-    if (!both || !sides || !out)
-        return sc_error_no_memory();
-    sides[ASKING] = r->x.join->children[1 - r->x.side];
-    sides[AGGREGATED] = r->x.join->children[r->x.side];
-    SC_TRY(drop_null(o, r->bound[AGGREGATED], &sides[AGGREGATED]));
-    for (size_t i = 0; i < r->keys[AGGREGATED].n; i++)
-        SC_TRY(drop_null(o, r->keys[AGGREGATED].v[i], &sides[AGGREGATED]));
-    for (int side = ASKING; side <= AGGREGATED; side++) {
-        for (uint32_t i = 0; i < n; i++)
-            out[i] =
-                (struct sc_attr){o->next_id++, r->out.v[i].name, r->out.v[i].type, r->columns[side].v[i]->nullable};
-        SC_TRY_ALLOC(sides[side] = sc_opt_project(o, sides[side], r->columns[side].v, out, n));
+    const struct sc_logical **sides = SC_MAKE_N(o, const struct sc_logical *, 2), *aggregated = r->inputs[AGGREGATED];
+    struct sc_logical *both = SC_MAKE_N(o, struct sc_logical, 1);
+    for (size_t i = 0; i <= r->keys[AGGREGATED].n; i++) {
+        const struct sc_expr *e = i ? r->keys[AGGREGATED].v[i - 1] : r->bound[AGGREGATED];
+        aggregated = sc_make_filter(o, aggregated, e->nullable ? sc_make_test(o, SC_F_IS_NOT_NULL, e, NULL) : NULL);
     }
-    *both = (struct sc_logical){.op = SC_L_UNION, .n_out = n, .out = r->out.v, .n_children = 2, .children = sides};
-    *ret = both;
-    return NULL;
+    if (!both || !sides)
+        return sc_made_plan(o, NULL);
+    sides[ASKING] = sc_make_project(o, r->inputs[ASKING], &r->branches[ASKING]);
+    sides[AGGREGATED] = sc_make_project(o, aggregated, &r->branches[AGGREGATED]);
+    *both = (struct sc_logical){SC_L_UNION, (uint32_t)r->out.n, r->out.v, 2, sides};
+    return both;
 }
 
-/* ---- the rewrite ---- */
-
-/* results: of the aggregate's columns, over the union; then the count of the aggregated rows. */
-static struct sc_error *make_calls(struct running *r, const struct sc_expr *mark, const struct sc_expr **results) {
-    const struct sc_logical *agg = r->x.agg;
-    for (uint32_t i = 0; i < agg->exprs.n_groups; i++)
-        SC_TRY(column(r, agg->exprs.exprs[i], NULL, true, &results[i]));
-    for (uint32_t i = agg->exprs.n_groups; i <= agg->n_out; i++) {
-        const struct sc_expr *e = i < agg->n_out ? agg->exprs.exprs[i] : NULL, *arg = mark;
-        if (e && e->n_args)
-            SC_TRY(column(r, NULL, e->args[0], false, &arg));
-        struct sc_expr *call =
-            sc_expr_call(r->o->a, e ? e->fn : SC_F_COUNT, e ? e->type : sc_type_of(SC_T_LONG), &arg, 1);
-        SC_TRY_ALLOC(results[i] = call);
-        if (e)
-            sc_expr_set_mode(call, (enum sc_expr_mode)e->mode);
-    }
-    return NULL;
-}
-
-static struct sc_error *keep_asking(const struct running *r, const struct sc_expr *mark, const struct sc_expr *count,
-                                    const struct sc_logical **plan) {
-    struct sc_arena *a = r->o->a;
-    const struct sc_expr *zero = sc_expr_literal(a, count->type, (struct sc_value){0});
-    const struct sc_expr *tests[] = {sc_expr_call(a, SC_F_IS_NULL, mark->type, &mark, 1),
-                                     zero ? sc_expr_call2(a, SC_F_GT, mark->type, count, zero) : NULL};
-    if (!tests[0] || !tests[1])
-        return sc_error_no_memory();
-    SC_TRY_ALLOC(*plan = sc_opt_filter(r->o, *plan, tests, r->x.join->join.type == SC_JOIN_INNER ? 2 : 1));
-    return NULL;
-}
-
-static struct sc_error *merge_groups(const struct running *r, const struct sc_expr *const *results,
-                                     const struct sc_logical **plan) {
+/* The asking rows that the join keeps. `values` are expressions over them, and `calls` aggregates of their matches; the
+ * result has the attributes of both lists. */
+static const struct sc_logical *run_over_matches(struct running *r, struct sc_column_list values,
+                                                 const struct sc_column_list *calls) {
     struct sc_opt *o = r->o;
-    const struct sc_logical *agg = r->x.agg;
-    struct sc_eager_whole whole = {0};
-    struct sc_ids groups = {0};
-    bool is_unique = false;
-    for (uint32_t i = 0; i < agg->exprs.n_groups; i++)
-        if (agg->exprs.exprs[i]->kind == SC_X_COLUMN && !sc_ids_add(o->a, &groups, agg->exprs.exprs[i]->col))
-            return sc_error_no_memory();
-    if (agg->exprs.n_groups)
-        SC_TRY(sc_opt_is_unique(o, r->x.join->children[1 - r->x.side], &groups, &is_unique));
-    if (is_unique) {
-        SC_TRY_ALLOC(*plan = sc_opt_project(o, *plan, results, agg->out, agg->n_out));
-        return NULL;
+    struct sc_column_list fns = {0}, results = {0};
+    struct sc_exprs partition = {0};
+    for (size_t i = 0; i < r->keys[ASKING].n; i++)
+        sc_exprs_add(o, &partition, column(r, r->keys[ASKING].v[i], r->keys[AGGREGATED].v[i]));
+    const struct sc_expr *bound = column(r, r->bound[ASKING], r->bound[AGGREGATED]);
+    const struct sc_expr *mark = column(r, NULL, sc_make_bool(o, true)),
+                         *kept = sc_make_test(o, SC_F_IS_NULL, mark, NULL);
+    const struct sc_sort_key order[] = {{bound, r->descends}, {mark, .nulls_last = !r->is_strict}};
+    for (size_t i = 0; i < values.out.n; i++)
+        sc_list_put(o, &results, asking_column(r, values.exprs.v[i]), values.out.v[i]);
+    for (size_t i = 0; i < calls->out.n; i++) {
+        const struct sc_expr *e = calls->exprs.v[i], *x = e->n_args ? column(r, NULL, e->args[0]) : mark;
+        struct sc_expr call = *sc_make_call(o, e->fn, e->type, x, e->n_args > 1 ? column(r, NULL, e->args[1]) : NULL);
+        call.mode = e->mode;
+        sc_list_put(o, &results, sc_list_add(o, &fns, sc_make_running(o, &call, &partition, order, 2)),
+                    calls->out.v[i]);
     }
-    for (uint32_t i = 0; i < agg->n_out; i++) {
-        const struct sc_attr part = {results[i]->col, results[i]->name, results[i]->type, results[i]->nullable};
-        SC_TRY(i < agg->exprs.n_groups ? sc_eager_group(o, results[i], &agg->out[i], &whole)
-                                       : sc_eager_merge(o, agg->exprs.exprs[i], &part, &agg->out[i], &whole));
+    if (r->join->join.type == SC_JOIN_INNER) {
+        const struct sc_expr *count = sc_make_call(o, SC_F_COUNT, sc_type_of(SC_T_LONG), mark, NULL);
+        count = sc_list_add(o, &fns, sc_make_running(o, count, &partition, order, 2));
+        kept = sc_make_test(o, SC_F_AND, kept, sc_make_is_positive(o, count));
     }
-    return sc_eager_finish(o, &r->x, *plan, &whole, plan);
+    return fns.out.n ? sc_make_project(o, sc_make_filter(o, sc_make_window(o, unite(r), &fns), kept), &results) : NULL;
 }
 
-static struct sc_error *rewrite(struct running *r, const struct sc_logical **ret) {
-    struct sc_arena *a = r->o->a;
-    const uint32_t n_keys = (uint32_t)r->keys[ASKING].n, n_groups = r->x.agg->exprs.n_groups, n = r->x.agg->n_out;
-    const struct sc_expr **partition = SC_NEW_N(a, const struct sc_expr *, n_keys);
-    const struct sc_expr **results = SC_NEW_N(a, const struct sc_expr *, (size_t)n + 1), *mark = sc_expr_bool(a, true);
-    struct sc_sort_key order[] = {{.desc = r->descends}, {.nulls_last = !r->is_strict}};
-    if (!partition || !results || !mark)
-        return sc_error_no_memory();
-    for (uint32_t i = 0; i < n_keys; i++)
-        SC_TRY(column(r, r->keys[ASKING].v[i], r->keys[AGGREGATED].v[i], false, &partition[i]));
-    SC_TRY(column(r, r->bound[ASKING], r->bound[AGGREGATED], false, &order[0].expr));
-    SC_TRY(column(r, NULL, mark, false, &mark));
-    order[1].expr = mark;
-    SC_TRY(make_calls(r, mark, results));
-    SC_TRY(unite(r, ret));
-    const struct sc_window_keys keys = {partition, n_keys, order, SC_COUNTOF(order)};
-    SC_TRY(sc_calls_running(r->o, &keys, results + n_groups, n + 1 - n_groups, ret));
-    SC_TRY(keep_asking(r, mark, results[n], ret));
-    return merge_groups(r, results, ret);
-}
+/* ---- what stands above the join ---- */
 
-static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
-    (void)ctx;
-    *ret = n;
-    if (n->op != SC_L_AGGREGATE)
-        return NULL;
-    const struct sc_logical *join = n->children[0];
-    double rows[2];
-    while (sc_opt_passes_on(join))
-        join = join->children[0];
-    if (join->op != SC_L_JOIN || !join->join.condition)
-        return NULL;
-    for (int side = 0; side < 2; side++) {
-        struct running r = {o, {.agg = n, .join = join, .side = side}};
-        bool fits = join->join.type == SC_JOIN_INNER || join->join.type == (side ? SC_JOIN_LEFT : SC_JOIN_RIGHT);
-        if (!fits)
-            continue;
-        SC_TRY(sc_stats_rows(o, join->children[0], &rows[0]));
-        SC_TRY(sc_stats_rows(o, join->children[1], &rows[1]));
-        SC_TRY(read_pattern(&r, &fits));
-        double pairs = rows[0] * rows[1];
-        if (fits && r.keys[ASKING].n)
-            pairs *= sc_stats_equal_share(o, r.keys[ASKING].v, r.keys[AGGREGATED].v, r.keys[ASKING].n, rows[1 - side],
-                                          rows[side]);
-        if (fits && pairs >= PAIRS_MIN && pairs >= PAIRS_PER_ROW_MIN * (rows[0] + rows[1]))
-            return rewrite(&r, ret);
+static const struct sc_logical *of_aggregate(struct running *r, const struct sc_logical *n) {
+    struct sc_opt *o = r->o;
+    struct sc_two_steps s = {0};
+    struct sc_column_list keys = {0};
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        const struct sc_expr *e = n->exprs.exprs[i];
+        const bool is_key = i < n->exprs.n_groups;
+        const bool ignores_nulls =
+            r->join->join.type == SC_JOIN_INNER || (e->n_args == 1 && e->args[0]->kind == SC_X_COLUMN);
+        if (is_key ? !is_of_side(r, e, ASKING)
+                   : e->filter || e->n_args > 1 || !ignores_nulls || !sc_reads_only(o, e, &r->ids[AGGREGATED]) ||
+                         !sc_partial_is_safe(o, r->inputs[AGGREGATED], e))
+            return n;
+        is_key ? sc_partial_add_key(o, &s, sc_list_add(o, &keys, e)) : sc_partial_add_call(o, &s, e, NULL);
     }
-    return NULL;
+    const struct sc_logical *parts = run_over_matches(r, keys, &s.below);
+    if (!parts || !n->exprs.n_groups || !sc_is_unique(o, r->inputs[ASKING], n->exprs.exprs, n->exprs.n_groups))
+        return parts ? sc_partial_finish(o, &s, parts, n) : n;
+    for (size_t i = s.above.n_groups; i < s.above.exprs.n && !o->error; i++) /* each group has one part */
+        s.above.exprs.v[i] = s.above.exprs.v[i]->args[0];
+    return sc_make_results(o, sc_make_project(o, parts, &s.above), &s.results, n);
 }
 
-struct sc_error *sc_opt_running_aggregates(struct sc_opt *o, const struct sc_logical *in,
-                                           const struct sc_logical **ret) {
-    return sc_opt_map_plan(o, in, visit, NULL, ret);
+/* Only a row's best match can be the first of its partition. The window stays, to choose among those. */
+static const struct sc_logical *of_first_rows(struct running *r, const struct sc_logical *n) {
+    struct sc_opt *o = r->o;
+    const struct sc_expr *rank = n->window.fns[0];
+    const struct sc_window_spec *w = rank->window;
+    struct sc_column_list values = {0}, calls = {0};
+    bool fits = rank->fn == SC_F_ROW_NUMBER && n->window.n == 1 && n->window.most == 1 && w->n_order;
+    for (uint32_t i = 0; fits && i < rank->n_args; i++)
+        fits =
+            is_of_side(r, rank->args[i], i < w->n_partition ? ASKING : AGGREGATED) &&
+            (i < w->n_partition || sc_opt_is_plain_key(rank->args[i]->type) || sc_type_is_numeric(rank->args[i]->type));
+    if (!fits)
+        return n;
+    const struct sc_expr *order = sc_make_sort_key(o, rank->args + w->n_partition, w->order, w->n_order);
+    for (const struct sc_attr *t = n->children[0]->out; t < n->children[0]->out + n->children[0]->n_out; t++) {
+        if (sc_ids_has(&r->ids[ASKING], t->id))
+            sc_list_pass(o, &values, t);
+        else
+            sc_list_put(o, &calls, sc_make_call(o, SC_F_MIN_BY, t->type, sc_make_column(o, t), order), *t);
+    }
+    const struct sc_logical *best = run_over_matches(r, values, &calls);
+    return best ? sc_make_with_child(o, n, 0, sc_make_shape(o, best, n->children[0])) : n;
+}
+
+const struct sc_logical *sc_opt_running_aggregates(struct sc_opt *o, const struct sc_logical *n) {
+    const bool may_fit = n->op == SC_L_AGGREGATE || n->op == SC_L_WINDOW;
+    struct running r = {o, may_fit ? sc_opt_below_passing(n->children[0]) : n};
+    if (!may_fit || r.join->op != SC_L_JOIN)
+        return n;
+    const struct sc_join_keys j = sc_join_keys_of(o, r.join);
+    const struct sc_logical *best = n;
+    for (int side = 0; side < 2 && best == n; side++)
+        if (read_join(&r, &j, side))
+            best = sc_cheaper(o, (n->op == SC_L_WINDOW ? of_first_rows : of_aggregate)(&r, n), n);
+    return best;
 }

@@ -3,7 +3,7 @@
 #ifndef SC_OPTIMIZER_GROUPING_SETS_H
 #define SC_OPTIMIZER_GROUPING_SETS_H
 
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/compiler/optimizer/make.h"
 
 struct sc_grouping_sets {
     const struct sc_logical *aggregate, *expand;
@@ -14,7 +14,8 @@ struct sc_grouping_sets {
     bool has_finest;                 /* some set has all of `keys` */
 };
 
-struct sc_error *sc_grouping_sets_find(struct sc_opt *o, const struct sc_logical *n, struct sc_grouping_sets *ret);
+/* Of an aggregate. Errors are noted as in make.h. */
+struct sc_grouping_sets sc_grouping_sets_of(struct sc_opt *o, const struct sc_logical *n);
 
 /* The aggregate's key or function i in a set, as a position among the columns of `finest`; UINT32_MAX for a literal. */
 uint32_t sc_grouping_sets_column(const struct sc_grouping_sets *s, uint32_t set, uint32_t i);

@@ -1,93 +1,55 @@
-/* JoinWithoutDuplicates: below DISTINCT, min and max, it does not matter how often a row comes. An inner join that only
- * repeats the rows of one side is then a semi join, and such an outer join is that side alone. */
-#include "roles/driver/compiler/optimizer/stats.h"
+/* JoinWithoutDuplicates: below DISTINCT, min and max, it does not matter how often a row comes.
+ *
+ *   SELECT DISTINCT a.v FROM a JOIN b ON a.k = b.k
+ *
+ *   Aggregate [a.v]             Aggregate [a.v]
+ *   +- Join Inner         ->    +- Join LeftSemi
+ *
+ * An inner join that only repeats the rows of one side becomes a semi join, and such an outer join that side alone. */
+#include "roles/driver/compiler/optimizer/cost.h"
 
-#define GROWTH_MIN 1.5 /* of a side's rows by the join */
-
-static struct sc_error *relax(struct sc_opt *o, const struct sc_ids *needed, const struct sc_logical **plan);
-
-static struct sc_error *relax_children(struct sc_opt *o, const struct sc_ids *needed, const struct sc_logical **plan) {
-    const struct sc_logical *n = *plan, *children[2];
-    for (uint32_t i = 0; i < n->n_children; i++) {
-        children[i] = n->children[i];
-        SC_TRY(relax(o, needed, &children[i]));
-    }
-    SC_TRY_ALLOC(*plan = sc_opt_with_children(o, n, children));
-    return NULL;
-}
-
-/* *plan is a join. It becomes one without the columns of the side that is not `kept`, if that pays. */
-static struct sc_error *drop_side(struct sc_opt *o, const struct sc_ids *needed, int kept,
-                                  const struct sc_logical **plan) {
-    const struct sc_logical *n = *plan;
-    struct sc_ids other = {0};
-    double joined, rows;
-    if (!sc_ids_add_out(o->a, &other, n->children[1 - kept]))
-        return sc_error_no_memory();
-    if (sc_ids_meet(needed, &other) || !n->join.condition || !sc_expr_is_safe(n->join.condition))
-        return NULL;
-    if (n->join.type == (kept ? SC_JOIN_RIGHT : SC_JOIN_LEFT))
-        *plan = n->children[kept];
-    if (n->join.type != SC_JOIN_INNER)
-        return NULL;
-    SC_TRY(sc_stats_rows(o, n, &joined));
-    SC_TRY(sc_stats_rows(o, n->children[kept], &rows));
-    if (joined >= GROWTH_MIN * rows)
-        SC_TRY_ALLOC(*plan = sc_opt_join(o, SC_JOIN_SEMI, n->children[kept], n->children[1 - kept], n->join.condition));
-    return NULL;
-}
-
-static struct sc_error *relax_project(struct sc_opt *o, const struct sc_ids *needed, const struct sc_logical **plan) {
-    const struct sc_logical *n = *plan, *child = n->children[0];
-    struct sc_exprs exprs = {0};
-    SC_VEC(struct sc_attr) out = {0};
-    struct sc_ids below = {0};
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        if (!sc_ids_has(needed, n->out[i].id))
+/* The join n without the columns of one side, if nobody needs them. */
+static const struct sc_logical *drop_side(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *needed) {
+    for (int kept = 0; kept < 2 && n->join.condition && sc_expr_is_safe(n->join.condition); kept++) {
+        const struct sc_ids other = sc_output_ids(o, n->children[!kept]);
+        if (sc_ids_meet(needed, &other))
             continue;
-        SC_TRY(sc_opt_refs(o, n->exprs.exprs[i], &below, NULL));
-        SC_TRY_ALLOC(sc_vec_push(o->a, &exprs, n->exprs.exprs[i]));
-        SC_TRY_ALLOC(sc_vec_push(o->a, &out, n->out[i]));
+        if (n->join.type == (kept ? SC_JOIN_RIGHT : SC_JOIN_LEFT))
+            return n->children[kept];
+        if (n->join.type == SC_JOIN_INNER && sc_stats_rows(o, n) > sc_stats_rows(o, n->children[kept]))
+            return sc_make_join(o, SC_JOIN_SEMI, n->children[kept], n->children[!kept], n->join.condition);
     }
-    SC_TRY(relax(o, &below, &child));
-    if (child != n->children[0])
-        SC_TRY_ALLOC(*plan = sc_opt_project(o, child, exprs.v, out.v, (uint32_t)out.n));
-    return NULL;
+    return n;
 }
 
-/* The plan may lose columns that are not needed, and duplicates. */
-static struct sc_error *relax(struct sc_opt *o, const struct sc_ids *needed, const struct sc_logical **plan) {
-    const struct sc_logical *n = *plan;
-    struct sc_ids below = {0};
+/* n may lose duplicates, and columns that are not needed. */
+static const struct sc_logical *relax(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *needed) {
     const bool is_join = n->op == SC_L_JOIN && n->join.type != SC_JOIN_SINGLE;
+    struct sc_column_list kept = {0};
+    struct sc_ids below = {0};
     if (!(is_join || n->op == SC_L_FILTER || n->op == SC_L_PROJECT) || !sc_logical_is_deterministic(n))
-        return NULL;
-    if (n->op == SC_L_PROJECT)
-        return relax_project(o, needed, plan);
-    for (int kept = 0; is_join && kept < 2 && *plan == n; kept++)
-        SC_TRY(drop_side(o, needed, kept, plan));
-    if (*plan != n)
-        return relax(o, needed, plan);
-    if (!sc_ids_add_all(o->a, &below, needed))
-        return sc_error_no_memory();
-    SC_TRY(sc_opt_node_refs(o, n, &below));
-    return relax_children(o, &below, plan);
+        return n;
+    const struct sc_logical *narrower = is_join ? drop_side(o, n, needed) : n;
+    if (narrower != n)
+        return relax(o, narrower, needed);
+    sc_opt_has_memory(o, sc_ids_add_all(o->a, &below, needed));
+    sc_cost_use_inputs(o, n, &below);
+    const struct sc_logical *left = relax(o, n->children[0], &below);
+    for (uint32_t i = 0; n->op == SC_L_PROJECT && i < n->n_out; i++)
+        if (sc_ids_has(needed, n->out[i].id))
+            sc_list_put(o, &kept, n->exprs.exprs[i], n->out[i]);
+    if (n->op == SC_L_PROJECT && left != n->children[0])
+        return sc_make_project(o, left, &kept);
+    return sc_make_with_child(o, is_join ? sc_make_with_child(o, n, 1, relax(o, n->children[1], &below)) : n, 0, left);
 }
 
-static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
-    (void)ctx;
+const struct sc_logical *sc_opt_join_without_duplicates(struct sc_opt *o, const struct sc_logical *n) {
     struct sc_ids needed = {0};
-    *ret = n;
-    if (n->op != SC_L_AGGREGATE || !sc_logical_is_deterministic(n))
-        return NULL;
     for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++)
         if (n->exprs.exprs[i]->fn != SC_F_MIN && n->exprs.exprs[i]->fn != SC_F_MAX)
-            return NULL;
-    SC_TRY(sc_opt_node_refs(o, n, &needed));
-    return relax_children(o, &needed, ret);
-}
-
-struct sc_error *sc_opt_join_without_duplicates(struct sc_opt *o, const struct sc_logical *in,
-                                                const struct sc_logical **ret) {
-    return sc_opt_map_plan(o, in, visit, NULL, ret);
+            return n;
+    if (!sc_logical_is_deterministic(n))
+        return n;
+    sc_cost_use_inputs(o, n, &needed);
+    return sc_cheaper(o, sc_make_with_child(o, n, 0, relax(o, n->children[0], &needed)), n);
 }

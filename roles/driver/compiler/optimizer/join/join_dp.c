@@ -3,15 +3,6 @@
  * Two Existing and One New Dynamic Programming Algorithm" (VLDB 2006), DPsub. */
 #include "join_graph.h"
 
-/* What a row costs: to build it into a table, to look it up, to put it out. */
-#define BUILD 3.0
-#define PROBE 1.0
-#define GIVE 1.0
-/* And each byte of it that is used above the joins. Among equal trees, the one that joins wide rows last wins, which also
- * leaves the most for EagerAggregate. */
-#define BUILD_BYTE (1.0 / 16)
-#define GIVE_BYTE (1.0 / 512)
-
 struct set {
     double rows, cost;
     uint32_t left; /* one half; 0: no tree is known */
@@ -51,9 +42,7 @@ static bool tied(const struct best *b, uint32_t x, uint32_t y) {
     return false;
 }
 
-static double join_cost(const struct set *built, const struct set *probing) {
-    return (BUILD + BUILD_BYTE * built->width) * built->rows + PROBE * probing->rows;
-}
+static struct sc_volume volume(const struct set *s) { return (struct sc_volume){s->rows, s->width}; }
 
 static struct sc_error *solve(struct best *b, uint32_t all) {
     struct set *s = &b->sets[all];
@@ -67,7 +56,7 @@ static struct sc_error *solve(struct best *b, uint32_t all) {
             SC_TRY(sc_join_estimate(b->g, &left, &right, &s->rows, &linked));
             s->width = l->width + r->width;
         }
-        double cost = l->cost + r->cost + SC_MIN(join_cost(l, r), join_cost(r, l)) + (GIVE + GIVE_BYTE * s->width) * s->rows;
+        double cost = l->cost + r->cost + sc_cost_of_join(volume(l), volume(r), volume(s));
         if (s->left && cost >= s->cost) continue;
         s->cost = cost;
         s->left = x;

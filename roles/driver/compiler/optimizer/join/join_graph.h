@@ -2,7 +2,7 @@
 #ifndef SC_OPTIMIZER_JOIN_GRAPH_H
 #define SC_OPTIMIZER_JOIN_GRAPH_H
 
-#include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/optimizer/cost.h"
 
 #define SC_JOIN_RELS_MAX 64u
 
@@ -33,6 +33,7 @@ struct sc_join_semi { /* a semi or anti join on top of some relations: it only d
 struct sc_join_graph {
     struct sc_opt *o;
     struct sc_ids *used; /* attributes that operators above read */
+    const struct sc_plan_stats *stats; /* of all relations */
     struct sc_ids ids[SC_JOIN_RELS_MAX];
     double widths[SC_JOIN_RELS_MAX]; /* bytes of those in a row */
     SC_VEC(struct sc_join_rel) rels;

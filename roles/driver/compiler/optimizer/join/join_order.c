@@ -145,7 +145,8 @@ static struct sc_error *filter_rels(struct sc_join_graph *g) {
             SC_TRY_ALLOC(e ? sc_vec_push(g->o->a, &own, e) : NULL);
         }
         SC_TRY(sc_opt_push(g->o, g->rels.v[r].plan, own.v, own.n, &g->rels.v[r].plan));
-        SC_TRY(sc_stats_rows(g->o, g->rels.v[r].plan, &g->rels.v[r].rows));
+        g->rels.v[r].rows = sc_stats_rows(g->o, g->rels.v[r].plan);
+        g->stats = sc_stats_of_both(g->o, g->stats, sc_stats_of(g->o, g->rels.v[r].plan));
     }
     return NULL;
 }
@@ -190,7 +191,7 @@ static struct sc_error *link(struct sc_join_graph *g, struct sc_arena *arena, co
             SC_TRY_ALLOC(sc_vec_push(arena, &l->left, k.left));
             SC_TRY_ALLOC(sc_vec_push(arena, &l->right, k.right));
         } else {
-            l->rest *= sc_stats_share(g->o, p->expr);
+            l->rest *= sc_selectivity(g->stats, &p->expr, 1);
         }
         p->used |= make;
         if (make) SC_TRY_ALLOC(sc_vec_push(arena, &l->on, p->expr));
@@ -200,7 +201,7 @@ static struct sc_error *link(struct sc_join_graph *g, struct sc_arena *arena, co
 
 static double joined_rows(const struct sc_join_graph *g, const struct sc_join_rel *a, const struct sc_join_rel *b, const struct link *l) {
     double rows = a->rows * b->rows * l->rest;
-    if (l->left.n) rows *= sc_stats_equal_share(g->o, l->left.v, l->right.v, l->left.n, a->rows, b->rows);
+    if (l->left.n) rows *= sc_key_selectivity(g->stats, (struct sc_exprs[]){l->left, l->right}, (double[]){a->rows, b->rows});
     return SC_MAX(rows, 1);
 }
 
@@ -231,11 +232,9 @@ struct sc_error *sc_join_make(struct sc_join_graph *g, const struct sc_join_rel 
 
 struct sc_error *sc_join_semi_apply(struct sc_join_graph *g, struct sc_join_semi *s, struct sc_join_rel *r) {
     const struct sc_logical *children[] = {r->plan, s->join->children[1]};
-    double before, after;
-    SC_TRY(sc_stats_rows(g->o, r->plan, &before));
+    const double before = sc_stats_rows(g->o, r->plan);
     SC_TRY_ALLOC(r->plan = sc_opt_with_children(g->o, s->join, children));
-    SC_TRY(sc_stats_rows(g->o, r->plan, &after));
-    r->rows *= after / before;
+    r->rows *= sc_stats_rows(g->o, r->plan) / before;
     s->used = true;
     return NULL;
 }
@@ -298,25 +297,11 @@ static struct sc_error *order(struct sc_opt *o, const struct sc_logical *n, stru
     return NULL;
 }
 
-/* Adds what n reads of its children. Columns are pruned later, and this only has to tell wide rows from narrow ones. */
-static struct sc_error *use_inputs(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *used) {
-    if (n->op != SC_L_PROJECT && n->op != SC_L_EXPAND && n->op != SC_L_UNION) return sc_opt_node_refs(o, n, used);
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        if (!sc_ids_has(used, n->out[i].id)) continue;
-        if (n->op == SC_L_PROJECT) SC_TRY(sc_opt_refs(o, n->exprs.exprs[i], used, NULL));
-        for (uint32_t k = 0; n->op == SC_L_EXPAND && k < n->expand.n_sets; k++)
-            SC_TRY(sc_opt_refs(o, n->expand.exprs[(size_t)k * n->n_out + i], used, NULL));
-        for (uint32_t c = 0; n->op == SC_L_UNION && c < n->n_children; c++)
-            SC_TRY_ALLOC(sc_ids_add(o->a, used, n->children[c]->out[i].id) ? n : NULL);
-    }
-    return NULL;
-}
-
 static struct sc_error *reorder(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *used, const struct sc_logical **ret) {
     if (only_drops(n) || (n->op == SC_L_JOIN && n->join.type == SC_JOIN_INNER)) return order(o, n, used, ret);
     if (n->op == SC_L_FILTER && sc_logical_is_deterministic(n) && n->children[0]->op == SC_L_JOIN && (only_drops(n->children[0]) || n->children[0]->join.type == SC_JOIN_INNER))
         return order(o, n, used, ret);
-    if (n->n_children) SC_TRY(use_inputs(o, n, used));
+    if (n->n_children) sc_cost_use_inputs(o, n, used);
     const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
     SC_TRY_ALLOC(children);
     for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(reorder(o, n->children[i], used, &children[i]));

@@ -252,7 +252,6 @@ static struct sc_error *read_rows(struct sc_opt *o, const struct sc_logical *n, 
 
 struct sc_error *sc_parts_finish(struct sc_parts *parts, struct sc_shared_part *part) {
     SC_TRY(sc_opt_map_plan(&part->opt, part->plan, read_rows, parts, &part->plan));
-    part->opt.stats = NULL; /* they may be those of references */
     SC_TRY(sc_opt_run_rules(&part->opt, SC_RULES_COST, &part->plan));
     return part->subplan ? NULL : sc_opt_name_output(&part->opt, parts->query, &part->plan);
 }
@@ -263,21 +262,19 @@ struct sc_error *sc_part_estimate(struct sc_shared_part *part, const struct sc_r
     struct sc_relation *r = SC_NEW(o->a, struct sc_relation);
     struct sc_field *fields = SC_NEW_N(o->a, struct sc_field, plan->n_out);
     uint64_t *distinct = SC_NEW_N(o->a, uint64_t, plan->n_out);
-    double rows;
     if (!r || !fields || !distinct)
         return sc_error_no_memory();
-    SC_TRY(sc_stats_rows(o, plan, &rows));
     for (uint32_t c = 0; c < part->subplan->leaf.schema.n; c++)
         if (part->is_read[c])
             fields[part->positions[c]] = part->subplan->leaf.schema.fields[c];
-    sc_stats_count_distinct(o, plan, rows, distinct);
+    sc_stats_count_distinct(o, plan, distinct);
     *r = (struct sc_relation){
         .name = part->subplan->leaf.name,
         .format = SC_STR(SC_DATASET_FORMAT),
         .schema = {plan->n_out, fields},
-        .analyzed_rows = (uint64_t)SC_MIN(rows, (double)INT64_MAX),
+        .analyzed_rows = (uint64_t)SC_MIN(sc_stats_rows(o, plan), (double)INT64_MAX),
         .distinct = distinct,
     };
     *ret = r;
-    return NULL;
+    return sc_opt_take_error(o);
 }

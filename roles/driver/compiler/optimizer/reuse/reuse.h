@@ -8,7 +8,7 @@
 #ifndef SC_OPTIMIZER_REUSE_H
 #define SC_OPTIMIZER_REUSE_H
 
-#include "roles/driver/compiler/optimizer/stats.h"
+#include "roles/driver/compiler/optimizer/cost.h"
 #include "roles/driver/compiler/subplan.h"
 
 struct sc_shared_part {
@@ -38,17 +38,5 @@ struct sc_error *sc_parts_prepare(struct sc_arena *a, const struct sc_logical *q
 struct sc_error *sc_parts_finish(struct sc_parts *parts, struct sc_shared_part *part);
 /* The size and columns of a finished part, as far as they can be estimated. */
 struct sc_error *sc_part_estimate(struct sc_shared_part *part, const struct sc_relation **ret);
-
-/* ---- cost.c: rough processor times in nanoseconds, only for comparing plans of one query ---- */
-
-/* Of an optimized plan. Of an analyzed one it is an upper bound, but for the subqueries in it. */
-struct sc_error *sc_cost_of_plan(struct sc_opt *o, const struct sc_logical *plan, double *ret);
-/* Of keeping the plan's rows as a dataset, including the job that it takes. */
-struct sc_error *sc_cost_of_storing(struct sc_opt *o, const struct sc_logical *plan, double *ret);
-#define SC_COST_JOB 1e6
-/* Can a scan of it skip the columns that nobody reads, and does it need no parsing? */
-bool sc_cost_is_cheap_scan(const struct sc_relation *r);
-/* Are all its scans such, and does it give the same rows again, without calling a user's function? */
-bool sc_cost_can_read_twice(const struct sc_logical *plan);
 
 #endif

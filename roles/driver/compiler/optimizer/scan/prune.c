@@ -2,7 +2,7 @@
  *
  * A node may keep more than is asked for where that costs nothing; below joins and sorts, which store rows, a projection cuts
  * the rest off. */
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 #include "roles/common/formats/options/options.h"
 
 static struct sc_error *prune(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret);
@@ -73,26 +73,16 @@ static struct sc_error *prune_exprs(struct sc_opt *o, const struct sc_logical *n
 }
 
 /* A left join of which only the left side is wanted, with at most one match for each row, changes nothing. */
-static struct sc_error *is_idle(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, bool *ret) {
-    struct sc_ids side[2] = {{0}, {0}}, keys = {0};
-    struct sc_exprs on = {0};
-    *ret = n->join.type == SC_JOIN_MARK && !sc_ids_has(need, n->out[n->n_out - 1].id);
-    if (n->join.type != SC_JOIN_LEFT) return NULL;
-    for (int i = 0; i < 2; i++) SC_TRY_ALLOC(sc_ids_add_out(o->a, &side[i], n->children[i]) ? n : NULL);
-    if (sc_ids_meet(need, &side[1])) return NULL;
-    if (n->join.condition) SC_TRY_ALLOC(sc_opt_split(o->a, n->join.condition, &on) ? n : NULL);
-    for (size_t i = 0; i < on.n; i++) {
-        struct sc_equi k;
-        SC_TRY(sc_opt_equi(o, on.v[i], &side[0], &side[1], &k));
-        if (k.left && k.right->kind == SC_X_COLUMN) SC_TRY_ALLOC(sc_ids_add(o->a, &keys, k.right->col) ? n : NULL);
-    }
-    return sc_opt_is_unique(o, n->children[1], &keys, ret);
+static bool is_idle(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
+    if (n->join.type != SC_JOIN_LEFT) return n->join.type == SC_JOIN_MARK && !sc_ids_has(need, n->out[n->n_out - 1].id);
+    const struct sc_join_keys j = sc_join_keys_of(o, n);
+    return !o->error && !sc_ids_meet(need, &j.sides[1]) && sc_is_unique(o, n->children[1], j.keys[1].v, j.keys[1].n);
 }
 
 static struct sc_error *prune_join(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
     struct sc_ids all = {0};
-    bool idle;
-    SC_TRY(is_idle(o, n, need, &idle));
+    const bool idle = is_idle(o, n, need);
+    SC_TRY(sc_opt_take_error(o));
     if (idle) return prune(o, n->children[0], need, ret);
     SC_TRY_ALLOC(sc_ids_add_all(o->a, &all, need) ? n : NULL);
     if (n->join.condition) SC_TRY(sc_opt_refs(o, n->join.condition, &all, NULL));

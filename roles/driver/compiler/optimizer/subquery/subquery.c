@@ -19,9 +19,6 @@ struct rewrite {
     const struct sc_logical *from, *plan;
 };
 
-#define PATTERN_NODES_MAX 4096u
-#define NODES_PER_PATTERN 12u /* its join with the projections and the grouping below, counted by their cost to plan */
-
 #define ALLOC(ok) SC_TRY_ALLOC((ok) ? (void *)w : NULL)
 
 static bool has_exists_count_bug(const struct sc_opt *o) {
@@ -60,7 +57,7 @@ static const struct sc_expr *call(struct sc_arena *a, enum sc_fn fn, const struc
 /* Whether there are rows does not depend on their columns and order. *ret_always: there is one whatever the outer row. */
 static const struct sc_logical *existence(const struct sc_logical *n, bool *ret_always) {
     for (;;) {
-        if (sc_opt_is_one_row(n)) {
+        if (sc_is_one_row(n)) {
             *ret_always = true;
             return n;
         }
@@ -130,22 +127,12 @@ static struct sc_error *in_condition(struct rewrite *w, const struct in *x, enum
     return conjunction(w, &all, ret);
 }
 
-static uint64_t count_nodes(const struct sc_logical *n) {
-    uint64_t count = 1;
-    for (uint32_t i = 0; i < n->n_children; i++) count += count_nodes(n->children[i]);
-    return count;
-}
-
-/* How many patterns of nulls there are, each of which reads the subquery again; 0 where one join has to do. Copies of
- * subqueries that have copies themselves would grow exponentially, so a statement has a budget for them. */
+/* How many patterns of nulls there are, each of which reads the subquery again; 0 where one join has to do. */
 static uint32_t null_patterns(const struct rewrite *w, const struct sc_subquery *s, const struct in *x) {
     const uint32_t n = 1u << SC_MIN(x->unsure.n, SC_NULL_PATTERN_COLUMNS);
-    const uint64_t nodes = w->o->pattern_nodes + n * (count_nodes(s->plan) + NODES_PER_PATTERN);
-    bool repeats = !sc_excludes(w->o->env->conf, SC_OPTIMIZE_NULL_PATTERNS) && sc_opt_is_repeatable(s->plan) && sc_logical_can_run_again(s->plan);
+    bool repeats = !sc_excludes(w->o->env->conf, SC_OPTIMIZE_NULL_PATTERNS) && sc_is_repeatable(s->plan) && sc_logical_can_run_again(s->plan);
     for (uint32_t i = 0; i < s->n_left; i++) repeats &= sc_expr_is_deterministic(s->left[i]) && !sc_opt_calls_python(s->left[i]);
-    if (!repeats || nodes > PATTERN_NODES_MAX) return 0;
-    w->o->pattern_nodes = nodes;
-    return n;
+    return repeats && sc_opt_may_copy(w->o, s->plan, n) ? n : 0;
 }
 
 /* The same IN over columns, so that its joins do not each compute the values. */
@@ -223,14 +210,16 @@ static struct sc_error *in_value(struct rewrite *w, const struct sc_subquery *s,
 
 /* Do equalities with the outer row leave at most one row of the subquery? */
 static struct sc_error *has_one_row_each(struct rewrite *w, const struct sc_unnested *r, bool *ret) {
-    struct sc_ids outer = {0}, inner = {0}, keys = {0};
+    struct sc_ids outer = {0}, inner = {0};
+    struct sc_exprs keys = {0};
     ALLOC(sc_ids_add_out(w->o->a, &outer, w->from) && sc_ids_add_out(w->o->a, &inner, r->plan));
     for (size_t i = 0; i < r->preds.n; i++) {
         struct sc_equi k;
         SC_TRY(sc_opt_equi(w->o, r->preds.v[i], &outer, &inner, &k));
-        if (k.left && k.right->kind == SC_X_COLUMN) ALLOC(sc_ids_add(w->o->a, &keys, k.right->col));
+        if (k.left) sc_exprs_add(w->o, &keys, k.right);
     }
-    return sc_opt_is_unique(w->o, r->plan, &keys, ret);
+    *ret = !w->o->error && sc_is_unique(w->o, r->plan, keys.v, keys.n);
+    return sc_opt_take_error(w->o);
 }
 
 static struct sc_error *value_of(struct rewrite *w, const struct sc_subquery *s, const struct sc_expr **ret) {

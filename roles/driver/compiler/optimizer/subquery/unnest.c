@@ -62,7 +62,7 @@ static struct sc_subst inner_values(const struct sc_unnested *r) { return (struc
 /* The distinct values of some outer attributes; each becomes a column and an equality with the outer row. */
 static struct sc_error *domain(struct sc_unnest *u, const struct sc_ids *need, struct sc_unnested *r) {
     struct sc_opt *o = u->o;
-    if (!sc_opt_is_repeatable(u->outer)) return unsupported("it would evaluate the outer query twice, and the outer query is non-deterministic");
+    if (!sc_is_repeatable(u->outer)) return unsupported("it would evaluate the outer query twice, and the outer query is non-deterministic");
     const struct sc_logical *copy;
     SC_TRY(sc_opt_fresh(o, u->outer, &copy));
     struct sc_exprs groups = {0};
@@ -316,7 +316,7 @@ static struct sc_error *pull_aggregate(struct sc_unnest *u, const struct sc_logi
 
 static struct sc_error *pull_limit(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool top, struct sc_unnested *r) {
     struct sc_opt *o = u->o;
-    if (n->limit.offset == 0 && n->limit.limit > 0 && sc_opt_is_one_row(n->children[0])) return pull(u, n->children[0], need, false, top, r);
+    if (n->limit.offset == 0 && n->limit.limit > 0 && sc_is_one_row(n->children[0])) return pull(u, n->children[0], need, false, top, r);
     const struct sc_logical *from, *sort = n->children[0]->op == SC_L_SORT ? n->children[0] : NULL;
     SC_TRY(sc_opt_fresh(o, n->children[0], &from)); /* the aggregate below makes the subquery's own attributes */
     struct sc_ids below = {0};
@@ -338,7 +338,7 @@ static struct sc_error *pull_limit(struct sc_unnest *u, const struct sc_logical 
             SC_TRY(sc_opt_subst(o, sort->sort.keys[i].expr, &values, &keys[i].expr));
         }
         SC_TRY(carry(u, r, &ties));
-        return sc_unnest_limit(o, r->plan, keys, n_keys, from, n, ties.exprs.v, ties.out.v, (uint32_t)ties.out.n, &r->plan);
+        return sc_unnest_limit(o, r->plan, keys, n_keys, from, n, &ties.exprs, ties.out.v, &r->plan);
     }
     struct list l = {0};
     SC_TRY(carry(u, r, &l));

@@ -2,7 +2,7 @@
 #ifndef SC_OPTIMIZER_UNNEST_H
 #define SC_OPTIMIZER_UNNEST_H
 
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 
 struct sc_unnest {
     struct sc_opt *o;
@@ -36,8 +36,7 @@ struct sc_error *sc_lateral_join(struct sc_opt *o, const struct sc_logical *n, b
 /* unnest_limit.c: of the rows of `plan` that agree in `ties`, those that `limit` lets through in the order of `keys`. `from`: the columns
  * that are limited, which become limit's; the ties come out before them. */
 struct sc_error *sc_unnest_limit(struct sc_opt *o, const struct sc_logical *plan, const struct sc_sort_key *keys, uint32_t n_keys, const struct sc_logical *from,
-                                 const struct sc_logical *limit, const struct sc_expr *const *ties, const struct sc_attr *tie_out, uint32_t n_ties,
-                                 const struct sc_logical **ret);
+                                 const struct sc_logical *limit, const struct sc_exprs *ties, const struct sc_attr *tie_out, const struct sc_logical **ret);
 
 /* null_patterns.c: the join of an IN for one choice of `nulls`, a bit for each of the first equalities (left = column of *plan) that is to
  * have a null instead of holding. Those beyond are "equal or unknown". Adds all that to *on, which may be NULL. */

@@ -97,7 +97,7 @@ static void answers_are_right(void **state) {
 static void answers_do_not_depend_on_a_rule(void **state) {
     (void)state;
     static const char *const names[] = {
-#define SC_RULE(name, fn, required, doc) name,
+#define SC_RULE(name, ...) name,
 #include "roles/driver/compiler/optimizer/rules.def"
 #undef SC_RULE
     };

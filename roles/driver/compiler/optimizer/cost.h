@@ -1,0 +1,35 @@
+/* The cost of a plan: rough processor time in nanoseconds, only for comparing plans of one query. Every rule that is
+ * not always a gain makes its plan and asks here. Errors are noted as in make.h. */
+#ifndef SC_OPTIMIZER_COST_H
+#define SC_OPTIMIZER_COST_H
+
+#include "properties/properties.h"
+
+#define SC_COST_JOB 1e6
+
+struct sc_volume {
+    double rows, row_bytes; /* of the columns that are read */
+};
+
+/* Of an analyzed plan it is an upper bound, but for the subqueries in it. */
+double sc_cost_of_plan(struct sc_opt *o, const struct sc_logical *plan);
+/* Of keeping the plan's rows as a dataset, including the job that it takes. */
+double sc_cost_of_storing(struct sc_opt *o, const struct sc_logical *plan);
+/* Of a hash table, and of a hash join that builds the cheaper one, without its inputs. */
+double sc_cost_of_building(struct sc_volume built);
+double sc_cost_of_join(struct sc_volume left, struct sc_volume right, struct sc_volume out);
+
+/* Is the gain beyond the error of the estimates, and worth having? */
+bool sc_cost_is_gain(double before, double after);
+/* Is it one to replace n by `candidate`? Under forced distribution (choices.h) the answer is random. */
+bool sc_cost_prefers(struct sc_opt *o, const struct sc_logical *candidate, const struct sc_logical *n);
+
+static inline const struct sc_logical *sc_cheaper(struct sc_opt *o, const struct sc_logical *candidate,
+                                                  const struct sc_logical *n) {
+    return candidate != n && sc_cost_prefers(o, candidate, n) ? candidate : n;
+}
+
+/* Adds what n reads of its children, given what is read of n. That anticipates column pruning. */
+void sc_cost_use_inputs(struct sc_opt *o, const struct sc_logical *n, struct sc_ids *used);
+
+#endif
