@@ -61,6 +61,8 @@ struct sc_c_branches {
 struct sc_error *sc_c_branches(struct compile *c, const struct sc_expr *e, struct sc_c_branches *b, uint32_t *sel);
 /* The arguments of an OR, with those side by side that may share a look-up, if their order does not matter. */
 struct sc_error *sc_c_group_disjuncts(struct compile *c, const struct sc_expr *e, const struct sc_expr *const **ret);
+/* (a, b) IN (…) as a look-up of its fields, which spares making the struct. *ret is NO_SEL if they do not fit one. */
+struct sc_error *sc_c_tuples(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret);
 /* The OR of the first *ret_n of them, at least one. */
 struct sc_error *sc_c_disjuncts(struct compile *c, const struct sc_expr *const *disjuncts, uint32_t n,
                                 bool null_is_false, uint32_t sel, uint32_t *ret_n, uint32_t *ret);

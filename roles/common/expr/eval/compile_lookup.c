@@ -1,4 +1,4 @@
-/* Look-ups (lookup.h) in place of many branches of a CASE or an OR. */
+/* Look-ups (lookup.h) in place of many branches of a CASE or an OR, and of lists of tuples. */
 #include "compile.h"
 #include "lookup.h"
 #include "roles/common/expr/expr_index.h"
@@ -19,19 +19,23 @@ static struct sc_error *kernel_step(struct compile *c, struct step s, const uint
     return sc_c_step(c, s, args, n);
 }
 
-/* *ret is NULL if the conditions do not begin with such a run; l->n_conditions then need no second look. */
-static struct sc_error *prepare(struct compile *c, const struct sc_expr *const *conditions, uint32_t n, uint32_t step,
-                                bool null_is_false, struct sc_lookup *l, struct sc_lookup_call **ret) {
-    struct sc_lookup_table table = {0};
-    *ret = NULL;
-    SC_TRY(sc_lookup_read(&c->scratch, conditions, c->tests_in_turn ? 0 : n, step, null_is_false, l));
-    if (l->n_conditions)
-        SC_TRY(sc_lookup_build(c->a, l, &table));
+/* Leaves *ret as it is if the table would be too large. */
+static struct sc_error *build(struct compile *c, const struct sc_lookup *l, struct sc_lookup_call **ret) {
+    struct sc_lookup_table table;
+    SC_TRY(sc_lookup_build(c->a, l, &table));
     if (!table.search)
         return NULL;
     SC_TRY_ALLOC(*ret = SC_NEW(c->a, struct sc_lookup_call));
     (*ret)->search = table.search;
     return NULL;
+}
+
+/* *ret is NULL if the conditions do not begin with such a run; l->n_conditions then need no second look. */
+static struct sc_error *prepare(struct compile *c, const struct sc_expr *const *conditions, uint32_t n, uint32_t step,
+                                bool null_is_false, struct sc_lookup *l, struct sc_lookup_call **ret) {
+    *ret = NULL;
+    SC_TRY(sc_lookup_read(&c->scratch, conditions, c->tests_in_turn ? 0 : n, step, null_is_false, l));
+    return l->n_conditions ? build(c, l, ret) : NULL;
 }
 
 static struct sc_error *look_up(struct compile *c, const struct sc_lookup *l, const struct sc_lookup_call *call,
@@ -181,32 +185,85 @@ struct sc_error *sc_c_group_disjuncts(struct compile *c, const struct sc_expr *e
     return NULL;
 }
 
-/* Where one of several keys is null, the others decide between false and null: such rows test the branches in turn. */
-static struct sc_error *settle_nulls(struct compile *c, const struct sc_expr *const *disjuncts, uint32_t n,
-                                     uint32_t sel, uint32_t *reg) {
-    const struct sc_expr *e = sc_expr_call(c->a, SC_F_OR, sc_type_of(SC_T_BOOLEAN), disjuncts, n);
-    uint32_t found = *reg, known, unknown;
+/* FIRST or BLEND of a boolean. */
+static struct sc_error *put_truth(struct compile *c, enum step_kind kind, uint32_t from, uint32_t sel, uint32_t to) {
+    const struct sc_expr *e = result_of(c, sc_type_of(SC_T_BOOLEAN), SC_P_BOOL);
+    SC_TRY_ALLOC(e);
+    return sc_c_step(c, (struct step){.kind = kind, .sel = sel, .out = to, .e = e}, &from, 1);
+}
+
+static struct sc_error *look_up_some(struct compile *c, const struct sc_lookup *l, unsigned keys, uint32_t sel,
+                                     uint32_t *ret) {
+    struct sc_arena scratch = {0};
+    struct sc_lookup some;
+    struct sc_lookup_call *call = NULL;
+    struct sc_error *err = sc_lookup_project(&scratch, l, keys, &some);
+    err = err ? err : build(c, &some, &call);
+    sc_arena_free(&scratch);
+    return err ? err : look_up(c, &some, call, sel, ret);
+}
+
+/* a = 1 AND b = 2 OR …, where a is null, is null if some branch has the row's b, and else false. So each set of keys
+ * that may be the ones with a value has a table. A set comes before its subsets, and thus a row's first look-up that is
+ * not null is that of all its values. */
+static struct sc_error *settle_nulls(struct compile *c, const struct sc_lookup *l, unsigned nullable, uint32_t sel,
+                                     uint32_t *reg) {
+    const struct sc_expr *e = result_of(c, sc_type_of(SC_T_BOOLEAN), SC_P_BOOL);
+    const unsigned all = (1u << l->n_keys) - 1;
+    uint32_t found = *reg, unused, lacking;
     SC_TRY_ALLOC(e);
     SC_TRY(sc_c_reg(c, e->type, e->phys, reg));
-    SC_TRY(sc_c_step(c, (struct step){.kind = STEP_FIRST, .sel = sel, .out = *reg, .e = e}, &found, 1));
-    SC_TRY(sc_c_split(c, e, NOT_NULL, sel, found, &known, &unknown));
-    c->tests_in_turn = true;
-    struct sc_error *err = sc_c_expr(c, e, unknown, &found);
-    c->tests_in_turn = false;
-    return err ? err : sc_c_step(c, (struct step){.kind = STEP_BLEND, .sel = unknown, .out = *reg, .e = e}, &found, 1);
+    SC_TRY(put_truth(c, STEP_FIRST, found, sel, *reg));
+    for (unsigned keys = all - 1; keys; keys--) {
+        if ((keys | nullable) != all)
+            continue;
+        SC_TRY(sc_c_split(c, e, NOT_NULL, sel, found, &unused, &sel));
+        SC_TRY(look_up_some(c, l, keys, sel, &found));
+        SC_TRY(sc_c_split(c, e, NOT_FALSE, sel, found, &unused, &lacking));
+        SC_TRY(put_truth(c, STEP_BLEND, found, lacking, *reg));
+    }
+    return NULL;
+}
+
+static unsigned nullable_keys(const struct sc_lookup *l) {
+    unsigned keys = 0;
+    for (uint32_t k = 0; k < l->n_keys; k++)
+        keys |= (unsigned)l->keys[k]->nullable << k;
+    return keys;
 }
 
 struct sc_error *sc_c_disjuncts(struct compile *c, const struct sc_expr *const *disjuncts, uint32_t n,
                                 bool null_is_false, uint32_t sel, uint32_t *ret_n, uint32_t *ret) {
     struct sc_lookup l;
     struct sc_lookup_call *call;
-    bool is_nullable = false;
     SC_TRY(prepare(c, disjuncts, n, 1, null_is_false, &l, &call));
     *ret_n = call ? l.n_conditions : 1;
     if (!call)
         return (null_is_false ? sc_c_condition : sc_c_expr)(c, disjuncts[0], sel, ret);
     SC_TRY(look_up(c, &l, call, sel, ret));
-    for (uint32_t k = 0; k < l.n_keys; k++)
-        is_nullable |= l.keys[k]->nullable;
-    return is_nullable && l.n_keys > 1 && !null_is_false ? settle_nulls(c, disjuncts, *ret_n, sel, ret) : NULL;
+    const unsigned nullable = nullable_keys(&l);
+    return nullable && l.n_keys > 1 && !null_is_false ? settle_nulls(c, &l, nullable, sel, ret) : NULL;
+}
+
+/* ---- IN ---- */
+
+struct sc_error *sc_c_tuples(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
+    struct sc_lookup l;
+    struct sc_lookup_call *call = NULL;
+    *ret = NO_SEL;
+    if (sc_expr_is_call(e->args[0], SC_F_NAMED_STRUCT))
+        SC_TRY(prepare(c, &e, 1, 1, true, &l, &call));
+    if (!call)
+        return NULL;
+    SC_TRY(look_up(c, &l, call, sel, ret));
+    if (!nullable_keys(&l))
+        return NULL;
+    const struct sc_expr *unequal = sc_expr_bool(c->a, false); /* a struct with a null field is not unknown */
+    uint32_t found = *ret, preset, known;
+    SC_TRY_ALLOC(unequal);
+    SC_TRY(sc_c_expr(c, unequal, sel, &preset));
+    SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
+    SC_TRY(put_truth(c, STEP_FIRST, preset, sel, *ret));
+    SC_TRY(sc_c_split(c, e, IS_TRUE, sel, found, &known, NULL));
+    return put_truth(c, STEP_BLEND, found, known, *ret);
 }

@@ -1,5 +1,5 @@
 /* Calls that one kernel can do together: get_json_object with several paths into one document, and the comparisons of
- * one nested value with many literals, as which (a, b) IN (…) arrives. */
+ * one nested value with many literals. */
 #include "compile.h"
 
 #define DOCUMENTS_MAX 64u

@@ -231,10 +231,28 @@ static struct sc_error *read_longest(struct sc_arena *a, const struct sc_expr *c
 
 struct sc_error *sc_lookup_read(struct sc_arena *a, const struct sc_expr *const *conditions, uint32_t n, uint32_t step,
                                 bool null_is_false, struct sc_lookup *ret) {
-    const uint32_t least = (uint32_t)SC_SIZE(LOOKUP_CONDITIONS, 0);
+    const bool is_tuples = n == 1 && conditions[0]->kind == SC_X_IN && conditions[0]->args[0]->type->n_fields;
+    const uint32_t least = is_tuples ? 1 : (uint32_t)SC_SIZE(LOOKUP_CONDITIONS, 0);
     SC_TRY(read_longest(a, conditions, n < least ? 0 : n, step, null_is_false, ret));
     if (ret->n_conditions < least)
         ret->n_conditions = 0;
+    return NULL;
+}
+
+struct sc_error *sc_lookup_project(struct sc_arena *a, const struct sc_lookup *l, unsigned keys,
+                                   struct sc_lookup *ret) {
+    *ret = (struct sc_lookup){.kind = SC_LOOKUP_EQUAL, .n_conditions = l->n_conditions};
+    for (uint32_t k = 0; k < l->n_keys; k++)
+        if (keys >> k & 1)
+            ret->keys[ret->n_keys++] = l->keys[k];
+    union sc_lookup_value *values = SC_NEW_N(a, union sc_lookup_value, l->entries.n * ret->n_keys);
+    SC_TRY_ALLOC(values);
+    for (const struct sc_lookup_entry *x = l->entries.v; x < l->entries.v + l->entries.n; x++) {
+        SC_TRY_ALLOC(sc_vec_push(a, &ret->entries, ((struct sc_lookup_entry){x->condition, .values = values})));
+        for (uint32_t k = 0; k < l->n_keys; k++)
+            if (keys >> k & 1)
+                *values++ = x->values[k];
+    }
     return NULL;
 }
 

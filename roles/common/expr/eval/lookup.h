@@ -1,6 +1,6 @@
 /* Many conditions that compare the same values with constants, answered by one look-up for each row:
  *
- *   x = 1 AND y = 'a', x IN (…)              a hash table of the constants
+ *   x = 1 AND y = 'a', (x, y) IN (…)         a hash table of the constants
  *   x < 10, x BETWEEN 10 AND 19              the intervals between the constants: an array, or a binary search
  *   x LIKE '%a%', x LIKE 'b%'                an automaton of the words
  *
@@ -48,7 +48,9 @@ struct sc_lookup {
  * too short to pay. Unless `null_is_false`, a condition on a single key is null exactly where that is. */
 struct sc_error *sc_lookup_read(struct sc_arena *a, const struct sc_expr *const *conditions, uint32_t n, uint32_t step,
                                 bool null_is_false, struct sc_lookup *ret);
-/* Their positions, in an order that has those side by side which may share a table. */
+/* The equalities of `l` on some of its keys only: `keys` has a bit for each. */
+struct sc_error *sc_lookup_project(struct sc_arena *a, const struct sc_lookup *l, unsigned keys, struct sc_lookup *ret);
+/* The conditions' positions, in an order that has those side by side which may share a table. */
 struct sc_error *sc_lookup_group(struct sc_arena *a, const struct sc_expr *const *conditions, uint32_t n,
                                  uint32_t **ret);
 

@@ -5,6 +5,7 @@
 #include "compile.h"
 
 #define DEPTH_MAX 1000u
+#define REPEATS_TRIED 32u
 
 static bool is_nested(unsigned phys) { return phys == SC_P_LIST || phys == SC_P_STRUCT; }
 
@@ -85,8 +86,10 @@ static bool is_within(const struct compile *c, uint32_t sel, uint32_t wide) {
     return sel == wide;
 }
 
-static bool find_value(const struct compile *c, struct sc_str key, uint32_t sel, uint32_t *ret) {
-    for (const struct known *k = sc_map_get(&c->values, key); k; k = k->next)
+/* Each branch of a long condition may repeat a call, so only the latest are tried, unless it draws a random number. */
+static bool find_value(const struct compile *c, const struct sc_expr *e, struct sc_str key, uint32_t sel, uint32_t *ret) {
+    uint32_t tries = sc_node_is_deterministic(e) ? REPEATS_TRIED : UINT32_MAX;
+    for (const struct known *k = sc_map_get(&c->values, key); k && tries--; k = k->next)
         if (is_within(c, sel, k->sel)) {
             *ret = k->reg;
             return true;
@@ -186,7 +189,7 @@ static struct sc_error *compile_call(struct compile *c, const struct sc_expr *e,
     bool shared = e->kind != SC_X_IN && (sc_node_is_deterministic(e) ? !c->repeats_calls : e->call_site != 0);
     if (shared) {
         SC_TRY(value_key(c, e, args, n, &key));
-        if (find_value(c, key, sel, ret)) return NULL;
+        if (find_value(c, e, key, sel, ret)) return NULL;
     }
     if (s.kernel.prepare) SC_TRY(sc_error_at(s.kernel.prepare(c->a, e, env_for(c, e), &s.state), e->at));
     SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
@@ -198,7 +201,7 @@ static struct sc_error *compile_call(struct compile *c, const struct sc_expr *e,
 static struct sc_error *compile_leaf(struct compile *c, const struct sc_expr *e, uint32_t *ret) {
     struct sc_str key = {0};
     SC_TRY(value_key(c, e, NULL, 0, &key));
-    if (find_value(c, key, 0, ret)) return NULL;
+    if (find_value(c, e, key, 0, ret)) return NULL;
     SC_TRY(sc_c_reg(c, e->type, e->phys, ret));
     SC_TRY(sc_c_step(c, (struct step){.kind = e->kind == SC_X_COLUMN ? STEP_COLUMN : STEP_LITERAL, .out = *ret, .e = e}, NULL, 0));
     return keep_value(c, key, 0, *ret);
@@ -361,7 +364,9 @@ static struct sc_error *compile_node(struct compile *c, const struct sc_expr *e,
     case SC_X_CAST:
         if (is_retype(e)) return compile_retype(c, e, sel, ret);
         return is_nested(e->phys) && is_nested(e->args[0]->phys) ? sc_c_nested_cast(c, e, sel, ret) : compile_cast(c, e, sel, ret);
-    case SC_X_IN: return compile_call(c, e, sel, ret);
+    case SC_X_IN:
+        SC_TRY(sc_c_tuples(c, e, sel, ret));
+        return *ret == NO_SEL ? compile_call(c, e, sel, ret) : NULL;
     case SC_X_CALL:
         if (e->fn == SC_F_AND || e->fn == SC_F_OR) return compile_logic(c, e, false, sel, ret);
         if (e->fn == SC_F_COALESCE) return is_nested(e->phys) ? sc_c_choice(c, e, sel, ret) : compile_coalesce(c, e, sel, ret);
@@ -382,6 +387,7 @@ struct sc_error *sc_c_expr(struct compile *c, const struct sc_expr *e, uint32_t 
 }
 
 struct sc_error *sc_c_condition(struct compile *c, const struct sc_expr *e, uint32_t sel, uint32_t *ret) {
+    if (sc_expr_is_call(e, SC_F_OR)) SC_TRY(sc_c_share(c, &e));
     if (e->kind == SC_X_CALL) SC_TRY(sc_c_lookup_form(c, true, &e));
     const bool is_long = e->kind == SC_X_CALL && e->fn == SC_F_OR && e->n_args >= SC_SIZE(LOOKUP_CONDITIONS, 0);
     if (!is_long || c->tests_in_turn || c->depth == DEPTH_MAX) return sc_c_expr(c, e, sel, ret);

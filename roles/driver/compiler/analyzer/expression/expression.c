@@ -236,7 +236,7 @@ static const struct sc_label *in_label(struct sc_an *an, const struct sc_typed *
     return sc_label_join(an->a, parts, k);
 }
 
-/* x = a OR x = b …, for lists that are not constant, and for arrays and structs. */
+/* x = a OR x = b …, for lists that are not constant. */
 static struct sc_error *in_as_or(struct sc_an *an, const struct sc_expr *const *args, uint32_t n, const struct sc_expr **ret) {
     const struct sc_type *boolean = sc_type_of(SC_T_BOOLEAN);
     const struct sc_expr **each = SC_NEW_N(an->a, const struct sc_expr *, n);
@@ -304,7 +304,7 @@ struct sc_error *sc_an_in(struct sc_frame *f, const struct sc_ast_expr *x, struc
     }
     if (!sc_co_is_comparable(t))
         return sc_error_at(SC_ERR(INVALID_ORDERING, {"sqlExpr", sc_an_sql(an, ret->label)}, {"functionName", "`in`"}, {"dataType", sc_an_type(an, t)}), x->at);
-    bool constant = t->id < SC_T_ARRAY, nullable = false;
+    bool constant = true, nullable = false;
     if (sc_type_is_string(t)) SC_TRY(sc_an_char_list(an, v, x->n_args));
     for (uint32_t i = 0; i < x->n_args; i++) {
         args[i] = v[i].e;
@@ -313,7 +313,7 @@ struct sc_error *sc_an_in(struct sc_frame *f, const struct sc_ast_expr *x, struc
         if (!i || !(constant &= sc_an_is_constant(args[i]))) continue;
         const struct sc_expr *folded;
         struct sc_error *e = sc_an_fold(an, args[i], &folded);
-        if (e && !sc_an_is_constant(args[0])) return e;
+        if (e && t->id < SC_T_ARRAY && !sc_an_is_constant(args[0])) return e;
         if (!e) args[i] = folded;
         constant = !e; /* a constant that matches an earlier element never meets the error */
         sc_error_free(e);
