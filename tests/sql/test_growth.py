@@ -241,6 +241,15 @@ def multiplied_plans():
     expect("deep_type", f"SELECT {'array(' * 70}id{')' * 70} FROM range(1)", "[DATA_TYPE_TOO_DEEP]")
 
 
+def doubled_unions():
+    """Shared subplans without columns have no pages to spill, only lists of chunks."""
+    chain = many("v{next} AS (SELECT * FROM v{i} UNION ALL SELECT * FROM v{i})", 40)
+    count = f"WITH v0 AS (SELECT * FROM range(3)), {chain} SELECT count(*) FROM v"
+    expect("doubled_unions", count + "20", str(3 << 20))
+    refused = "[UNABLE_TO_ACQUIRE_MEMORY]"
+    expect("doubled_unions_refused", count + "40", refused, "--driver-memory", "32m", most_mib=120)
+
+
 def driver_limit():
     conditions = f"SELECT count(*) FROM range(9) WHERE {many('id = {i}', 100000, ' OR ')}"
     joins = f"SELECT * FROM range(9) t0 {many('JOIN range(9) t{next} ON t{next}.id = t{i}.id', 900, ' ')}"
@@ -291,6 +300,6 @@ with tempfile.TemporaryDirectory() as folder:
     os.chdir(folder)
     for group in sample((wide_tables, large_files, long_statements, or_joins, view_chains, changes_below_views), 2):
         group()
-    for group in sample((large_values, inserts, multiplied_plans, driver_limit, executor_limit), 2):
+    for group in sample((large_values, inserts, multiplied_plans, driver_limit, executor_limit, doubled_unions), 2):
         group()
 sys.exit(failures != 0)

@@ -2,6 +2,8 @@
 
 #include <pthread.h>
 
+#define SHORT_LIST_BYTES ((size_t)64 << 10) /* of chunks; not worth counting */
+
 struct sc_shard_group {
     struct sc_shard_group *next;
     struct sc_shard_store *store;
@@ -19,11 +21,56 @@ struct sc_shard_store {
     struct sc_shard_group *groups; /* each with one reference */
 };
 
+struct sc_error *sc_shard_new(struct sc_shard_group *g, struct sc_shard_id id, bool on_disk, uint32_t n_columns,
+                              struct sc_shard **ret) {
+    SC_TRY_ALLOC(*ret = calloc(1, sizeof **ret));
+    **ret = (struct sc_shard){.id = id, .on_disk = on_disk, .n_columns = n_columns, .account = &g->account};
+    (*ret)->mem.bank = sc_pool_bank(g->account.pool);
+    return NULL;
+}
+
+/* A short list lies in the shard's arena. */
+static void free_chunks(struct sc_shard *s) {
+    const size_t bytes = s->chunks.cap * sizeof *s->chunks.v;
+    if (bytes > SHORT_LIST_BYTES)
+        sc_mem_free(s->account, s->chunks.v, bytes);
+}
+
+static struct sc_error *grow_chunks(struct sc_shard *s) {
+    const size_t cap = s->chunks.cap + s->chunks.cap / 2 + 4, bytes = cap * sizeof *s->chunks.v;
+    void *list;
+    /* A very long list does not wait for room, which finished datasets may hold for good. */
+    if (bytes > SC_MEM_SLACK / 2 && bytes > sc_mem_available(s->account->pool))
+        return sc_pool_limit_error(s->account->pool, bytes);
+    if (bytes > SHORT_LIST_BYTES)
+        SC_TRY(sc_mem_alloc(s->account, bytes, &list));
+    else
+        SC_TRY_ALLOC(list = sc_arena_alloc(&s->mem, bytes));
+    if (s->chunks.n)
+        memcpy(list, s->chunks.v, s->chunks.n * sizeof *s->chunks.v);
+    free_chunks(s);
+    s->chunks.v = list;
+    s->chunks.cap = cap;
+    return NULL;
+}
+
+struct sc_error *sc_shard_add_chunk(struct sc_shard *s, uint64_t order, uint32_t rows, uint64_t bytes,
+                                    struct sc_stored_block **ret) {
+    if (s->chunks.n == s->chunks.cap)
+        SC_TRY(grow_chunks(s));
+    if (!(*ret = SC_NEW_N(&s->mem, struct sc_stored_block, s->n_columns))) /* an arena does not tell why */
+        return sc_pool_limit_error(s->account->pool, SC_ARENA_BLOCK_MAX);
+    s->chunks.v[s->chunks.n] = (struct sc_stored_chunk){order, s->chunks.n, bytes, rows, *ret};
+    s->chunks.n++;
+    return NULL;
+}
+
 void sc_shard_free(struct sc_shard *s) {
     if (!s)
         return;
     for (size_t i = 0; s->pages.v && i < s->pages.n; i++)
         sc_page_free(s->pages.v[i]);
+    free_chunks(s);
     sc_arena_free(&s->mem);
     free(s);
 }

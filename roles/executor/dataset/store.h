@@ -36,11 +36,20 @@ struct sc_shard {
     struct sc_shard_id id;
     bool on_disk; /* its pages leave memory as soon as they are unpinned */
     uint32_t n_columns;
+    struct sc_account *account; /* of its group */
     struct sc_arena mem;
     SC_VEC(struct sc_stored_chunk) chunks;
     SC_VEC(struct sc_page *) pages;
 };
-void sc_shard_free(struct sc_shard *s); /* one from calloc that is in no group; NULL is fine */
+
+/* An empty shard for the group, which must outlive it. */
+struct sc_error *sc_shard_new(struct sc_shard_group *g, struct sc_shard_id id, bool on_disk, uint32_t n_columns,
+                              struct sc_shard **ret);
+/* Appends a chunk, whose blocks the caller describes in *ret. The list never spills, and rows without columns or on
+ * disk take no other memory, so it counts against the limit: MEMORY_LIMIT. One thread at a time. */
+struct sc_error *sc_shard_add_chunk(struct sc_shard *s, uint64_t order, uint32_t rows, uint64_t bytes,
+                                    struct sc_stored_block **ret);
+void sc_shard_free(struct sc_shard *s); /* one that is in no group; NULL is fine */
 
 /* `memory` and `dirs` (as for sc_pool_new) are borrowed. */
 struct sc_error *sc_shard_store_new(struct sc_memory *memory, const char *const *dirs, struct sc_shard_store **ret);

@@ -114,18 +114,17 @@ static struct sc_error *import_chunk(struct import *in) {
     const uint64_t before = in->left;
     if (sc_chunk_header_bytes(s->n_columns) > in->left)
         return corrupt(in);
-    struct sc_stored_block *columns = SC_NEW_N(&s->mem, struct sc_stored_block, s->n_columns);
-    struct sc_stored_chunk chunk = {.sequence = s->chunks.n, .columns = columns};
-    SC_TRY_ALLOC(columns);
-    SC_TRY(get_word(in, &chunk.rows));
-    if (!chunk.rows || chunk.rows > SC_BATCH_ROWS_MAX)
+    struct sc_stored_block *columns;
+    uint32_t rows;
+    SC_TRY(get_word(in, &rows));
+    if (!rows || rows > SC_BATCH_ROWS_MAX)
         return corrupt(in);
+    SC_TRY(sc_shard_add_chunk(s, 0, rows, 0, &columns));
     for (uint32_t c = 0; c < s->n_columns; c++)
         SC_TRY(get_word(in, &columns[c].length));
     for (uint32_t c = 0; c < s->n_columns; c++)
         SC_TRY(import_block(in, &columns[c]));
-    chunk.bytes = before - in->left;
-    SC_TRY_ALLOC(sc_vec_push(&s->mem, &s->chunks, chunk));
+    s->chunks.v[s->chunks.n - 1].bytes = before - in->left;
     return NULL;
 }
 
@@ -137,8 +136,7 @@ static struct sc_error *import_shard(struct import *in, struct sc_shard_store *s
     if (sc_shard_store_find(store, &id, &in->group))
         return NULL;
     SC_TRY(sc_shard_store_open(store, id.stage, &in->group));
-    SC_TRY_ALLOC(in->shard = calloc(1, sizeof *in->shard));
-    *in->shard = (struct sc_shard){.id = id, .on_disk = words[4] != 0, .n_columns = words[5]};
+    SC_TRY(sc_shard_new(in->group, id, words[4] != 0, words[5], &in->shard));
     for (uint32_t i = 0; i < words[6]; i++) {
         SC_TRY(sc_cancel_check(cancel));
         SC_TRY(import_chunk(in));

@@ -96,22 +96,14 @@ static struct sc_error *open_page(struct sc_shard_writer *w, struct lane *l, siz
     return NULL;
 }
 
-/* Room for the blocks of a new chunk; NULL: out of memory. */
-static struct sc_stored_block *list_chunk(struct sc_shard_writer *w, uint64_t order, uint32_t rows, uint64_t bytes) {
-    struct sc_shard *s = w->shard;
-    pthread_mutex_lock(&w->lock);
-    struct sc_stored_block *columns = SC_NEW_N(&s->mem, struct sc_stored_block, s->n_columns);
-    const struct sc_stored_chunk chunk = {order, s->chunks.n, bytes, rows, columns};
-    bool listed = columns && (s->chunks.v || !s->chunks.n) && sc_vec_push(&s->mem, &s->chunks, chunk);
-    pthread_mutex_unlock(&w->lock);
-    return listed ? columns : NULL;
-}
-
 static struct sc_error *store(struct sc_shard_writer *w, struct lane *l, uint64_t order, const struct sc_batch *b) {
     l->chunk.n = 0;
     SC_TRY(sc_chunk_write(&l->chunk, b, w->spec.retention.level == SC_RETAIN_MEMORY ? SC_CODEC_NONE : SC_CODEC_LZ4));
-    struct sc_stored_block *columns = list_chunk(w, order, sc_batch_count(b), l->chunk.n);
-    SC_TRY_ALLOC(columns);
+    struct sc_stored_block *columns = NULL;
+    pthread_mutex_lock(&w->lock);
+    struct sc_error *e = sc_shard_add_chunk(w->shard, order, sc_batch_count(b), l->chunk.n, &columns);
+    pthread_mutex_unlock(&w->lock);
+    SC_TRY(e);
     struct sc_reader header = sc_reader(l->chunk.p, l->chunk.n);
     const unsigned char *block = l->chunk.p + sc_chunk_header_bytes(b->n_cols);
     (void)sc_get_u32(&header);
@@ -205,11 +197,14 @@ static struct sc_error *list_partitions(struct sc_shard_writer *w, struct sc_man
     bool numbered = is_stated || sc_plan_morsel_source(w->spec.root)->is_pinned;
     bool in_file = w->spec.retention.level == SC_RETAIN_FILES;
     bool by_morsel = keeps_morsels_apart(w->spec.root);
-    uint64_t position = 0;
+    uint64_t position = 0, rows = 0;
+    for (size_t i = 0; i < w->shard->chunks.n; i++)
+        rows += w->shard->chunks.v[i].rows;
+    const uint64_t full_rows = SC_MAX(SC_PARTITION_ROWS, rows / SC_SHARD_PARTITIONS);
     for (size_t i = 0; i < w->shard->chunks.n; i++) {
         const struct sc_stored_chunk *chunk = &w->shard->chunks.v[i];
         uint32_t number = numbered ? partition_of(&w->spec, chunk->order) : 0;
-        bool is_full = last && (last->rows >= SC_PARTITION_ROWS || last->bytes >= SC_PARTITION_BYTES);
+        bool is_full = last && (last->rows >= full_rows || last->bytes >= SC_PARTITION_BYTES);
         is_full |= by_morsel && i && chunk->order != chunk[-1].order;
         if (!last || last->number != number || (is_full && !is_stated))
             SC_TRY_ALLOC(last = sc_vec_push(&w->mem, &all, ((struct sc_shard_partition){number, position})));
@@ -286,10 +281,8 @@ struct sc_error *sc_shard_writer_commit(struct sc_shard_writer *w, struct sc_man
 }
 
 static struct sc_error *init(struct sc_shard_writer *w) {
-    SC_TRY_ALLOC(w->shard = calloc(1, sizeof *w->shard));
-    w->shard->id = w->spec.id;
-    w->shard->on_disk = w->spec.retention.level == SC_RETAIN_DISK;
-    w->shard->n_columns = w->spec.root->out.n;
+    const bool on_disk = w->spec.retention.level == SC_RETAIN_DISK;
+    SC_TRY(sc_shard_new(w->spec.group, w->spec.id, on_disk, w->spec.root->out.n, &w->shard));
     SC_TRY_ALLOC(w->lanes = SC_NEW_N(&w->mem, struct lane, w->spec.width));
     for (uint32_t i = 0; i < w->spec.width; i++)
         SC_TRY_ALLOC(w->lanes[i].columns = SC_NEW_N(&w->mem, struct sc_shard_column, w->shard->n_columns));

@@ -8,6 +8,8 @@
 /* A partition that no repartitioning has made ends with the chunk that reaches either. */
 #define SC_PARTITION_ROWS ((uint64_t)1 << 16)
 #define SC_PARTITION_BYTES ((uint64_t)32 << 20)
+/* Partitions get more rows before a shard has more of them than this, since each is a split in every reader's plan. */
+#define SC_SHARD_PARTITIONS 4096u
 
 struct sc_shard_spec { /* what it points to is borrowed until the writer is freed */
     struct sc_shard_group *group;

@@ -387,6 +387,13 @@ static void bank_give(struct sc_arena_bank *b, size_t bytes) { give_back(SC_CONT
 
 struct sc_arena_bank *sc_pool_bank(struct sc_pool *p) { return &p->bank; }
 
+struct sc_error *sc_pool_limit_error(struct sc_pool *p, size_t bytes) {
+    pthread_mutex_lock(&p->m->lock);
+    struct sc_error *e = limit_error(p->m, bytes);
+    pthread_mutex_unlock(&p->m->lock);
+    return e;
+}
+
 /* Address space of n bytes, aligned to `align`. */
 static void *map_aligned(size_t n, size_t align) {
     size_t all;

@@ -50,6 +50,7 @@ uint64_t sc_pool_row_bound(const struct sc_pool *p);
 
 /* Counts the large blocks of arenas as memory of the pool, evicting pages for them; refuses what does not fit. Thread-safe. */
 struct sc_arena_bank *sc_pool_bank(struct sc_pool *p);
+struct sc_error *sc_pool_limit_error(struct sc_pool *p, size_t bytes); /* MEMORY_LIMIT, after a refusal that gave no error */
 
 struct sc_account {
     struct sc_pool *pool;

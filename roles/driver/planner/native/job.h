@@ -39,7 +39,7 @@ const struct sc_ast_rel *sc_job_query(struct sc_df_planner *p, const char *sql, 
 
 /* Computes the rows now and keeps them on the executors, in memory or on disk, for as long as the DataFrame or anything
  * made of it is held. Lost partitions are computed again from `rel`, which is therefore kept too. Unless `rel` ends
- * with a repartitioning, partitions have up to 65,536 rows or 32 MiB. */
+ * with a repartitioning, partitions have up to 32 MiB, and 65,536 rows or a 4,096th of a larger task's. */
 struct sc_error *sc_job_cache(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret);
 /* The same without keeping `rel`, so that a loop's plans do not grow. Reading lost rows fails with CHECKPOINT_LOST. */
 struct sc_error *sc_job_checkpoint(struct sc_df_planner *p, const struct sc_ast_rel *rel, struct sc_plan_input *ret);
