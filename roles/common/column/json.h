@@ -5,9 +5,6 @@
 #include "base/buf.h"
 #include "type.h"
 
-/* Plans carry neither metadata nor user-defined types, so a file's writer gets its schema with them in this option. */
-#define SC_SCHEMA_OPTION "sparkc.declaredSchema"
-
 /* Spatial reference systems by Spark's names for them, such as OGC:CRS84 and EPSG:3857. */
 #define SC_SRID_DEFAULT 4326u
 #define SC_CRS_BYTES 24

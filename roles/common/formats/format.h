@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/storage.h"
 #include "base/warn.h"
+#include "roles/common/plan/hints.h"
 #include "roles/common/plan/scan.h"
 
 struct sc_prefetch; /* base/remote.h */
@@ -89,15 +90,12 @@ struct sc_file_facts {
 };
 #define SC_NO_ID INT64_MIN
 
-/* An option of scans: this and a column's name, for the value that the column has in files without it (a text, folders.h).
- * Writes get it, without a value, for each column with a default. */
+/* An option of scans: this and a column's name, for the value that the column has in files without it (a text, folders.h). */
 #define SC_MISSING_OPTION "sparkc.missing."
 /* Likewise, with a column's ordinal in the table: the id that it is found by in files, in place of its name. */
 #define SC_ID_OPTION "sparkc.id."
 /* Likewise: how many columns the table's records have, that of malformed ones aside. */
 #define SC_WIDTH_OPTION "sparkc.width"
-/* An option of writes: variants are shredded where the format can. */
-#define SC_SHREDDING_OPTION "sparkc.shredVariants"
 
 /* The first member of every format's reader. The env given to open, and all it names, must outlive the reader. */
 struct sc_scan_reader {
@@ -112,6 +110,7 @@ struct sc_writer_env {
     const char *time_zone;    /* session's zone */
     uint64_t memory_bytes;    /* most that may wait in memory before it goes to the sink; 0: the format's own measure */
     struct sc_buf *statistics; /* `finish` appends those of a table's data file (snapshot/data_file.h); may be NULL */
+    struct sc_writer_hints hints;
 };
 
 /* What a file holds that was finished. */
@@ -130,7 +129,7 @@ enum sc_format_flag {
     SC_FORMAT_STATISTICS = 1 << 1,      /* inspect gives exact row counts, bounds and estimates of distinct values */
     SC_FORMAT_ROW_INDEX = 1 << 2,       /* its reader fills in sc_reader_env.row_numbers */
     SC_FORMAT_SELF_DESCRIBING = 1 << 3, /* each file states its schema, and so cannot be empty */
-    SC_FORMAT_SPARK_SCHEMA = 1 << 4,    /* its writer stores SC_SCHEMA_OPTION */
+    SC_FORMAT_SPARK_SCHEMA = 1 << 4,    /* its writer stores sc_writer_hints.declared_schema */
     SC_FORMAT_PARTIAL_RECORDS = 1 << 5, /* it can skip nested fields, as far as its parse mode allows */
     SC_FORMAT_POSITIONAL = 1 << 6,      /* its reader needs SC_WIDTH_OPTION */
     SC_FORMAT_DEFAULTS = 1 << 7,        /* Spark lets its tables have DEFAULT values */

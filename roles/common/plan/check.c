@@ -147,6 +147,7 @@ static const char *check_aggregate(const struct sc_plan *n) {
 static const char *check_write(const struct sc_plan *n, const struct sc_schema *in) {
     const struct sc_write *w = &n->write;
     if (!sc_written_is(&n->out) || w->durable > SC_VOLATILE) return "a write has an invalid output schema or durability";
+    if (w->is_direct && !w->table.n) return "a write returns its files without their final names";
     uint32_t folders = in->n - (w->buckets && in->n); /* end here */
     if (w->n_partition > folders || (w->buckets && (folders == in->n || in->fields[folders].type->id != SC_T_INT))) return "a write is partitioned or bucketed by columns that are not in its input";
     for (uint32_t i = folders - w->n_partition; i < folders; i++)

@@ -59,6 +59,18 @@ static bool get_options(struct decode *d, struct sc_option **ret, uint32_t *ret_
     return true;
 }
 
+static bool get_writer_hints(struct decode *d, struct sc_writer_hints *h) {
+    if (!get_text(d, &h->declared_schema) || !get_text(d, &h->data_file_schema) || !get_text(d, &h->data_file_mapping) ||
+        !get_text(d, &h->system_zone))
+        return false;
+    h->shreds_variants = sc_get_u8(&d->r) != 0;
+    size_t n = sc_get_count(&d->r, 1);
+    if (n > UINT32_MAX || !(h->defaulted = got(d, SC_NEW_N(d->a, struct sc_str, n)))) return false;
+    for (; h->n_defaulted < n; h->n_defaulted++)
+        if (!get_text(d, &h->defaulted[h->n_defaulted])) return false;
+    return !d->r.failed;
+}
+
 static bool get_write(struct decode *d, struct sc_write *w) {
     if (!get_text(d, &w->folder) || !get_text(d, &w->format) || !get_options(d, &w->options, &w->n_options)) return false;
     uint64_t n = sc_get_varint(&d->r);
@@ -66,7 +78,9 @@ static bool get_write(struct decode *d, struct sc_write *w) {
     w->buckets = sc_get_u8(&d->r) != 0;
     w->max_rows = sc_get_varint(&d->r);
     w->durable = sc_get_u8(&d->r);
-    return get_text(d, &w->table) && get_text(d, &w->suffix) && !d->r.failed;
+    if (!get_text(d, &w->table) || !get_text(d, &w->suffix) || !get_options(d, &w->locations, &w->n_locations)) return false;
+    w->is_direct = sc_get_u8(&d->r) != 0;
+    return get_text(d, &w->label) && get_writer_hints(d, &w->hints);
 }
 
 static bool get_scan(struct decode *d, struct sc_scan *s) {

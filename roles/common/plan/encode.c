@@ -17,14 +17,18 @@ static void put_keys(struct sc_buf *b, const struct sc_sort_key *v, uint32_t n) 
     }
 }
 
+static void put_options(struct sc_buf *b, const struct sc_option *v, uint32_t n) {
+    sc_put_varint(b, n);
+    for (uint32_t i = 0; i < n; i++) {
+        sc_put_str(b, v[i].key);
+        sc_put_str(b, v[i].value);
+    }
+}
+
 static void put_scan(struct sc_buf *b, const struct sc_scan *s, bool splits) {
     sc_put_str(b, s->name);
     sc_put_str(b, s->format);
-    sc_put_varint(b, s->n_options);
-    for (uint32_t i = 0; i < s->n_options; i++) {
-        sc_put_str(b, s->options[i].key);
-        sc_put_str(b, s->options[i].value);
-    }
+    put_options(b, s->options, s->n_options);
     sc_schema_encode(b, &s->table);
     for (uint32_t i = 0; i < s->table.n; i++) sc_put_varint(b, s->columns[i]);
     put_exprs(b, s->filters, s->n_filters);
@@ -77,20 +81,30 @@ static void put_window(struct sc_buf *b, const struct sc_plan *n) {
     }
 }
 
+static void put_writer_hints(struct sc_buf *b, const struct sc_writer_hints *h) {
+    sc_put_str(b, h->declared_schema);
+    sc_put_str(b, h->data_file_schema);
+    sc_put_str(b, h->data_file_mapping);
+    sc_put_str(b, h->system_zone);
+    sc_put_u8(b, h->shreds_variants);
+    sc_put_varint(b, h->n_defaulted);
+    for (uint32_t i = 0; i < h->n_defaulted; i++) sc_put_str(b, h->defaulted[i]);
+}
+
 static void put_write(struct sc_buf *b, const struct sc_write *w) {
     sc_put_str(b, w->folder);
     sc_put_str(b, w->format);
-    sc_put_varint(b, w->n_options);
-    for (uint32_t i = 0; i < w->n_options; i++) {
-        sc_put_str(b, w->options[i].key);
-        sc_put_str(b, w->options[i].value);
-    }
+    put_options(b, w->options, w->n_options);
     sc_put_varint(b, w->n_partition);
     sc_put_u8(b, w->buckets);
     sc_put_varint(b, w->max_rows);
     sc_put_u8(b, w->durable);
     sc_put_str(b, w->table);
     sc_put_str(b, w->suffix);
+    put_options(b, w->locations, w->n_locations);
+    sc_put_u8(b, w->is_direct);
+    sc_put_str(b, w->label);
+    put_writer_hints(b, &w->hints);
 }
 
 struct encode {

@@ -8,7 +8,6 @@
 #include "metrics/events/algorithms.h"
 #include "outline.h"
 #include "roles/common/serde/forms.h"
-#include "write_label.h"
 
 struct text {
     struct sc_arena *a;
@@ -163,9 +162,7 @@ static void put_window(struct text *t, const struct sc_plan *n) {
 }
 
 static struct sc_str target_of(const struct sc_write *w) {
-    for (uint32_t i = w->n_options; i--;) /* the driver's comes after any of the user's */
-        if (sc_str_eqc(w->options[i].key, SC_WRITE_LABEL_OPTION)) return w->options[i].value;
-    return w->format;
+    return w->label.n ? w->label : w->format;
 }
 
 static void put_details(struct text *t, const struct sc_plan *n) {

@@ -2,6 +2,7 @@
 #ifndef SC_PLAN_SPECS_H
 #define SC_PLAN_SPECS_H
 
+#include "hints.h"
 #include "roles/common/conf/option.h"
 #include "roles/common/expr/expr.h"
 
@@ -47,6 +48,13 @@ struct sc_write {
     /* Set for an object store: the files are uploaded below `table` under their final names, which end with `suffix`.
      */
     struct sc_str table, suffix;
+    struct sc_option *locations; /* with `table`: the names and directories of partitions that are located elsewhere */
+    uint32_t n_locations;
+    bool is_direct; /* with `table`: tasks upload nothing, and return each file's content in place of a token */
+    /* Only for EXPLAIN: the format, table and path of the target, without credentials; may be empty. `format` and
+     * `folder` are those of staged files. */
+    struct sc_str label;
+    struct sc_writer_hints hints;
 };
 
 /* Columns that come out of it: a row for each file. */

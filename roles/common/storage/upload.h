@@ -5,10 +5,6 @@
 #include "base/storage.h"
 
 #define SC_WRITE_ID_CHARS 36u /* a UUID, with which the name of a staging directory ends */
-/* An option of a write: this and a partition's name, for the absolute directory of one that is located elsewhere. */
-#define SC_LOCATION_OPTION "sparkc.location."
-/* An option of a write: its tasks upload nothing, and return each file's content in place of a token. */
-#define SC_DIRECT_OPTION "sparkc.direct"
 
 struct sc_upload_name {
     struct sc_str directory, staging;

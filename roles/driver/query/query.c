@@ -12,7 +12,6 @@
 #include "roles/driver/cache/reuse.h"
 #include "roles/driver/compiler/explain.h"
 #include "roles/driver/compiler/pinning/pinning.h"
-#include "roles/common/plan/write_label.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/objects.h"
 #include "roles/driver/tables/provider.h"
@@ -33,13 +32,11 @@ static struct sc_error *plan(struct sc_run *x, const struct sc_logical *analyzed
     return sc_plan_physical(x->a, sampled, &x->env, &topology, ret);
 }
 
-/* Adds SC_SCHEMA_OPTION to a write of Parquet files if the columns have more than their names and types. */
+/* Gives a write of Parquet files their schema if the columns have more than their names and types. */
 static struct sc_error *declare_schema(struct sc_arena *a, const struct sc_logical *plan, struct sc_write *w) {
     struct sc_schema schema = {plan->n_out - w->n_partition, SC_NEW_N(a, struct sc_field, plan->n_out)};
-    struct sc_option *options = SC_NEW_N(a, struct sc_option, (size_t)w->n_options + 1);
     struct sc_buf json = {0};
-    if (!schema.fields || !options)
-        return sc_error_no_memory();
+    SC_TRY_ALLOC(schema.fields);
     for (uint32_t i = 0; i < schema.n; i++) {
         if (plan->out[i].declared)
             schema.fields[i] = *plan->out[i].declared;
@@ -50,12 +47,7 @@ static struct sc_error *declare_schema(struct sc_arena *a, const struct sc_logic
         !sc_type_is_annotated(&(struct sc_type){.id = SC_T_STRUCT, .n_fields = schema.n, .fields = schema.fields}))
         return NULL;
     sc_schema_json(&json, &schema);
-    struct sc_str text = sc_buf_detach(&json, a);
-    for (uint32_t i = 0; i < w->n_options; i++)
-        options[i] = w->options[i];
-    options[w->n_options++] = (struct sc_option){SC_STR(SC_SCHEMA_OPTION), text};
-    w->options = options;
-    return text.p ? NULL : sc_error_no_memory();
+    return sc_buf_finish(&json, a, &w->hints.declared_schema);
 }
 
 /* The statement's text is shown on pages, and the options of a write in it may be credentials. */
@@ -104,7 +96,7 @@ struct sc_error *sc_run_job(struct sc_run *x, const struct sc_logical *analyzed,
     if (to)
         SC_TRY(declare_schema(x->a, analyzed, &write));
     if (label)
-        SC_TRY(sc_options_append(x->a, &write.options, &write.n_options, SC_STR(SC_WRITE_LABEL_OPTION), sc_str_c(label)));
+        SC_TRY_ALLOC((write.label = sc_arena_str(x->a, sc_str_c(label))).p);
     return run_job(x, analyzed, to ? &write : NULL, buckets, NULL, q, ret);
 }
 

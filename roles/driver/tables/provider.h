@@ -53,6 +53,7 @@ struct sc_output {
     struct sc_str path, format;
     struct sc_option *options;
     uint32_t n_options;
+    struct sc_writer_hints hints;
     uint32_t n_partition;               /* the last so many columns of the plan */
     const struct sc_bucketing *buckets; /* of the files; NULL: none */
     enum sc_replace replace;

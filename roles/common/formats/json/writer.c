@@ -23,13 +23,14 @@ struct sc_error *sc_json_suffix(struct sc_arena *a, const struct sc_schema *sche
 }
 
 /* A key that is left out would be read as its column's default. */
-static struct sc_error *find_defaults(struct writer *w, const struct sc_option *o, uint32_t n) {
+static struct sc_error *find_defaults(struct writer *w, const struct sc_writer_hints *hints, const struct sc_option *o, uint32_t n) {
     const struct sc_option *option = sc_option_find(o, n, "writeNullIfWithDefaultValue");
     bool *writes_null = SC_NEW_N(&w->out.mem, bool, w->schema->n), is_wanted = true;
     SC_TRY_ALLOC(w->options.writes_null = writes_null);
     if (option) SC_TRY(sc_option_bool(option, &is_wanted));
     for (uint32_t i = 0; i < w->schema->n && is_wanted; i++)
-        writes_null[i] = sc_option_find(o, n, SC_F(SC_MISSING_OPTION SC_STR_FMT, SC_STR_ARG(w->schema->fields[i].name)));
+        for (uint32_t k = 0; k < hints->n_defaulted; k++)
+            writes_null[i] |= sc_str_ieq(hints->defaulted[k], w->schema->fields[i].name);
     return NULL;
 }
 
@@ -41,7 +42,7 @@ struct sc_error *sc_json_create(const struct sc_writer_env *env, const struct sc
     w->schema = schema;
     const struct sc_option *encoding = sc_option_find(options, n_options, "encoding");
     struct sc_error *e = read_options(&w->out.mem, env->time_zone, options, n_options, &w->options);
-    if (!e) e = find_defaults(w, options, n_options);
+    if (!e) e = find_defaults(w, &env->hints, options, n_options);
     if (!e) e = sc_outlet_open(&w->out, env, sink, options, n_options, encoding ? encoding->value : (struct sc_str){0});
     w->out.repair = true;
     return sc_outlet_created(&w->out, e, ret);

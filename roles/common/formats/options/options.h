@@ -26,6 +26,10 @@ struct sc_error *sc_options_append(struct sc_arena *a, struct sc_option **option
 struct sc_error *sc_options_add_settings(struct sc_arena *a, const struct sc_conf *conf, struct sc_str format,
                                          struct sc_option **options, uint32_t *n);
 
+/* The system_zone of a format's hints, in `a`; empty if it needs none. `conf` may be NULL. */
+struct sc_error *sc_format_system_zone(struct sc_arena *a, const struct sc_conf *conf, struct sc_str format,
+                                       struct sc_str *ret);
+
 /* Must a scan read all columns, because a value in any of them can make a record malformed? */
 bool sc_options_forbid_pruning(struct sc_str format, const struct sc_option *options, uint32_t n);
 

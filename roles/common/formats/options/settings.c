@@ -76,6 +76,15 @@ struct sc_error *sc_options_add_settings(struct sc_arena *a, const struct sc_con
     return NULL;
 }
 
+struct sc_error *sc_format_system_zone(struct sc_arena *a, const struct sc_conf *conf, struct sc_str format,
+                                       struct sc_str *ret) {
+    char buffer[SC_ZONE_LINK_MAX];
+    *ret = (struct sc_str){0};
+    if (conf && sc_format_find(format) == &sc_format_orc)
+        SC_TRY_ALLOC((*ret = sc_arena_str(a, sc_str_c(sc_conf_system_time_zone(conf, buffer)))).p);
+    return NULL;
+}
+
 bool sc_options_forbid_pruning(struct sc_str format, const struct sc_option *options, uint32_t n) {
     const struct sc_option *pruning = sc_str_eqc(format, "csv") ? sc_option_find(options, n, "columnPruning") : NULL;
     return pruning && sc_str_ieqc(pruning->value, "false");

@@ -4,7 +4,7 @@
 
 #include "roles/common/formats/format.h"
 
-/* An option of scans and writes: the zone that Spark's JVM would have as its default (codec/timestamps.h). Else UTC. */
+/* An option of scans: the zone that Spark's JVM would have as its default (codec/timestamps.h). Else UTC. */
 #define SC_ORC_ZONE_OPTION "sparkc.systemTimeZone"
 
 extern const struct sc_format sc_format_orc;

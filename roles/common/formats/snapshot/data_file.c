@@ -18,19 +18,20 @@ static bool have_same_shape(const struct sc_field *a, const struct sc_field *b, 
     return true;
 }
 
-struct sc_error *sc_data_file_schema(struct sc_arena *a, const struct sc_schema *rows, const struct sc_option *options,
-                                     uint32_t n_options, const struct sc_schema **ret) {
-    const struct sc_option *option = sc_option_find(options, n_options, SC_DATA_FILE_SCHEMA_OPTION);
+struct sc_error *sc_data_file_schema(struct sc_arena *a, const struct sc_schema *rows, struct sc_str json,
+                                     const struct sc_schema **ret) {
     *ret = NULL;
-    if (!option)
+    if (!json.n)
         return NULL;
     struct sc_schema *schema = SC_NEW(a, struct sc_schema);
     SC_TRY_ALLOC(*ret = schema);
     errno = 0; /* the parser does not say why it fails */
-    if (sc_schema_from_json(a, option->value, schema) && schema->n == rows->n &&
+    if (sc_schema_from_json(a, json, schema) && schema->n == rows->n &&
         have_same_shape(schema->fields, rows->fields, rows->n))
         return NULL;
-    return errno == ENOMEM ? sc_error_no_memory() : sc_option_bad(option, "it is not the schema of the rows");
+    if (errno == ENOMEM)
+        return sc_error_no_memory();
+    return SC_ERR(INVALID_ARGUMENT, {"what", "The schema of data files"}, {"reason", "it is not that of the rows"});
 }
 
 static void put_bound(struct sc_buf *b, enum sc_phys phys, const struct sc_value *v) {

@@ -4,26 +4,21 @@
 
 #include "roles/common/formats/format.h"
 
-/* An option of the write: the files' schema as JSON. It has the shape of the rows, with physical names and with field
- * IDs in the metadata. With it, a writer reports the statistics of each column or nested field that lies only below
- * structs and is none itself, depth first. */
-#define SC_DATA_FILE_SCHEMA_OPTION "sparkc.dataFileSchema"
 #define SC_FIELD_ID_KEY "parquet.field.id"
 #define SC_DATA_FILE_BOUND_BYTES 512u /* longer strings are reported by their prefixes, even as maxima */
 
-/* The option's schema in `a`; NULL without it. */
-struct sc_error *sc_data_file_schema(struct sc_arena *a, const struct sc_schema *rows, const struct sc_option *options,
-                                     uint32_t n_options, const struct sc_schema **ret);
+/* Parses sc_writer_hints.data_file_schema into `a`; NULL if that is empty. It has the shape of the rows, with physical
+ * names and with field IDs in the metadata. With it, a writer reports the statistics of each column or nested field
+ * that lies only below structs and is none itself, depth first. */
+struct sc_error *sc_data_file_schema(struct sc_arena *a, const struct sc_schema *rows, struct sc_str json,
+                                     const struct sc_schema **ret);
 
 /* The statistics of one field. Without bounds, it has a NaN, only nulls, or no order. */
 void sc_data_file_put_statistics(struct sc_buf *b, const struct sc_type *type, const struct sc_col_stats *stats);
 /* Strings borrow from the reader's bytes. */
 struct sc_col_stats sc_data_file_get_statistics(struct sc_reader *r, const struct sc_type *type);
 
-/* An option in place of SC_DATA_FILE_SCHEMA_OPTION: an encoded sc_column_mapping in the shape of the rows. The writer
- * then reports the metrics of the same fields. */
-#define SC_DATA_FILE_MAPPING_OPTION "sparkc.dataFileMapping"
-
+/* What a writer reports of the same fields with sc_writer_hints.data_file_mapping, which has the rows' shape too. */
 struct sc_field_metrics {
     struct sc_col_stats stats; /* the bounds leave NaN out; those of a UUID are its 16 bytes */
     uint64_t nans, bytes;      /* the latter as stored */

@@ -31,17 +31,25 @@ static struct sc_error *all_options(struct sc_run *x, const struct sc_option *v,
                                        "spark.sql.avro.xz.level", "spark.sql.avro.zstandard.level",
                                        "spark.sql.parquet.int96RebaseModeInWrite", "spark.sql.avro.compression.codec",
                                        "spark.sql.orc.compression.codec", "spark.sql.parquet.fieldId.write.enabled"};
-    SC_TRY_ALLOC(ret->options = SC_NEW_N(x->a, struct sc_option, n + SC_COUNTOF(keys) + 1));
+    SC_TRY_ALLOC(ret->options = SC_NEW_N(x->a, struct sc_option, n + SC_COUNTOF(keys)));
     if (n) memcpy(ret->options, v, n * sizeof *v);
     ret->n_options = n;
     for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
         const char *value = sc_conf_get(&x->s->conf, keys[i]);
         if (value) ret->options[ret->n_options++] = (struct sc_option){sc_str_c(keys[i]), sc_str_c(value)};
     }
-    if (sc_conf_flag(&x->s->conf, "spark.sql.variant.writeShredding.enabled", true) && sc_conf_flag(&x->s->conf, "spark.sql.variant.inferShreddingSchema", true))
-        ret->options[ret->n_options++] = (struct sc_option){SC_STR(SC_SHREDDING_OPTION), SC_STR("true")};
     sc_options_check_names(x->s->env.warner, ret->format, v, n);
     return sc_options_add_settings(x->a, &x->s->conf, ret->format, &ret->options, &ret->n_options);
+}
+
+static struct sc_error *choose_hints(struct sc_run *x, const struct sc_table *t, struct sc_writer_hints *ret) {
+    ret->shreds_variants = sc_conf_flag(&x->s->conf, "spark.sql.variant.writeShredding.enabled", true) &&
+                           sc_conf_flag(&x->s->conf, "spark.sql.variant.inferShreddingSchema", true);
+    SC_TRY_ALLOC(ret->defaulted = SC_NEW_N(x->a, struct sc_str, t->n_columns));
+    for (const struct sc_table_column *c = t->columns; c && c < t->columns + t->n_columns; c++)
+        if (c->missing.p || c->default_sql.p)
+            SC_TRY_ALLOC((ret->defaulted[ret->n_defaulted++] = sc_arena_str(x->a, c->name)).p);
+    return sc_format_system_zone(x->a, &x->s->conf, t->format, &ret->system_zone);
 }
 
 struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struct sc_output *ret) {
@@ -51,10 +59,7 @@ struct sc_error *sc_run_output(struct sc_run *x, const struct sc_table *t, struc
     SC_TRY(sc_storage_with_options(x->a, x->reader.storage, t->options, t->n_options, x->r->cancel, &x->reader.storage));
     x->txn.locker.storage = x->reader.storage;
     SC_TRY(all_options(x, ret->options, ret->n_options, ret));
-    for (const struct sc_table_column *c = t->columns; c && c < t->columns + t->n_columns; c++)
-        if (c->missing.p || c->default_sql.p)
-            SC_TRY(sc_options_append(x->a, &ret->options, &ret->n_options, sc_str_c(SC_F(SC_MISSING_OPTION SC_STR_FMT, SC_STR_ARG(c->name))), SC_STR("")));
-    return NULL;
+    return choose_hints(x, t, &ret->hints);
 }
 
 /* ---- the provider's methods ---- */
@@ -68,6 +73,7 @@ struct files_write {
     const char *suffix;
     bool exponents;
     struct sc_commit commit;
+    bool is_direct; /* as in sc_write */
 };
 
 static struct sc_str text(const struct sc_batch *b, uint32_t col, uint32_t row) {
@@ -174,11 +180,8 @@ static struct sc_error *describe_uploads(struct sc_run *x, struct files_write *w
     struct sc_table listed = sc_table_borrow(w->output.table);
     const struct sc_table *t = &listed;
     SC_TRY(sc_run_list_partitions(x, &w->output.under, 1, &listed));
-    struct sc_option *options = SC_NEW_N(x->a, struct sc_option, (size_t)w->files.n_options + t->partitions.n);
-    SC_TRY_ALLOC(options);
-    for (uint32_t i = 0; i < w->files.n_options; i++)
-        options[i] = w->files.options[i];
-    w->files.options = options;
+    SC_TRY_ALLOC(w->files.locations = SC_NEW_N(x->a, struct sc_option, t->partitions.n));
+    w->files.is_direct = w->is_direct;
     w->files.table = w->output.path;
     w->files.suffix = sc_str_c(w->suffix);
     for (const struct sc_partition *p = t->partitions.v; t->partitions.n && p < t->partitions.v + t->partitions.n; p++) {
@@ -187,9 +190,7 @@ static struct sc_error *describe_uploads(struct sc_run *x, struct files_write *w
         SC_TRY_ALLOC(usual.p);
         if (sc_str_eq(location, usual))
             continue;
-        const char *key = sc_arena_printf(x->a, SC_LOCATION_OPTION SC_STR_FMT, SC_STR_ARG(p->name));
-        SC_TRY_ALLOC(key);
-        options[w->files.n_options++] = (struct sc_option){sc_str_c(key), location};
+        w->files.locations[w->files.n_locations++] = (struct sc_option){p->name, location};
     }
     return NULL;
 }
@@ -199,7 +200,8 @@ static struct sc_error *describe_job(struct sc_run *x, struct files_write *w) {
     const struct sc_option *given = sc_option_find(o->options, o->n_options, "maxRecordsPerFile");
     const char *most = given ? sc_arena_strndup(x->a, given->value.p, given->value.n) : sc_conf_get(&x->s->conf, "spark.sql.files.maxRecordsPerFile");
     w->files = (struct sc_write){.folder = w->commit.folder, .format = o->format, .options = o->options, .n_options = o->n_options,
-                                 .n_partition = o->n_partition, .max_rows = most ? strtoull(most, NULL, 10) : 0, .durable = (uint8_t)o->durable};
+                                 .n_partition = o->n_partition, .max_rows = most ? strtoull(most, NULL, 10) : 0, .durable = (uint8_t)o->durable,
+                                 .hints = o->hints};
     if (w->commit.uploads)
         SC_TRY(describe_uploads(x, w));
     SC_TRY(sc_run_uses_exponents(x, o->table, &w->exponents));
@@ -210,7 +212,7 @@ static struct sc_error *describe_job(struct sc_run *x, struct files_write *w) {
 static struct sc_error *write_nothing(struct sc_run *x, const struct sc_format *f, const struct sc_schema *schema, const struct sc_output *o, const char *suffix,
                                       struct sc_commit *c) {
     const struct sc_storage *s = c->storage;
-    const struct sc_writer_env env = {.storage = s, .cancel = x->r->cancel, .time_zone = x->reader.time_zone};
+    const struct sc_writer_env env = {.storage = s, .cancel = x->r->cancel, .time_zone = x->reader.time_zone, .hints = o->hints};
     struct sc_commit_file file = {.name = SC_STR("empty"), .partition = SC_STR("")};
     struct sc_file_writer *writer = NULL;
     struct sc_written written;
@@ -251,8 +253,8 @@ static struct sc_error *begin_commit(struct sc_run *x, struct files_write *w) {
     const bool only_adds = o->publisher ? o->publisher->has_log : o->replace == SC_REPLACE_NOTHING && !o->creates;
     if (!only_adds || !has_few_rows(w->job.plan) || sc_storage_kind(x->reader.storage, o->path) != SC_STORAGE_OBJECTS)
         return sc_run_write_begin(x, o, &w->commit);
-    SC_TRY(sc_run_write_begin_direct(x, o, &w->commit));
-    return sc_options_append(x->a, &o->options, &o->n_options, SC_STR(SC_DIRECT_OPTION), SC_STR("true"));
+    w->is_direct = true;
+    return sc_run_write_begin_direct(x, o, &w->commit);
 }
 
 static struct sc_error *check_protections(const struct sc_run *x, const struct sc_format *f, const struct sc_output *o) {

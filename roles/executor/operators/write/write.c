@@ -66,7 +66,7 @@ struct write_state {
     uint32_t first_ending, n_endings;
     uint64_t ending_bytes;
     struct sc_cancel cancel; /* of the uploads */
-    /* With SC_DIRECT_OPTION the sink is `content`, which env.storage, a copy of the task's, writes to. */
+    /* With is_direct the sink is `content`, which env.storage, a copy of the task's, writes to. */
     bool is_direct;
     struct sc_storage in_memory;
     struct sc_buf content;
@@ -100,9 +100,9 @@ static struct sc_error *sink_open(struct sc_node *node, struct sc_worker *w, voi
         if (bytes == BUFFER_MIN) return sc_error_no_memory();
         bytes = SC_MAX(bytes / 2, BUFFER_MIN);
     }
-    s->env = (struct sc_writer_env){x->spec->storage, &x->cancel, x->spec->time_zone, bytes, &s->statistics};
+    s->env = (struct sc_writer_env){x->spec->storage, &x->cancel, x->spec->time_zone, bytes, &s->statistics, node->plan->write.hints};
     SC_TRY(sc_storage_with_options(&s->mem, s->env.storage, node->plan->write.options, node->plan->write.n_options, &x->cancel, &s->env.storage));
-    s->is_direct = node->plan->write.table.n && sc_option_find(node->plan->write.options, node->plan->write.n_options, SC_DIRECT_OPTION);
+    s->is_direct = node->plan->write.is_direct;
     if (s->is_direct) {
         s->in_memory = *s->env.storage;
         s->in_memory.write = append_content;
@@ -131,11 +131,8 @@ static struct sc_error *start_upload(struct write_state *s) {
     }
     struct sc_str location = sc_partition_location(&s->mem, plan->table, partition);
     SC_TRY_ALLOC(location.p);
-    for (uint32_t i = 0; i < plan->n_options; i++) {
-        struct sc_str key = plan->options[i].key;
-        if (sc_str_starts(key, SC_STR(SC_LOCATION_OPTION)) && sc_str_eq(sc_str_sub(key, strlen(SC_LOCATION_OPTION), key.n), partition))
-            location = plan->options[i].value;
-    }
+    for (uint32_t i = 0; i < plan->n_locations; i++)
+        if (sc_str_eq(plan->locations[i].key, partition)) location = plan->locations[i].value;
     SC_TRY_ALLOC((name.directory = sc_path_join(&s->mem, plan->table, location)).p);
     if (!s->is_direct) return sc_upload_create(&s->mem, s->env.storage, &name, &s->path, &s->sink);
     s->content.n = 0;

@@ -38,8 +38,7 @@ struct sc_error *sc_orc_options_read(const struct sc_option *options, uint32_t n
                                    .dictionary_ratio = 0.8,
                                    .bloom_probability = 0.01,
                                    .bloom_columns = text(&s, "orc.bloom.filter.columns", SC_STR("")),
-                                   .direct_columns = text(&s, "orc.column.encoding.direct", SC_STR("")),
-                                   .zone = text(&s, SC_ORC_ZONE_OPTION, SC_STR("UTC"))};
+                                   .direct_columns = text(&s, "orc.column.encoding.direct", SC_STR(""))};
     SC_TRY(sc_orc_compressor_choose(codec, &ret->compressor, &ret->suffix));
     SC_TRY(integer(&s, "orc.stripe.size", 1, INT64_MAX, &stripe_bytes));
     SC_TRY(integer(&s, "orc.compress.size", 1, SC_ORC_CHUNK_MAX, &chunk_bytes));

@@ -13,7 +13,7 @@ struct sc_orc_options {
     bool has_index;
     double dictionary_ratio; /* of distinct values to values, above which strings get no dictionary */
     double bloom_probability;
-    struct sc_str bloom_columns, direct_columns, zone; /* borrowed from the options */
+    struct sc_str bloom_columns, direct_columns; /* borrowed from the options */
 };
 
 /* INVALID_ARGUMENT or CODEC_NOT_AVAILABLE names a wrong value. */

@@ -372,11 +372,12 @@ void sc_orc_discard(struct sc_file_writer *base) {
 static struct sc_error *set_up(struct writer *w, const struct sc_schema *schema, const struct sc_option *options,
                                uint32_t n_options) {
     struct sc_orc_out_context *x = &w->context;
+    const struct sc_str zone_name = w->env->hints.system_zone;
     const struct sc_zone *zone = NULL;
     const char *suffix;
     SC_TRY(sc_orc_suffix(&x->file_mem, schema, options, n_options, &suffix)); /* for its checks */
     SC_TRY(sc_orc_options_read(options, n_options, &x->options));
-    SC_TRY(sc_zone_load(&x->file_mem, x->options.zone, &zone));
+    SC_TRY(sc_zone_load(&x->file_mem, zone_name.n ? zone_name : SC_STR("UTC"), &zone));
     sc_orc_clock_init(&x->clock, zone, zone, true);
     w->row = (struct sc_type){.id = SC_T_STRUCT, .n_fields = schema->n, .fields = schema->fields};
     SC_TRY_ALLOC(w->columns = SC_NEW_N(&x->file_mem, struct sc_orc_out_column, count_columns(&w->row)));

@@ -63,13 +63,13 @@ static uint32_t mark_fixed(struct sc_pq_tree *tree, uint32_t leaf, const struct 
     return leaf;
 }
 
-struct sc_error *sc_pq_mapped_tree(struct sc_arena *a, const struct sc_schema *rows, const struct sc_option *mapping,
+struct sc_error *sc_pq_mapped_tree(struct sc_arena *a, const struct sc_schema *rows, struct sc_str mapping,
                                    const struct sc_pq_write_options *o, const struct sc_schema **ret_schema,
                                    struct sc_pq_tree *ret_tree) {
     const struct sc_column_mapping *root;
     struct sc_schema *schema = SC_NEW(a, struct sc_schema);
     SC_TRY_ALLOC(schema);
-    SC_TRY(sc_column_mapping_decode(a, mapping->value, &root));
+    SC_TRY(sc_column_mapping_decode(a, mapping, &root));
     schema->n = rows->n;
     SC_TRY(map_fields(a, rows->fields, rows->n, root, &schema->fields));
     SC_TRY(sc_pq_tree_make(a, schema, o, ret_tree));

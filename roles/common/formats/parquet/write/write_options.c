@@ -53,7 +53,6 @@ static struct sc_error *read_one(const struct sc_option *o, struct sc_pq_write_o
     if (sc_str_ieqc(k, "spark.sql.parquet.outputTimestampType")) return timestamps(o, &w->timestamps);
     if (sc_str_ieqc(k, "spark.sql.parquet.writeLegacyFormat")) return flag(o, &w->legacy_layout);
     if (sc_str_ieqc(k, "spark.sql.parquet.variant.annotateLogicalType.enabled")) return flag(o, &w->annotates_variants);
-    if (sc_str_ieqc(k, SC_SHREDDING_OPTION)) return flag(o, &w->shreds_variants);
     return NULL;
 }
 
@@ -82,12 +81,15 @@ struct sc_error *sc_pq_write_options_read(const struct sc_option *o, uint32_t n,
     for (size_t i = 0; i < SC_COUNTOF(codec) && !named; i++) named = sc_pq_option_for(ret, codec[i], (struct sc_str){0}, &name);
     SC_TRY(sc_pq_packer_choose(name, &ret->packer, &ret->suffix));
     for (uint32_t i = 0; i < n; i++) SC_TRY(read_one(&o[i], ret));
-    ret->mapping = sc_option_find(o, n, SC_DATA_FILE_MAPPING_OPTION);
-    if (ret->mapping) { /* Iceberg prescribes these */
-        ret->timestamps = SC_PQ_AS_MICROS;
-        ret->legacy_layout = false;
-        ret->annotates_variants = true;
-    }
-    ret->shreds_variants &= !ret->mapping && !ret->legacy_layout;
     return NULL;
+}
+
+void sc_pq_write_options_take_hints(struct sc_pq_write_options *o, const struct sc_writer_hints *hints) {
+    o->mapping = hints->data_file_mapping;
+    if (o->mapping.n) { /* Iceberg prescribes these */
+        o->timestamps = SC_PQ_AS_MICROS;
+        o->legacy_layout = false;
+        o->annotates_variants = true;
+    }
+    o->shreds_variants = hints->shreds_variants && !o->mapping.n && !o->legacy_layout;
 }

@@ -15,15 +15,16 @@ struct sc_pq_write_options {
     bool v2, checksums;
     bool annotates_variants;
     bool legacy_layout;           /* tree.h */
-    bool shreds_variants;         /* SC_SHREDDING_OPTION */
+    bool shreds_variants;
     const struct sc_type *const *typed_values; /* of the variants outside arrays and maps, depth first; NULL: not shredded */
     uint32_t n_typed_values;
-    const struct sc_option *mapping; /* SC_DATA_FILE_MAPPING_OPTION; may be NULL */
+    struct sc_str mapping;        /* sc_writer_hints.data_file_mapping */
     const struct sc_option *all;  /* as given: some are for one column */
     uint32_t n;
 };
 
 struct sc_error *sc_pq_write_options_read(const struct sc_option *o, uint32_t n, struct sc_pq_write_options *ret);
+void sc_pq_write_options_take_hints(struct sc_pq_write_options *o, const struct sc_writer_hints *hints);
 
 /* The value of `key`, or of `key#column` (a dotted path) where that is given. False when there is neither. */
 bool sc_pq_option_for(const struct sc_pq_write_options *o, const char *key, struct sc_str column, struct sc_str *ret);

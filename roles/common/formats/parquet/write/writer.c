@@ -86,17 +86,14 @@ static struct sc_error *set_up_chunk(struct writer *w, uint32_t leaf) {
     return sc_pq_chunk_init(c);
 }
 
-/* The schema for the footer: with the metadata and user-defined types of SC_SCHEMA_OPTION. */
+/* The schema for the footer: with the metadata and user-defined types that were declared. */
 static struct sc_error *declared_schema(struct writer *w, struct sc_schema *ret) {
-    struct sc_str json = {0};
-    for (uint32_t i = 0; i < w->o.n; i++)
-        if (sc_str_eqc(w->o.all[i].key, SC_SCHEMA_OPTION))
-            json = w->o.all[i].value;
+    const struct sc_str json = w->env->hints.declared_schema;
     *ret = *w->schema;
     if (!json.n || w->totals)
         return NULL;
     if (!sc_schema_from_json(&w->mem, json, ret) || ret->n != w->schema->n)
-        return SC_ERR(INVALID_ARGUMENT, {"what", SC_SCHEMA_OPTION}, {"reason", "it is not the schema of the rows"});
+        return SC_ERR(INVALID_ARGUMENT, {"what", "The declared schema"}, {"reason", "it is not the schema of the rows"});
     for (uint32_t i = 0; i < ret->n; i++) {
         const struct sc_field *actual = &w->schema->fields[i];
         ret->fields[i].name = actual->name;
@@ -126,7 +123,7 @@ static struct sc_error *add_field_ids(struct writer *w, const struct sc_option *
 static struct sc_error *lay_out(struct writer *w, const struct sc_option *options, uint32_t n_options) {
     SC_TRY(sc_pq_calendar_of(&w->mem, NULL, options, n_options, w->env->time_zone, &w->calendar));
     const struct sc_schema *physical;
-    SC_TRY(sc_data_file_schema(&w->mem, w->schema, options, n_options, &physical));
+    SC_TRY(sc_data_file_schema(&w->mem, w->schema, w->env->hints.data_file_schema, &physical));
     if (physical) w->schema = physical;
     SC_TRY(sc_pq_tree_make(&w->mem, w->schema, &w->o, &w->tree));
     return physical ? sc_pq_totals_new(&w->mem, &w->tree, &w->totals) : add_field_ids(w, options, n_options);
@@ -141,7 +138,7 @@ static struct sc_error *lay_out_mapped(struct writer *w) {
 /* With the first rows, if there are any, since they decide how variants are shredded. */
 static struct sc_error *begin_file(struct writer *w, const struct sc_batch *first) {
     if (first && w->o.shreds_variants) SC_TRY(sc_pq_choose_typed_values(&w->mem, w->schema, first, &w->o));
-    SC_TRY(w->o.mapping ? lay_out_mapped(w) : lay_out(w, w->o.all, w->o.n));
+    SC_TRY(w->o.mapping.n ? lay_out_mapped(w) : lay_out(w, w->o.all, w->o.n));
     w->chunks = SC_NEW_N(&w->mem, struct sc_pq_chunk_out, w->tree.n_leaves);
     SC_TRY_ALLOC(w->chunks);
     for (uint32_t i = 0; i < w->tree.n_leaves; i++) SC_TRY(set_up_chunk(w, i));
@@ -167,6 +164,7 @@ struct sc_error *sc_pq_create(const struct sc_writer_env *env, const struct sc_s
     SC_TRY_ALLOC(w);
     *w = (struct writer){.base.format = &sc_format_parquet, .env = env, .schema = schema, .sink = sink};
     struct sc_error *e = sc_pq_write_options_read(options, n_options, &w->o);
+    sc_pq_write_options_take_hints(&w->o, &env->hints);
     if (e) sc_pq_discard(&w->base);
     else *ret = &w->base;
     return e;
@@ -197,7 +195,7 @@ static struct sc_error *end_group(struct writer *w) {
 static struct sc_error *put_leaf(void *ctx, uint32_t leaf, const struct sc_vec *v, const struct sc_pq_slots *s) {
     struct writer *w = ctx;
     if (w->totals) sc_pq_total_add_slots(&w->totals[leaf], s);
-    if (w->o.mapping) sc_pq_total_add_reals(&w->totals[leaf], v, s);
+    if (w->o.mapping.n) sc_pq_total_add_reals(&w->totals[leaf], v, s);
     if (!sc_pq_is_fixed_binary(w->chunks[leaf].leaf) && !sc_pq_is_geospatial(w->chunks[leaf].leaf)) return sc_pq_chunk_put(&w->chunks[leaf], v, s);
     struct sc_vec bytes = *v;
     struct sc_pq_slots slots = *s;
@@ -244,7 +242,7 @@ static struct sc_error *end_file(struct writer *w) {
     SC_TRY(end_group(w));
     SC_TRY(put_indexes(w));
     for (uint32_t i = 0; w->totals && w->env->statistics && i < w->tree.n_leaves; i++)
-        (w->o.mapping ? sc_pq_total_put_metrics : sc_pq_total_put)(w->env->statistics, &w->totals[i]);
+        (w->o.mapping.n ? sc_pq_total_put_metrics : sc_pq_total_put)(w->env->statistics, &w->totals[i]);
     SC_TRY(declared_schema(w, &schema));
     sc_pq_footer_put(&b, &w->tree, &schema, w->groups.v, (uint32_t)w->groups.n, w->o.packer.codec, &w->calendar);
     sc_put_u32(&b, (uint32_t)b.n);

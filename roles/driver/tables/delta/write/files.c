@@ -124,14 +124,13 @@ static struct sc_error *lay_out(const struct sc_delta_transaction *t, const stru
 static struct sc_error *complete_options(const struct sc_delta_transaction *t, struct sc_str schema,
                                          struct sc_output *o) {
     const struct sc_option fixed[] = {
-        {SC_STR(SC_DATA_FILE_SCHEMA_OPTION), schema},
         {SC_STR("spark.sql.parquet.outputTimestampType"), SC_STR("TIMESTAMP_MICROS")},
         {SC_STR("spark.sql.parquet.datetimeRebaseModeInWrite"), SC_STR("CORRECTED")},
-        {SC_STR(SC_SHREDDING_OPTION),
-         t->features & SC_DELTA_BIT(SHREDDING) && sc_delta_is_on(t, "delta.enableVariantShredding") ? SC_STR("")
-                                                                                                    : SC_STR("false")},
         {SC_STR("parquet.compression"), sc_json_get_text(&t->properties, "delta.parquet.compression.codec")},
     };
+    o->hints.data_file_schema = schema;
+    o->hints.shreds_variants &=
+        t->features & SC_DELTA_BIT(SHREDDING) && sc_delta_is_on(t, "delta.enableVariantShredding");
     for (size_t i = 0; i < SC_COUNTOF(fixed); i++)
         if (fixed[i].value.n)
             SC_TRY(sc_options_append(t->a, &o->options, &o->n_options, fixed[i].key, fixed[i].value));

@@ -188,7 +188,7 @@ static struct sc_error *write_positions(struct sc_iceberg_transaction *t, struct
                                .removals = r->files.v,
                                .entries = SC_NEW_N(&r->mem, struct sc_iceberg_entry *, r->files.n)};
     SC_TRY_ALLOC(f.entries);
-    SC_TRY(sc_iceberg_parquet_options(t, &root, &f.options, &f.n_options));
+    SC_TRY(sc_iceberg_parquet_options(t, &root, &f.options, &f.n_options, &f.env.hints));
     for (size_t i = 0; i < r->files.n; i++)
         SC_TRY(add_position_file(t, sc_iceberg_task_of(r->files.v[i].file), &f.entries[i]));
     const struct sc_str directory = sc_path_parent(f.entries[0]->file.path);

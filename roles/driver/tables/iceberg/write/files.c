@@ -199,17 +199,15 @@ static struct sc_error *map_columns(const struct sc_iceberg_transaction *t, uint
 
 struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction *t,
                                             const struct sc_column_mapping *mapping, struct sc_option **options,
-                                            uint32_t *n_options) {
+                                            uint32_t *n_options, struct sc_writer_hints *hints) {
     const struct sc_iceberg_metadata *m = &t->table.metadata;
     const struct sc_str codec = setting_of(t, "compression-codec", "spark.sql.iceberg.compression-codec",
                                            "write.parquet.compression-codec", "gzip");
     const char *level = sc_str_ieqc(codec, "zstd") ? "parquet.compression.codec.zstd.level" : "zlib.compress.level";
     struct sc_buf b = {0};
-    struct sc_str encoded;
     sc_column_mapping_encode(&b, mapping);
-    SC_TRY(sc_buf_finish(&b, t->a, &encoded));
+    SC_TRY(sc_buf_finish(&b, t->a, &hints->data_file_mapping));
     const struct sc_option all[] = {
-        {SC_STR(SC_DATA_FILE_MAPPING_OPTION), encoded},
         {SC_STR("spark.sql.parquet.outputTimestampType"), SC_STR("TIMESTAMP_MICROS")},
         {SC_STR("spark.sql.parquet.datetimeRebaseModeInWrite"), SC_STR("CORRECTED")},
         {SC_STR("compression"), codec},
@@ -301,7 +299,7 @@ static struct sc_error *make_output(struct job *job, uint32_t n_columns, struct 
     ret->publisher = &job->publisher;
     if (t->change->kind != SC_CHANGE_MAINTAIN) /* compaction has cut its files already */
         SC_TRY(limit_rows(t, ret));
-    return sc_iceberg_parquet_options(t, &mapping, &ret->options, &ret->n_options);
+    return sc_iceberg_parquet_options(t, &mapping, &ret->options, &ret->n_options, &ret->hints);
 }
 
 /* ---- required fields ---- */

@@ -51,9 +51,9 @@ struct sc_error *sc_iceberg_parse_partition(struct sc_arena *a, const struct sc_
 struct sc_error *sc_iceberg_take_metrics(const struct sc_iceberg_table *t, struct sc_str reported,
                                          struct sc_iceberg_entry *e);
 
-/* files.c: Parquet's options, by the table's properties and the writer's options. */
+/* files.c: Parquet's options and hints, by the table's properties and the writer's options. */
 struct sc_error *sc_iceberg_parquet_options(const struct sc_iceberg_transaction *t,
                                             const struct sc_column_mapping *mapping, struct sc_option **options,
-                                            uint32_t *n_options);
+                                            uint32_t *n_options, struct sc_writer_hints *hints);
 
 #endif

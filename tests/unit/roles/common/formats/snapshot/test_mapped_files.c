@@ -110,20 +110,21 @@ static struct sc_delete_file store(const char *format, struct sc_str bytes) {
 static struct sc_error *try_write(const char *format, const struct field *columns, const char *json,
                                   struct sc_buf *metrics, struct sc_delete_file *ret) {
     const struct sc_format *source = sc_format_find(SC_STR("json")), *target = sc_format_find(sc_str_c(format));
-    struct sc_option options[] = {{SC_STR(SC_DATA_FILE_MAPPING_OPTION)},
-                                  {SC_STR("spark.sql.parquet.writeLegacyFormat"), SC_STR("true")}};
-    const struct sc_scan scan = {.table = describe_table(columns, &options[0].value)};
+    struct sc_option options[] = {{SC_STR("spark.sql.parquet.writeLegacyFormat"), SC_STR("true")}};
+    struct sc_str mapping;
+    const struct sc_scan scan = {.table = describe_table(columns, &mapping)};
     const struct sc_split split = {SC_STR("x"), 0, strlen(json), strlen(json)};
     struct sc_memory_file memory;
     const struct sc_reader_env in = {sc_memory_file(&memory, json, strlen(json))};
-    const struct sc_writer_env out = {&(struct sc_storage){.write = append}, .statistics = metrics};
+    const struct sc_writer_env out = {&(struct sc_storage){.write = append}, .statistics = metrics,
+                                      .hints.data_file_mapping = metrics ? mapping : SC_STR("")};
     struct sc_buf bytes = {0};
     struct sc_scan_reader *reader;
     struct sc_file_writer *writer;
     struct sc_batch *batch;
     ok(source->open(&scan, &split, &in, &reader));
     ok(source->next(reader, &batch));
-    ok(target->create(&out, &scan.table, options, metrics ? 2 : 0, (struct sc_sink *)(void *)&bytes, &writer));
+    ok(target->create(&out, &scan.table, options, metrics ? 1 : 0, (struct sc_sink *)(void *)&bytes, &writer));
     struct sc_error *e = target->put(writer, batch);
     if (e)
         target->discard(writer);
