@@ -28,10 +28,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         read_entry(&env, entry);
     sc_error_free(e);
 
-    struct sc_option option = {SC_STR(SC_SNAPSHOT_OPTION), bytes};
     const struct sc_column_mapping *mapping;
     struct sc_arena a = {0};
-    sc_error_free(sc_column_mapping_of(&a, &(struct sc_scan){.options = &option, .n_options = 1}, &mapping));
+    sc_error_free(sc_column_mapping_of(&a, &(struct sc_scan){.hints.mapping = bytes}, &mapping));
     sc_arena_free(&a);
     return 0;
 }

@@ -6,7 +6,6 @@
 #include "base/buf.h"
 #include "base/storage.h"
 #include "base/warn.h"
-#include "roles/common/plan/hints.h"
 #include "roles/common/plan/scan.h"
 
 struct sc_prefetch; /* base/remote.h */
@@ -88,14 +87,6 @@ struct sc_file_facts {
     struct sc_sorted_column *sorted; /* of a file with several row groups */
     uint32_t n_sorted;
 };
-#define SC_NO_ID INT64_MIN
-
-/* An option of scans: this and a column's name, for the value that the column has in files without it (a text, folders.h). */
-#define SC_MISSING_OPTION "sparkc.missing."
-/* Likewise, with a column's ordinal in the table: the id that it is found by in files, in place of its name. */
-#define SC_ID_OPTION "sparkc.id."
-/* Likewise: how many columns the table's records have, that of malformed ones aside. */
-#define SC_WIDTH_OPTION "sparkc.width"
 
 /* The first member of every format's reader. The env given to open, and all it names, must outlive the reader. */
 struct sc_scan_reader {
@@ -131,7 +122,7 @@ enum sc_format_flag {
     SC_FORMAT_SELF_DESCRIBING = 1 << 3, /* each file states its schema, and so cannot be empty */
     SC_FORMAT_SPARK_SCHEMA = 1 << 4,    /* its writer stores sc_writer_hints.declared_schema */
     SC_FORMAT_PARTIAL_RECORDS = 1 << 5, /* it can skip nested fields, as far as its parse mode allows */
-    SC_FORMAT_POSITIONAL = 1 << 6,      /* its reader needs SC_WIDTH_OPTION */
+    SC_FORMAT_POSITIONAL = 1 << 6,      /* its reader needs sc_scan_hints.width */
     SC_FORMAT_DEFAULTS = 1 << 7,        /* Spark lets its tables have DEFAULT values */
     SC_FORMAT_CONVERTS_HIVE = 1 << 8,   /* Spark writes its Hive tables as data source tables, without Hive's rules */
     SC_FORMAT_LINES = 1 << 9,           /* its only column is `value STRING` */

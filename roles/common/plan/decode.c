@@ -83,9 +83,29 @@ static bool get_write(struct decode *d, struct sc_write *w) {
     return get_text(d, &w->label) && get_writer_hints(d, &w->hints);
 }
 
+static bool get_scan_hints(struct decode *d, struct sc_scan_hints *h) {
+    if (!get_options(d, &h->defaults, &h->n_defaults)) return false;
+    size_t n = sc_get_count(&d->r, 1);
+    if (n > UINT32_MAX || !(h->ids = got(d, SC_NEW_N(d->a, int64_t, n)))) return false;
+    while (h->n_ids < n) h->ids[h->n_ids++] = sc_get_svarint(&d->r);
+    n = sc_get_count(&d->r, sizeof *h->lengths);
+    if (n > UINT32_MAX || !(h->lengths = got(d, SC_NEW_N(d->a, uint32_t, n)))) return false;
+    while (h->n_lengths < n)
+        if ((h->lengths[h->n_lengths++] = sc_get_u32(&d->r)) > INT32_MAX) return false;
+    h->width = sc_get_u32(&d->r);
+    const unsigned flags = sc_get_u8(&d->r);
+    h->has_width = flags & 1;
+    h->has_namesakes = flags & 2;
+    h->is_snapshot = flags & 4;
+    h->is_external = flags & 8;
+    return flags < 16 && h->width <= INT32_MAX && get_text(d, &h->mapping) && get_text(d, &h->system_zone) &&
+           get_text(d, &h->inferred_format) && get_text(d, &h->external_filters) && get_text(d, &h->external_query);
+}
+
 static bool get_scan(struct decode *d, struct sc_scan *s) {
     size_t n;
     if (!get_text(d, &s->name) || !get_text(d, &s->format) || !get_options(d, &s->options, &s->n_options)) return false;
+    if (!get_scan_hints(d, &s->hints)) return false;
     if (!sc_schema_decode(d->a, &d->r, &s->table) || !(s->columns = got(d, SC_NEW_N(d->a, uint32_t, s->table.n)))) return false;
     for (uint32_t i = 0; i < s->table.n; i++) {
         uint64_t c = sc_get_varint(&d->r);

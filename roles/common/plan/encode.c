@@ -25,10 +25,26 @@ static void put_options(struct sc_buf *b, const struct sc_option *v, uint32_t n)
     }
 }
 
+void sc_scan_hints_encode(struct sc_buf *b, const struct sc_scan_hints *h) {
+    put_options(b, h->defaults, h->n_defaults);
+    sc_put_varint(b, h->n_ids);
+    for (uint32_t i = 0; i < h->n_ids; i++) sc_put_svarint(b, h->ids[i]);
+    sc_put_varint(b, h->n_lengths);
+    for (uint32_t i = 0; i < h->n_lengths; i++) sc_put_u32(b, h->lengths[i]);
+    sc_put_u32(b, h->width);
+    sc_put_u8(b, (uint8_t)(h->has_width | h->has_namesakes << 1 | h->is_snapshot << 2 | h->is_external << 3));
+    sc_put_str(b, h->mapping);
+    sc_put_str(b, h->system_zone);
+    sc_put_str(b, h->inferred_format);
+    sc_put_str(b, h->external_filters);
+    sc_put_str(b, h->external_query);
+}
+
 static void put_scan(struct sc_buf *b, const struct sc_scan *s, bool splits) {
     sc_put_str(b, s->name);
     sc_put_str(b, s->format);
     put_options(b, s->options, s->n_options);
+    sc_scan_hints_encode(b, &s->hints);
     sc_schema_encode(b, &s->table);
     for (uint32_t i = 0; i < s->table.n; i++) sc_put_varint(b, s->columns[i]);
     put_exprs(b, s->filters, s->n_filters);

@@ -3,7 +3,6 @@
 #include "explain.h"
 #include "record.h"
 #include "code.h"
-#include "sources/jdbc.h"
 #include "methods.h"
 #include "metrics/events/algorithms.h"
 #include "outline.h"
@@ -82,12 +81,11 @@ static void put_source(struct text *t, const struct sc_plan *scan) {
 
 /* If a database or a connector evaluates filters, only those count as pushed. Returns the label of the scan's own. */
 static const char *put_external_query(struct text *t, const struct sc_plan *n, const char *before, const char *after) {
-    const struct sc_option *query = sc_option_find(n->scan.options, n->scan.n_options, SC_JDBC_SHOWN_QUERY);
-    const struct sc_option *filters = sc_option_find(n->scan.options, n->scan.n_options, SC_JDBC_SHOWN_FILTERS);
-    if (!filters)
+    const struct sc_scan_hints *h = &n->scan.hints;
+    if (!h->is_external)
         return "PushedFilters";
-    sc_put_fmt(&t->b, "%sPushedFilters: [" SC_STR_FMT "]%s", before, SC_STR_ARG(filters->value), after);
-    if (query) sc_put_fmt(&t->b, "%sExternal engine query: " SC_STR_FMT "%s", before, SC_STR_ARG(query->value), after);
+    sc_put_fmt(&t->b, "%sPushedFilters: [" SC_STR_FMT "]%s", before, SC_STR_ARG(h->external_filters), after);
+    if (h->external_query.n) sc_put_fmt(&t->b, "%sExternal engine query: " SC_STR_FMT "%s", before, SC_STR_ARG(h->external_query), after);
     return "DataFilters";
 }
 

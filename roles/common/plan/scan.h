@@ -2,6 +2,7 @@
 #ifndef SC_PLAN_SCAN_H
 #define SC_PLAN_SCAN_H
 
+#include "hints.h"
 #include "roles/common/conf/option.h"
 #include "roles/common/expr/expr.h"
 
@@ -43,6 +44,7 @@ struct sc_scan {
     struct sc_str name;    /* of the table, for EXPLAIN and messages */
     uint32_t range_key;    /* 1 + the output column, of whose values or buckets each task reads a range; 0: none */
     uint32_t n_partitions; /* its splits, with those that were skipped. For the planner, and not serialized */
+    struct sc_scan_hints hints;
 };
 
 void sc_split_encode(struct sc_buf *b, const struct sc_split *s);

@@ -17,8 +17,4 @@
 /* With a column's name appended: the character of its enum sc_csv_style. */
 #define SC_DETECTED_STYLE "sparkc.style."
 
-/* Not from autoDetect: a flag by which names match only in the case of their ASCII letters (formats/scan/namesakes.h).
- */
-#define SC_ASCII_CASE_ONLY "sparkc.asciiCaseOnly"
-
 #endif

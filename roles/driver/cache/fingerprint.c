@@ -197,6 +197,7 @@ static void put_relation(struct scope *s) {
         sc_put_str(&s->bytes, r->options[i].key);
         sc_put_str(&s->bytes, r->options[i].value);
     }
+    sc_scan_hints_encode(&s->bytes, &r->hints);
     for (uint32_t i = 0; i < s->node->n_out; i++) {
         sc_put_varint(&s->bytes, s->node->relation.columns[i]);
         sc_put_str(&s->bytes, r->schema.fields[s->node->relation.columns[i]].name);

@@ -73,6 +73,7 @@ struct sc_relation {
     /* How a plan that is kept asks for its newest version, if not by name; NULL: it keeps this one. */
     const struct sc_fact_request *latest;
     const struct sc_pinned_splits *pinned; /* may be NULL */
+    struct sc_scan_hints hints;            /* for its scans */
     struct sc_hidden_columns hidden;
     struct sc_relation_backing backing;
 };

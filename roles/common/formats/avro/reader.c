@@ -280,6 +280,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     *r = (struct reader){.base.format = &sc_format_avro, .scan = scan, .env = *env, .row = {.id = SC_T_STRUCT, .n_fields = scan->table.n, .fields = scan->table.fields}};
     r->batch_rows = env->batch_rows ? SC_MIN(env->batch_rows, SC_BATCH_ROWS_MAX) : SC_BATCH_ROWS;
     struct sc_error *e = sc_avro_options_read(scan->options, scan->n_options, &r->options);
+    r->options.has_namesakes = scan->hints.has_namesakes;
     if (!e) e = sc_column_mapping_of(&r->mem, scan, &r->mapping);
     if (!e) e = sc_stages_init(&r->mem, scan, &r->env, r->batch_rows, &r->stages);
     if (!e) e = reader_reopen(&r->base, split);

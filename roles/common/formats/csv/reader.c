@@ -7,7 +7,6 @@
 #include "base/names/name.h"
 #include "roles/common/formats/io/outlet.h"
 #include "roles/common/formats/scan/folders.h"
-#include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/formats/scan/stages.h"
 #include "roles/common/serde/csv/index.h"
 #include "roles/common/serde/csv/variant.h"
@@ -94,13 +93,9 @@ static struct sc_error *check_header(struct reader *r) {
 }
 
 /* A record with more or fewer values than the table has columns is malformed: but, as in Spark, only when the query reads all of them. */
-static struct sc_error *count_fields(struct reader *r) {
-    const struct sc_option *o = sc_option_find(r->scan->options, r->scan->n_options, SC_WIDTH_OPTION);
+static void count_fields(struct reader *r) {
     uint32_t n = r->scan->table.n - (r->corrupt != NO_COLUMN);
-    int64_t width = n;
-    if (o) SC_TRY(sc_option_number(o, 0, UINT32_MAX, &width));
-    r->n_fields = n == width ? n : 0;
-    return NULL;
+    r->n_fields = !r->scan->hints.has_width || n == r->scan->hints.width ? n : 0;
 }
 
 static struct sc_error *make_index(struct reader *r) {
@@ -118,7 +113,7 @@ static struct sc_error *match_header(struct reader *r) {
     struct sc_schema header = {0};
     struct sc_hash_index by_name = {0};
     struct sc_error *e = sc_csv_name_columns(&scratch, &r->options, &r->records.scan, &header);
-    const bool has_namesakes = sc_scan_has_namesakes(r->scan);
+    const bool has_namesakes = r->scan->hints.has_namesakes;
     for (uint32_t i = 0; has_namesakes && !e && i < header.n; i++) { /* they are no duplicates, and get no numbers */
         const struct sc_str given = sc_csv_text(&r->records.scan, &r->records.scan.fields[i]);
         if (!sc_is_ascii(given) && !(header.fields[i].name = sc_arena_str(&scratch, given)).p) e = sc_error_no_memory();
@@ -193,7 +188,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     const struct sc_forms_env forms = {.a = &r->mem, .zone_name = sc_str_c(env->time_zone)};
     struct sc_error *e = sc_csv_options_read(&forms, scan->options, scan->n_options, &r->options);
     if (!e) e = make_columns(r);
-    if (!e) e = count_fields(r);
+    if (!e) count_fields(r);
     if (!e) e = make_index(r);
     if (!e) e = sc_stages_init(&r->mem, scan, &r->env, r->batch_rows, &r->stages);
     if (!e) e = take_split(r, split);

@@ -8,8 +8,6 @@
 extern const struct sc_format sc_format_hivetext, sc_format_hivecsv;
 
 #define SC_HIVETEXT_LEVELS_MAX 24u
-/* An option of scans, which see CHAR and VARCHAR as strings: this and a column's ordinal, for its declared length. */
-#define SC_HIVETEXT_LENGTH_OPTION "sparkc.length."
 
 /* Refers to the texts of the options it was read from. */
 struct sc_hivetext_options {

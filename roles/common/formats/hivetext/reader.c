@@ -157,11 +157,7 @@ static void reader_close(struct sc_scan_reader *base) {
 
 static struct sc_error *plan_fields(struct reader *r) {
     const struct sc_scan *scan = r->records.scan;
-    const struct sc_option *option = sc_option_find(scan->options, scan->n_options, SC_WIDTH_OPTION);
-    int64_t width = 0;
-    if (option && r->options.last_takes_rest)
-        SC_TRY(sc_option_number(option, 0, INT32_MAX, &width));
-    r->rest_field = width ? (uint32_t)width - 1 : UINT32_MAX;
+    r->rest_field = r->options.last_takes_rest && scan->hints.width ? scan->hints.width - 1 : UINT32_MAX;
     for (uint32_t i = 0; i < scan->table.n; i++) {
         if (field_of(scan, i) >= INT32_MAX || !scan->table.fields[i].name.n)
             return SC_ERR(INVALID_ARGUMENT, {"what", "Hive text"}, {"reason", "a column has no name or no position"});
@@ -173,18 +169,10 @@ static struct sc_error *plan_fields(struct reader *r) {
 
 static struct sc_error *read_lengths(struct reader *r) {
     const struct sc_scan *scan = r->records.scan;
-    const struct sc_str prefix = SC_STR(SC_HIVETEXT_LENGTH_OPTION);
     r->lengths = SC_NEW_N(&r->records.mem, uint32_t, (size_t)r->n_fields + 1);
     SC_TRY_ALLOC(r->lengths);
-    for (uint32_t i = 0; i < scan->n_options; i++) {
-        const struct sc_option *o = &scan->options[i];
-        int64_t field, length;
-        if (!sc_str_starts(o->key, prefix) || !sc_forms_int(sc_str_sub(o->key, prefix.n, o->key.n), &field))
-            continue;
-        SC_TRY(sc_option_number(o, 0, INT32_MAX, &length));
-        if (field >= 0 && field < r->n_fields)
-            r->lengths[field] = (uint32_t)length;
-    }
+    for (uint32_t i = 0; i < SC_MIN(scan->hints.n_lengths, r->n_fields); i++)
+        r->lengths[i] = scan->hints.lengths[i];
     return NULL;
 }
 

@@ -82,11 +82,6 @@ static struct reader *reader_of(struct sc_scan_reader *r) {
     return SC_CONTAINER_OF(r, struct reader, base);
 }
 
-static const struct sc_format *inferred_format(const struct sc_scan *scan) {
-    const struct sc_option *name = sc_option_find(scan->options, scan->n_options, SC_INFERRED_FORMAT_OPTION);
-    return name ? sc_format_find(name->value) : NULL;
-}
-
 static struct sc_error *inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file,
                                 const struct sc_option *options, uint32_t n_options, struct sc_file_facts *ret) {
     (void)a, (void)env, (void)file, (void)options, (void)n_options, (void)ret;
@@ -101,7 +96,7 @@ static struct sc_error *reader_reopen(struct sc_scan_reader *base, const struct 
 
 static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_split *split,
                                     const struct sc_reader_env *env, struct sc_scan_reader **ret) {
-    const struct sc_format *inferred = inferred_format(scan);
+    const struct sc_format *inferred = sc_format_find(scan->hints.inferred_format);
     if (!inferred || scan->n_filters || scan->table.n != 1 || scan->table.fields->type->id != SC_T_BINARY)
         return SC_ERR(INTERNAL_ERROR, {"message", "A scan that infers a schema is invalid."});
     struct reader *r = malloc(sizeof *r);
@@ -155,7 +150,7 @@ static void reader_close(struct sc_scan_reader *base) {
 
 static struct sc_error *prefetch(const struct sc_scan *scan, const struct sc_split *splits, uint32_t n,
                                  const struct sc_reader_env *env, struct sc_prefetch **ret) {
-    const struct sc_format *f = inferred_format(scan);
+    const struct sc_format *f = sc_format_find(scan->hints.inferred_format);
     if (!f)
         return NULL;
     if (sc_inference_extent_of(f, scan->options, scan->n_options) != SC_INFERENCE_HEAD)

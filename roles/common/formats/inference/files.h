@@ -6,8 +6,6 @@
 #include "roles/common/formats/format.h"
 
 extern const struct sc_format sc_format_inference;
-/* The option of such a scan that names the format of its files. The other options are that format's. */
-#define SC_INFERRED_FORMAT_OPTION "sparkc.inferredFormat"
 
 /* What it takes to learn a file's schema. */
 enum sc_inference_extent {

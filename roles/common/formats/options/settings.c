@@ -45,7 +45,6 @@ struct sc_error *sc_options_append(struct sc_arena *a, struct sc_option **option
 /* The ORC library takes its options from the session and from Hadoop's configuration too. */
 static struct sc_error *add_orc_settings(struct sc_arena *a, const struct sc_conf *conf, struct sc_option **options,
                                          uint32_t *n) {
-    char buffer[SC_ZONE_LINK_MAX];
     const char *key;
     for (size_t i = 0; (key = sc_options_of_orc_library(i)); i++) {
         const char *value = sc_conf_get(conf, key);
@@ -54,8 +53,7 @@ static struct sc_error *add_orc_settings(struct sc_arena *a, const struct sc_con
         if (value && strcmp(key, "orc.compress") != 0 && !sc_option_find(*options, *n, key))
             SC_TRY(sc_options_append(a, options, n, sc_str_c(key), sc_str_c(value)));
     }
-    return sc_options_append(a, options, n, SC_STR(SC_ORC_ZONE_OPTION),
-                             sc_str_c(sc_conf_system_time_zone(conf, buffer)));
+    return NULL;
 }
 
 struct sc_error *sc_options_add_settings(struct sc_arena *a, const struct sc_conf *conf, struct sc_str format,

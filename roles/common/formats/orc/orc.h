@@ -4,9 +4,6 @@
 
 #include "roles/common/formats/format.h"
 
-/* An option of scans: the zone that Spark's JVM would have as its default (codec/timestamps.h). Else UTC. */
-#define SC_ORC_ZONE_OPTION "sparkc.systemTimeZone"
-
 extern const struct sc_format sc_format_orc;
 
 #endif

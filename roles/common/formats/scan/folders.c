@@ -45,13 +45,15 @@ bool sc_folder_value(const struct sc_type *t, struct sc_str s, const struct sc_z
 }
 
 struct sc_error *sc_scan_default(struct sc_arena *a, const struct sc_scan *scan, const struct sc_field *f, const char *zone_name, void **ret) {
-    const struct sc_option *o = sc_option_find(scan->options, scan->n_options, SC_F(SC_MISSING_OPTION SC_STR_FMT, SC_STR_ARG(f->name)));
+    const struct sc_option *o = sc_option_find(scan->hints.defaults, scan->hints.n_defaults, SC_F(SC_STR_FMT, SC_STR_ARG(f->name)));
     const struct sc_zone *zone;
     *ret = NULL;
     if (!o) return NULL;
     SC_TRY_ALLOC(*ret = sc_arena_zalloc(a, 1, 16));
     SC_TRY(sc_zone_load(a, sc_str_c(zone_name ? zone_name : "UTC"), &zone));
-    return sc_folder_value(f->type, o->value, zone, *ret) ? NULL : sc_option_bad(o, "it is not a valid value of the column's type");
+    if (sc_folder_value(f->type, o->value, zone, *ret)) return NULL;
+    return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The default '" SC_STR_FMT "' of the column " SC_STR_FMT, SC_STR_ARG(o->value), SC_STR_ARG(f->name))},
+                  {"reason", "it is not a valid value of the column's type"});
 }
 
 bool sc_folder_stat(const struct sc_type *t, struct sc_str s, const struct sc_zone *zone, struct sc_value *ret) {
@@ -466,5 +468,5 @@ const struct sc_format *sc_format_of_scan(const struct sc_scan *scan) {
     const struct sc_format *f = sc_format_find(scan->format);
     for (uint32_t i = 0; f && i < scan->table.n; i++)
         if (scan->columns[i] == SC_COLUMN_IN_FOLDERS) return &in_folders;
-    return f && sc_option_find(scan->options, scan->n_options, SC_SNAPSHOT_OPTION) ? &in_folders : f;
+    return f && scan->hints.is_snapshot ? &in_folders : f;
 }

@@ -12,7 +12,7 @@ const struct sc_format *sc_format_of_scan(const struct sc_scan *scan);
 
 /* The value that a folder's text stands for, in the type's usual physical type (16 bytes of room). False when it is none. Strings refer to s. */
 bool sc_folder_value(const struct sc_type *t, struct sc_str s, const struct sc_zone *zone, void *to);
-/* The value of SC_MISSING_OPTION for a column of the scan, in `a`; NULL in *ret if it has none. */
+/* The value in sc_scan_hints.defaults of a column of the scan, in `a`; NULL in *ret if it has none. */
 struct sc_error *sc_scan_default(struct sc_arena *a, const struct sc_scan *scan, const struct sc_field *f, const char *zone_name, void **ret);
 /* As sc_folder_value, for statistics. */
 bool sc_folder_stat(const struct sc_type *t, struct sc_str s, const struct sc_zone *zone, struct sc_value *ret);

@@ -4,9 +4,6 @@
 
 #include "deletion_vector.h"
 
-/* The option of every scan whose splits have such payloads. Its value is a column mapping (mapping.h), or empty. */
-#define SC_SNAPSHOT_OPTION "sparkc.snapshot"
-
 struct sc_delete_file { /* with the columns file_path and pos, sorted by both */
     struct sc_str path, format;
     uint64_t size; /* bytes */

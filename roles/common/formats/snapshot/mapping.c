@@ -77,9 +77,8 @@ struct sc_error *sc_column_mapping_decode(struct sc_arena *a, struct sc_str byte
 
 struct sc_error *sc_column_mapping_of(struct sc_arena *a, const struct sc_scan *scan,
                                       const struct sc_column_mapping **ret) {
-    const struct sc_option *option = sc_option_find(scan->options, scan->n_options, SC_SNAPSHOT_OPTION);
     *ret = NULL;
-    return option && option->value.n ? sc_column_mapping_decode(a, option->value, ret) : NULL;
+    return scan->hints.mapping.n ? sc_column_mapping_decode(a, scan->hints.mapping, ret) : NULL;
 }
 
 const struct sc_column_mapping *sc_column_mapping_find(const struct sc_column_mapping *m, struct sc_str name,

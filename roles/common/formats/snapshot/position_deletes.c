@@ -13,7 +13,7 @@ struct collector {
     struct sc_str data_path;
     struct sc_str whole_file; /* a payload with which the share 0 to 1 is all rows */
     struct sc_field fields[N_COLUMNS];
-    struct sc_option mapping;
+    struct sc_str mapping;
     const struct sc_expr *filter;
     uint64_t rows, *bits;
     sc_position_visitor *visit; /* in place of the filter and the bits; may be NULL */
@@ -47,8 +47,7 @@ static struct sc_error *make_columns(struct collector *c) {
     }
     const struct sc_column_mapping root = {.n_children = N_COLUMNS, .children = columns, .has_fallback = true};
     sc_column_mapping_encode(&b, &root);
-    c->mapping.key = SC_STR(SC_SNAPSHOT_OPTION);
-    return sc_buf_finish(&b, &c->mem, &c->mapping.value);
+    return sc_buf_finish(&b, &c->mem, &c->mapping);
 }
 
 /* Nulls pass, so that a file without the column is refused rather than taken to delete nothing. */
@@ -95,8 +94,7 @@ static struct sc_error *scan_file(struct collector *c, const struct sc_delete_fi
     if (!format || !(format->flags & SC_FORMAT_SELF_DESCRIBING))
         return invalid(c, file, "the position delete file is not Parquet, ORC or Avro");
     const struct sc_scan scan = {.format = file->format,
-                                 .options = &c->mapping,
-                                 .n_options = 1,
+                                 .hints = {.is_snapshot = true, .mapping = c->mapping},
                                  .table = {N_COLUMNS, c->fields},
                                  .filters = &c->filter,
                                  .n_filters = c->filter != NULL};

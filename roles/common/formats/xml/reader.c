@@ -56,6 +56,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     r->records = (struct sc_records){.base.format = &sc_format_xml, .scan = scan, .env = *env, .forms = &r->options.forms, .fill = fill};
     const struct sc_forms_env forms = {.a = &r->records.mem, .zone_name = sc_str_c(env->time_zone)};
     struct sc_error *e = sc_xml_options_read(&forms, scan->options, scan->n_options, &r->options);
+    r->options.has_namesakes = scan->hints.has_namesakes;
     if (!e) e = sc_records_init(&r->records);
     if (!e) e = sc_xml_open_rows(&r->options, &r->xml);
     if (!e) e = reader_reopen(&r->records.base, split);

@@ -16,9 +16,6 @@
 #define SC_JDBC_CONNECTION "secretConnection"
 /* What the queries of a scan's splits begin with. Its columns are the scan's. */
 #define SC_JDBC_QUERY "secretQuery"
-/* For EXPLAIN, redacted: the first split's query, and the filters that it has. */
-#define SC_JDBC_SHOWN_QUERY "sparkc.externalQuery"
-#define SC_JDBC_SHOWN_FILTERS "sparkc.pushedFilters"
 /* The insert, then a byte: 0 for no transaction, else 1 + its enum sc_db_isolation. The tasks of a write with this
  * option commit on their own, so the scheduler repeats none that may have. */
 #define SC_JDBC_INSERT "secretInsert"

@@ -1,7 +1,6 @@
 #include "type.h"
 
 #include "../forms.h"
-#include "roles/common/serde/detected.h"
 
 /* What would change the meaning of the bytes is not passed over. */
 static struct sc_error *refuse_others(const struct sc_option *o, uint32_t n) {
@@ -21,7 +20,6 @@ struct sc_error *sc_avro_options_read(const struct sc_option *o, uint32_t n, str
     if ((x = sc_option_find(o, n, "stableIdentifierPrefixForUnionType"))) ret->prefix = x->value;
     if ((x = sc_option_find(o, n, "enableStableIdentifiersForUnionType"))) SC_TRY(sc_option_bool(x, &ret->stable));
     if ((x = sc_option_find(o, n, SC_AVRO_ALLOW_INCOMPATIBLE))) SC_TRY(sc_option_bool(x, &ret->allow_incompatible));
-    ret->has_namesakes = sc_option_find(o, n, SC_ASCII_CASE_ONLY) != NULL;
     if ((x = sc_option_find(o, n, "mode"))) ret->permissive = !sc_str_ieqc(x->value, "FAILFAST");
     if (!(x = sc_option_find(o, n, "recursiveFieldMaxDepth"))) return NULL;
     SC_TRY(sc_option_number(x, INT32_MIN, INT32_MAX, &depth));

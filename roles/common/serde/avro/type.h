@@ -15,7 +15,7 @@ struct sc_avro_options {
     bool stable;              /* these are named after the branches' types, not by number */
     bool permissive;          /* what cannot be read is null */
     bool allow_incompatible;  /* SC_AVRO_ALLOW_INCOMPATIBLE */
-    bool has_namesakes;       /* SC_ASCII_CASE_ONLY */
+    bool has_namesakes;       /* a reader of files sets it, from sc_scan_hints */
     uint32_t depth;           /* how often a record may be in itself; 0: never */
 };
 

@@ -1,6 +1,5 @@
 #include "options.h"
 
-#include "roles/common/serde/detected.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/text.h"
 
@@ -30,7 +29,6 @@ struct sc_error *sc_xml_options_read(const struct sc_forms_env *env, const struc
     if ((x = sc_option_find(o, n, "excludeAttribute"))) SC_TRY(sc_option_bool(x, &ret->exclude_attributes));
     if ((x = sc_option_find(o, n, "ignoreNamespace"))) SC_TRY(sc_option_bool(x, &ret->ignore_namespace));
     if ((x = sc_option_find(o, n, SC_XML_CASE_SENSITIVE))) SC_TRY(sc_option_bool(x, &ret->is_case_sensitive));
-    ret->has_namesakes = sc_option_find(o, n, SC_ASCII_CASE_ONLY) != NULL;
     if ((x = sc_option_find(o, n, "ignoreSurroundingSpaces"))) {
         SC_TRY(sc_option_bool(x, &ret->keep_blanks));
         ret->keep_blanks = !ret->keep_blanks;

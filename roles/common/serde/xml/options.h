@@ -19,7 +19,7 @@ struct sc_xml_options {
     bool has_null_value, exclude_attributes, keep_blanks, infer_strings;
     bool variant_strings; /* the leaves of variants stay strings */
     bool ignore_namespace, is_case_sensitive, prefer_date, prefers_decimal, validates_names;
-    bool has_namesakes; /* SC_ASCII_CASE_ONLY */
+    bool has_namesakes; /* a reader of files sets it, from sc_scan_hints */
     bool has_strict_dates; /* only yyyy-MM-dd, not all that a cast takes */
     double sampling;
 };

@@ -49,9 +49,8 @@ static bool find_bounds(const struct sc_file_facts *f, uint32_t column, uint32_t
 
 static bool has_usable_bounds(const struct sc_scan *s) {
     enum sc_type_id key = s->table.fields[s->range_key - 1].type->id;
-    for (uint32_t i = 0; i < s->n_options; i++)
-        if (sc_str_starts(s->options[i].key, SC_STR(SC_ID_OPTION))) /* the statistics are found by name */
-            return false;
+    if (s->hints.n_ids) /* the statistics are found by name */
+        return false;
     return sc_format_has(s->format, SC_FORMAT_STATISTICS) && (key == SC_T_INT || key == SC_T_LONG || key == SC_T_DATE);
 }
 

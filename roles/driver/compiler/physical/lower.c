@@ -179,7 +179,7 @@ static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, d
         return sc_physical_broadcast_dataset(p, n, ret);
     SC_TRY(sc_physical_node(p, SC_OP_SCAN, n->out, n->n_out, NULL, 0, rows, ret));
     struct sc_scan *s = &ret->root->scan;
-    *s = (struct sc_scan){.format = r->format, .options = r->options, .n_options = r->n_options, .columns = n->relation.columns, .name = r->name};
+    *s = (struct sc_scan){.format = r->format, .options = r->options, .n_options = r->n_options, .columns = n->relation.columns, .name = r->name, .hints = r->hints};
     SC_TRY_ALLOC(s->table.fields = SC_NEW_N(p->o.a, struct sc_field, SC_MAX(n->n_out, 1u)));
     s->table.n = n->n_out;
     for (uint32_t i = 0; i < n->n_out; i++) { /* the file's names: an alias above may have others */
@@ -188,7 +188,7 @@ static struct sc_error *scan(struct sc_planner *p, const struct sc_logical *n, d
     }
     ret->spread = p->gang ? SC_SPREAD_ONE : SC_SPREAD_SPLITS;
     SC_TRY(mark_folders(p, r, s));
-    SC_TRY(sc_scan_note_namesakes(p->o.a, &r->schema, s));
+    s->hints.has_namesakes = sc_fields_have_namesakes(p->o.a, r->schema.fields, r->schema.n);
     const uint64_t address = (uintptr_t)s->table.fields;
     if (!p->gang && !sc_map_put(p->o.a, &p->relations, sc_map_key_u64(&address), (void *)(uintptr_t)n))
         return sc_error_no_memory();

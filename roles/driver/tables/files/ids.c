@@ -1,9 +1,7 @@
 #include "ids.h"
 
 #include "base/names/name.h"
-#include "roles/common/formats/options/options.h"
 #include "roles/common/formats/snapshot/data_file.h"
-#include "roles/common/formats/snapshot/entry.h"
 #include "roles/common/formats/snapshot/mapping.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/serde/json/tree.h"
@@ -43,7 +41,6 @@ static struct sc_error *take_declared(struct sc_arena *a, struct sc_relation *r,
     const struct sc_type row = {SC_T_STRUCT, .n_fields = r->schema.n, .fields = r->schema.fields};
     struct sc_column_mapping mapping;
     struct sc_buf b = {0};
-    struct sc_str encoded;
     unsigned depth = 0;
     SC_TRY(map_declared(a, &(struct sc_field){SC_STR(""), &row}, 0, &mapping, &depth));
     *ret = (struct sc_file_facts){r->schema};
@@ -51,8 +48,8 @@ static struct sc_error *take_declared(struct sc_arena *a, struct sc_relation *r,
     for (uint32_t i = 0; depth && i < row.n_fields; i++) ret->ids[i] = mapping.children[i].id;
     if (depth < 2) return NULL;
     sc_column_mapping_encode(&b, &mapping);
-    SC_TRY(sc_buf_finish(&b, a, &encoded));
-    return sc_options_append(a, &r->options, &r->n_options, SC_STR(SC_SNAPSHOT_OPTION), encoded);
+    r->hints.is_snapshot = true;
+    return sc_buf_finish(&b, a, &r->hints.mapping);
 }
 
 struct sc_error *sc_match_ids(struct sc_arena *a, const struct sc_file_info *files, bool is_declared, struct sc_relation *r) {
@@ -67,14 +64,10 @@ struct sc_error *sc_match_ids(struct sc_arena *a, const struct sc_file_info *fil
         SC_TRY(check(r, f, files[i].path));
         for (uint32_t c = 0; f != first && c < f->schema.n; c++) f->schema.fields[c].name = name_of(first, f, c);
     }
-    struct sc_option *options = SC_NEW_N(a, struct sc_option, (size_t)r->n_options + first->schema.n);
-    SC_TRY_ALLOC(options);
-    r->options = memcpy(options, r->options, r->n_options * sizeof *options);
+    SC_TRY_ALLOC(r->hints.ids = SC_NEW_N(a, int64_t, first->schema.n));
     for (uint32_t c = 0; c < first->schema.n; c++) {
-        if (first->ids[c] == SC_NO_ID) continue;
-        const char *key = sc_arena_printf(a, SC_ID_OPTION "%u", c), *id = sc_arena_printf(a, "%" PRId64, first->ids[c]);
-        if (!key || !id) return sc_error_no_memory();
-        options[r->n_options++] = (struct sc_option){sc_str_c(key), sc_str_c(id)};
+        r->hints.ids[c] = first->ids[c];
+        if (first->ids[c] != SC_NO_ID) r->hints.n_ids = c + 1;
     }
     return NULL;
 }

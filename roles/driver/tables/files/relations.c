@@ -260,24 +260,38 @@ static struct sc_error *add_analyzed(struct entry *x, const struct sc_table *t) 
     return NULL;
 }
 
-/* Values for files that are older than a column travel with the options. */
+/* Values for files that are older than a column. */
 static struct sc_error *add_missing(struct sc_arena *a, const struct sc_table *t, struct sc_relation *r) {
+    SC_TRY_ALLOC(r->hints.defaults = SC_NEW_N(a, struct sc_option, t->n_columns));
     for (uint32_t i = 0; i < t->n_columns; i++) {
         if (!t->columns[i].missing.p) continue;
-        struct sc_option *o = &r->options[r->n_options++];
-        *o = (struct sc_option){sc_str_c(sc_arena_printf(a, SC_MISSING_OPTION SC_STR_FMT, SC_STR_ARG(t->columns[i].name))), sc_arena_str(a, t->columns[i].missing)};
+        struct sc_option *o = &r->hints.defaults[r->hints.n_defaults++];
+        *o = (struct sc_option){sc_arena_str(a, t->columns[i].name), sc_arena_str(a, t->columns[i].missing)};
         if (!o->key.p || !o->value.p) return sc_error_no_memory();
     }
     return NULL;
 }
 
 /* Text files have malformed records: with more or fewer values than this. ORC files without names must not have more. */
-static struct sc_error *add_width(struct sc_arena *a, const struct sc_table *t, struct sc_relation *r) {
+static void add_width(const struct sc_table *t, struct sc_relation *r) {
     const struct sc_option *named = sc_option_find(r->options, r->n_options, "columnNameOfCorruptRecord");
     struct sc_str corrupt = named ? named->value : SC_STR("_corrupt_record");
     uint32_t n = r->schema.n - (t->n_columns ? t->n_partition : 0);
     for (uint32_t i = 0; i < r->schema.n; i++) n -= sc_str_eq(r->schema.fields[i].name, corrupt);
-    return sc_options_append(a, &r->options, &r->n_options, SC_STR(SC_WIDTH_OPTION), sc_str_c(SC_F("%u", n)));
+    r->hints.width = n;
+    r->hints.has_width = true;
+}
+
+/* The reader of Hive's text cuts longer values. */
+static struct sc_error *add_lengths(struct sc_arena *a, const struct sc_table *t, struct sc_relation *r) {
+    SC_TRY_ALLOC(r->hints.lengths = SC_NEW_N(a, uint32_t, t->n_columns));
+    for (uint32_t i = 0; i < t->n_columns; i++) {
+        const struct sc_type *type = t->columns[i].type;
+        if (type->id != SC_T_CHAR && type->id != SC_T_VARCHAR) continue;
+        r->hints.lengths[i] = type->length;
+        r->hints.n_lengths = i + 1;
+    }
+    return NULL;
 }
 
 /* Completes the options from the settings and from a sample of the files, and warns about what will be misread. */
@@ -288,6 +302,7 @@ static struct sc_error *complete_options(struct entry *x, const struct sc_scope 
     struct sc_detect_table table = {.name = r->name, .format = f->name, .files = x->files, .n_files = x->n_files};
     sc_options_check_names(s->env->warner, r->format, t->options, t->n_options);
     SC_TRY(sc_options_add_settings(a, s->conf, r->format, &r->options, &r->n_options));
+    SC_TRY(sc_format_system_zone(a, s->conf, r->format, &r->hints.system_zone));
     const struct sc_option *xsd = sc_option_find(r->options, r->n_options, SC_XML_XSD_PATH);
     if (xsd) {
         struct sc_str text = xsd->value;
@@ -384,7 +399,7 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     const struct sc_format *f = sc_format_find(t->format);
     r->name = t->name.n ? sc_str_c(sc_table_name(a, t)) : sc_str_c(sc_arena_printf(a, SC_STR_FMT ".`" SC_STR_FMT "`", SC_STR_ARG(t->format), SC_STR_ARG(sc_uri_without_query(t->path))));
     r->format = sc_str_c(f->name);
-    r->options = SC_NEW_N(a, struct sc_option, (size_t)t->n_options + t->n_columns + SC_COUNTOF(fallbacks) + 1);
+    r->options = SC_NEW_N(a, struct sc_option, (size_t)t->n_options + SC_COUNTOF(fallbacks));
     if (!r->name.p || !r->options) return sc_error_no_memory();
     for (; r->n_options < t->n_options; r->n_options++) {
         const struct sc_option *o = &t->options[r->n_options];
@@ -401,7 +416,8 @@ static struct sc_error *inspect(struct entry *x, const struct sc_scope *s, const
     x->inspection.merges = wants_merge(s, t) && !summarized;
     SC_TRY(sc_inspect_files(a, s, earlier ? &earlier->inspection : NULL, &x->inspection, r));
     SC_TRY(summarized ? summarized_schema(x, s, t) : choose_schema(x, s, t));
-    if (f->flags & SC_FORMAT_POSITIONAL) SC_TRY(add_width(a, t, r));
+    if (f->flags & SC_FORMAT_POSITIONAL) add_width(t, r);
+    if (sc_table_serde(t)) SC_TRY(add_lengths(a, t, r));
     if (f->complete_options)
         SC_TRY(f->complete_options(a, &r->schema, t->n_columns != 0, &r->options, &r->n_options));
     if (t->n_columns || !wants_merge(s, t)) SC_TRY(sc_match_ids(a, x->files, t->n_columns > 0, r));
@@ -419,7 +435,10 @@ static struct sc_error *make_key(struct sc_arena *a, const struct sc_scope *s, c
     struct sc_option *settings = NULL;
     uint32_t n_settings = 0;
     SC_TRY(sc_options_add_settings(a, s->conf, t->format, &settings, &n_settings));
+    struct sc_str system_zone;
+    SC_TRY(sc_format_system_zone(a, s->conf, t->format, &system_zone));
     struct sc_buf b = {0};
+    sc_put_str(&b, system_zone);
     for (uint32_t i = 0; i < n_settings; i++) {
         sc_put_str(&b, settings[i].key);
         sc_put_str(&b, settings[i].value);

@@ -3,7 +3,6 @@
 #include "base/vec.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/conf/flag.h"
-#include "roles/common/formats/hivetext/hivetext.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/serde/json/options.h"
@@ -42,18 +41,6 @@ static void pass_on(struct merge *m, const char *key, const char *option) {
         add(m, sc_str_c(option), found->value);
 }
 
-static void add_lengths(struct merge *m) {
-    for (uint32_t i = 0; i < m->table->n_columns; i++) {
-        const struct sc_type *type = m->table->columns[i].type;
-        if (type->id != SC_T_CHAR && type->id != SC_T_VARCHAR)
-            continue;
-        const char *key = sc_arena_printf(m->a, SC_HIVETEXT_LENGTH_OPTION "%u", i);
-        const char *length = sc_arena_printf(m->a, "%u", type->length);
-        m->failed |= !key || !length;
-        add(m, sc_str_c(key), sc_str_c(length));
-    }
-}
-
 static void add_text_properties(struct merge *m) {
     static const char *const keys[] = {"field.delim",
                                        "collection.delim",
@@ -75,7 +62,6 @@ static void add_text_properties(struct merge *m) {
                                        "escapeChar"};
     for (size_t i = 0; i < SC_COUNTOF(keys); i++)
         pass_on(m, keys[i], keys[i]);
-    add_lengths(m);
 }
 
 /* JsonSerDe fails on malformed records, writes nulls, and writes timestamps as SQL does. */

@@ -4,7 +4,6 @@
 #include "roles/common/conf/flag.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/dataset.h"
-#include "roles/common/plan/sources/jdbc.h"
 #include "roles/common/plan/payload.h"
 #include "roles/driver/cache/dataset.h"
 #include "roles/driver/cache/fingerprint.h"
@@ -171,8 +170,7 @@ static struct sc_error *scan_partitions(const struct sc_scan_request *request, s
     SC_TRY(list_splits(request->opt->a, plan, &leaf->node));
     struct sc_str pushed;
     if (sc_record_find(&plan, "pushed", &pushed))
-        SC_TRY(sc_options_append(request->opt->a, &leaf->relation.options, &leaf->relation.n_options,
-                                 SC_STR(SC_JDBC_SHOWN_FILTERS), pushed));
+        leaf->relation.hints = (struct sc_scan_hints){.is_external = true, .external_filters = pushed};
     return sc_options_append(request->opt->a, &leaf->relation.options, &leaf->relation.n_options,
                              SC_STR(SC_DATASET_PARTITIONS), sc_str_c(SC_F("%" PRIu32, leaf->node.relation.n_splits)));
 }

@@ -123,14 +123,15 @@ static struct sc_error *list_splits(struct scan *s, struct sc_logical *node) {
 }
 
 /* On one line, as plans are read line by line. */
-static struct sc_error *add_shown(struct sc_arena *a, struct sc_relation *rel, const char *key, struct sc_buf *b) {
+static struct sc_error *show(struct sc_arena *a, struct sc_buf *b, struct sc_str *ret) {
     struct sc_str text;
     SC_TRY(sc_buf_finish(b, a, &text));
     char *shown = sc_redact_copy(a, sc_str_trim(text), SHOWN_BYTES);
     SC_TRY_ALLOC(shown);
     for (char *end = shown; (end = strpbrk(end, "\r\n"));)
         *end = ' ';
-    return sc_options_append(a, &rel->options, &rel->n_options, sc_str_c(key), sc_str_c(shown));
+    *ret = sc_str_c(shown);
+    return NULL;
 }
 
 static struct sc_error *add_options(struct scan *s, const struct sc_logical *node, struct sc_relation *rel) {
@@ -143,8 +144,9 @@ static struct sc_error *add_options(struct scan *s, const struct sc_logical *nod
     SC_TRY(sc_jdbc_add_connection(a, &s->o, &rel->options, &rel->n_options));
     sc_db_put_query(&b, s->o.address.backend, &s->query);
     sc_put_bytes(&b, node->relation.splits[0].payload.p, node->relation.splits[0].payload.n);
-    SC_TRY(add_shown(a, rel, SC_JDBC_SHOWN_QUERY, &b));
-    return add_shown(a, rel, SC_JDBC_SHOWN_FILTERS, &s->pushed);
+    rel->hints.is_external = true;
+    SC_TRY(show(a, &b, &rel->hints.external_query));
+    return show(a, &s->pushed, &rel->hints.external_filters);
 }
 
 static struct sc_error *plan(struct scan *s, struct sc_scan_reply *reply) {

@@ -83,6 +83,8 @@ struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *se
     r->format = plain->format;
     r->options = plain->options;
     r->n_options = plain->n_options;
+    r->hints = plain->hints;
+    r->hints.is_snapshot = true;
     if (set->format.n || (set->mapping && set->mapping->has_fallback))
         SC_TRY(drop_value_options(x->a, r));
     r->backing.deferred = set;
@@ -93,11 +95,9 @@ struct sc_error *sc_file_set_open(struct sc_run *x, const struct sc_file_set *se
         r->analyzed_rows += sc_data_file_estimated_rows(set->files[i]);
     }
     struct sc_buf b = {0};
-    struct sc_str mapping;
     if (set->mapping)
         sc_column_mapping_encode(&b, set->mapping);
-    SC_TRY(sc_buf_finish(&b, x->a, &mapping));
-    return sc_options_append(x->a, &r->options, &r->n_options, SC_STR(SC_SNAPSHOT_OPTION), mapping);
+    return sc_buf_finish(&b, x->a, &r->hints.mapping);
 }
 
 struct sc_error *sc_file_set_list(struct sc_run *x, struct sc_hold *hold, const struct sc_relation *r,

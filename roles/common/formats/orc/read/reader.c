@@ -6,7 +6,6 @@
 #include "roles/common/formats/orc/codec/varints.h"
 #include "roles/common/formats/orc/meta/statistics.h"
 #include "roles/common/formats/orc/write/writer.h"
-#include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/formats/snapshot/split_entry.h"
 #include "roles/common/serde/forms.h"
 #include "row_groups.h"
@@ -60,16 +59,13 @@ static struct sc_error *find_column(const struct reader *r, uint32_t i, bool is_
 }
 
 static struct sc_error *check_width(const struct reader *r) {
-    const struct sc_option *o = sc_option_find(r->w.scan->options, r->w.scan->n_options, SC_WIDTH_OPTION);
+    const struct sc_scan_hints *hints = &r->w.scan->hints;
     const uint32_t n = sc_orc_tail_of(&r->context.stripe)->nodes->n_children;
-    int64_t width = n;
-    if (o)
-        SC_TRY(sc_option_number(o, 0, UINT32_MAX, &width));
-    if (n <= width)
+    if (!hints->has_width || n <= hints->width)
         return NULL;
     return sc_file_unsupported(r->file->path, SC_F("%u columns that are matched by position, and the table has only %u "
                                                    "(specify all of them)",
-                                                   n, (unsigned)width));
+                                                   n, hints->width));
 }
 
 /* What the statistics know of the columns that runtime filters look at may help those before any row is read. */
@@ -93,7 +89,7 @@ static struct sc_error *bind_columns(struct reader *r) {
     uint64_t row_bytes = 1, large_bytes = 1;
     if (is_positional)
         SC_TRY(check_width(r));
-    r->context.has_namesakes = sc_scan_has_namesakes(r->w.scan);
+    r->context.has_namesakes = r->w.scan->hints.has_namesakes;
     SC_TRY(sc_column_mapping_lookup(r->w.mapping, r->file->path, t->has_field_ids, &r->context.lookup));
     for (uint32_t i = 0; i < scan->table.n; i++) {
         const struct sc_field *f = &scan->table.fields[i];
@@ -255,7 +251,6 @@ static struct sc_error *set_up(struct reader *r, const struct sc_scan *scan, con
                                const struct sc_reader_env *env) {
     static const struct sc_window_ops ops = {next_stripe, read_column, read_vector,    skip_rows,
                                              dictionary,  release,     holds_too_much, drop_deleted};
-    const struct sc_option *zone = sc_option_find(scan->options, scan->n_options, SC_ORC_ZONE_OPTION);
     struct sc_orc_context *x = &r->context;
     struct sc_arena *a = &r->w.mem;
     SC_TRY(sc_windows_init(&r->w, &ops, scan, env, split->path, sc_orc_skips_data(scan->options, scan->n_options)));
@@ -267,8 +262,8 @@ static struct sc_error *set_up(struct reader *r, const struct sc_scan *scan, con
     r->columns = SC_NEW_N(a, struct sc_orc_column, scan->table.n);
     if (!x->bits || !x->positions || !x->scratch || !r->columns)
         return sc_error_no_memory();
-    if (zone && !r->w.mapping) /* Iceberg reads the wall clock as that of UTC */
-        SC_TRY(sc_zone_load(a, zone->value, &x->zone));
+    if (scan->hints.system_zone.n && !r->w.mapping) /* Iceberg reads the wall clock as that of UTC */
+        SC_TRY(sc_zone_load(a, scan->hints.system_zone, &x->zone));
     return reopen(&r->base, split);
 }
 
@@ -322,7 +317,8 @@ static bool bounds(const struct sc_scan *scan, const struct sc_split *split, con
     const struct sc_scan one = {.options = scan->options,
                                 .n_options = scan->n_options,
                                 .table = {1, &scan->table.fields[col]},
-                                .columns = &scan->columns[col]};
+                                .columns = &scan->columns[col],
+                                .hints = scan->hints};
     const struct sc_reader_env small = {env->storage, env->files, env->cancel, env->time_zone, .batch_rows = 1};
     struct sc_key_bounds b = {INT64_MAX, INT64_MIN};
     struct sc_scan_reader *r = NULL;

@@ -3,7 +3,6 @@
 
 #include "base/remote.h"
 #include "base/vec.h"
-#include "roles/common/formats/scan/namesakes.h"
 #include "roles/common/serde/forms.h"
 
 #include "roles/common/formats/columnar/windows.h"
@@ -58,9 +57,9 @@ static struct sc_error *find_column(const struct reader *r, struct sc_str name, 
     return sc_find_file_field(r->file->path, r->meta->schema.fields, r->meta->schema.n, name, guess, r->has_namesakes, ret);
 }
 
-static uint32_t find_id(const struct sc_pq_meta *m, struct sc_str id) {
+static uint32_t find_id(const struct sc_pq_meta *m, int64_t id) {
     uint32_t i = 0;
-    while (i < m->schema.n && !(m->nodes[m->columns[i]].has_id && sc_str_eqc(id, SC_F("%d", m->nodes[m->columns[i]].id)))) i++;
+    while (i < m->schema.n && !(m->nodes[m->columns[i]].has_id && m->nodes[m->columns[i]].id == id)) i++;
     return i;
 }
 
@@ -75,7 +74,7 @@ static struct sc_error *find_mapped(const struct reader *r, const struct sc_colu
 
 static struct sc_error *choose_lookup(struct reader *r) {
     bool has_ids = false;
-    r->has_namesakes = sc_scan_has_namesakes(r->w.scan);
+    r->has_namesakes = r->w.scan->hints.has_namesakes;
     for (uint32_t i = 0; i < r->meta->schema.n; i++)
         has_ids |= r->meta->nodes[r->meta->columns[i]].has_id;
     return r->w.scan->table.n ? sc_column_mapping_lookup(r->w.mapping, r->file->path, has_ids, &r->lookup) : NULL;
@@ -93,11 +92,13 @@ static struct sc_error *bind_column(struct reader *r, uint32_t i) {
     struct column *c = &r->cols[i];
     const struct sc_field *f = &r->w.scan->table.fields[i];
     uint32_t at = 0;
-    const struct sc_option *id = sc_option_find(r->w.scan->options, r->w.scan->n_options, SC_F(SC_ID_OPTION "%u", r->w.scan->columns ? r->w.scan->columns[i] : i));
+    const struct sc_scan *scan = r->w.scan;
+    const uint32_t ordinal = scan->columns ? scan->columns[i] : i;
+    const int64_t id = ordinal < scan->hints.n_ids ? scan->hints.ids[ordinal] : SC_NO_ID;
     const struct sc_column_mapping *mapping = r->w.cols[i].mapping;
-    if (mapping) SC_TRY(find_mapped(r, mapping, r->w.scan->columns ? r->w.scan->columns[i] : i, &at));
-    else if (id) at = find_id(r->meta, id->value);
-    else SC_TRY(find_column(r, f->name, r->w.scan->columns ? r->w.scan->columns[i] : i, &at));
+    if (mapping) SC_TRY(find_mapped(r, mapping, ordinal, &at));
+    else if (id != SC_NO_ID) at = find_id(r->meta, id);
+    else SC_TRY(find_column(r, f->name, ordinal, &at));
     sc_pq_nest_free(c->nest);
     c->nest = NULL;
     if (at == r->meta->schema.n || (r->meta->schema.fields[at].type && r->meta->schema.fields[at].type->id == SC_T_VOID)) {
@@ -408,7 +409,8 @@ static bool split_bounds(struct reader *r, int64_t *min, int64_t *max) {
 /* By a reader of that one column, which finds and converts it as the scan's will. */
 static bool reader_bounds(const struct sc_scan *scan, const struct sc_split *split, const struct sc_reader_env *env, uint32_t col, int64_t *ret_min,
                           int64_t *ret_max) {
-    const struct sc_scan one = {.options = scan->options, .n_options = scan->n_options, .table = {1, &scan->table.fields[col]}, .columns = &scan->columns[col]};
+    const struct sc_scan one = {.options = scan->options, .n_options = scan->n_options, .table = {1, &scan->table.fields[col]}, .columns = &scan->columns[col],
+                                .hints = scan->hints};
     const struct sc_reader_env small = {env->storage, env->files, env->cancel, env->time_zone, .batch_rows = 1};
     struct sc_scan_reader *r = NULL;
     sc_error_free(reader_open(&one, split, &small, &r));

@@ -152,11 +152,11 @@ static struct sc_error *make_plan(struct job *j, struct sc_str name, const struc
                                        .schema = {1, &p->field},
                                        .analyzed_rows = j->splits.n,
                                        .n_files = 1,
-                                       .files = &p->facts};
+                                       .files = &p->facts,
+                                       .hints.inferred_format = sc_str_c(j->format->name)};
     p->node = (struct sc_logical){SC_L_RELATION, 1, &p->out, .relation = {&p->relation, &p->column}};
     *ret = &p->node;
-    return sc_options_append(&j->scratch, &p->relation.options, &p->relation.n_options,
-                             SC_STR(SC_INFERRED_FORMAT_OPTION), sc_str_c(j->format->name));
+    return NULL;
 }
 
 static struct sc_error *take_row(struct job *j, struct sc_str value) {

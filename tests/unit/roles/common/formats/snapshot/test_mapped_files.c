@@ -150,9 +150,8 @@ static void print_batch(struct sc_buf *out, const struct sc_batch *b) {
 }
 
 static struct sc_scan scan_of(struct sc_delete_file file, const struct query *q) {
-    struct sc_scan scan = {file.format, SC_NEW(&mem, struct sc_option), 1};
-    scan.options->key = SC_STR(SC_SNAPSHOT_OPTION);
-    scan.table = describe_table(q->columns, &scan.options->value);
+    struct sc_scan scan = {file.format, .hints.is_snapshot = true};
+    scan.table = describe_table(q->columns, &scan.hints.mapping);
     scan.columns = SC_NEW_N(&mem, uint32_t, scan.table.n + 1);
     if (q->has_positions) {
         struct sc_column_mapping unused;
