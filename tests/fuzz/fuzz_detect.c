@@ -41,11 +41,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     const struct sc_warner warner = {.warn = check_warning};
     const struct sc_reader_env env = {
         .storage = sc_memory_file(&file, data, size), .batch_rows = 64, .warner = &warner};
-    struct sc_error *e = sc_detect(&a, &env, &table, &options, &n_options);
+    struct sc_detected detected = {0};
+    struct sc_error *e = sc_detect(&a, &env, &table, &options, &n_options, &detected);
     if (!e && table.declared.n)
-        sc_scan_bytes_as(sc_str_c(table.format), &table.declared, data, size, options, n_options);
+        sc_scan_bytes_as_detected(sc_str_c(table.format), &table.declared, data, size, options, n_options, detected);
     else if (!e)
-        sc_scan_bytes(sc_str_c(table.format), files[0].path, data, size, options, n_options);
+        sc_scan_bytes_detected(sc_str_c(table.format), files[0].path, data, size, options, n_options, detected);
     sc_error_free(e);
     sc_arena_free(&a);
     return 0;

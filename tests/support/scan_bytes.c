@@ -62,17 +62,22 @@ static void scan_filtered(struct sc_arena *a, const struct sc_format *f, struct 
 }
 
 uint64_t sc_scan_bytes(struct sc_str format, struct sc_str path, const void *bytes, size_t n, const struct sc_option *options, uint32_t n_options) {
+    return sc_scan_bytes_detected(format, path, bytes, n, options, n_options, (struct sc_detected){0});
+}
+
+uint64_t sc_scan_bytes_detected(struct sc_str format, struct sc_str path, const void *bytes, size_t n,
+                                const struct sc_option *options, uint32_t n_options, struct sc_detected detected) {
     struct sc_arena a = {0};
     struct sc_memory_file m;
     const struct sc_format *f = sc_format_find(format);
-    struct sc_reader_env env = {.storage = sc_memory_file(&m, bytes, n), .batch_rows = 64};
+    struct sc_reader_env env = {.storage = sc_memory_file(&m, bytes, n), .batch_rows = 64, .detected = detected};
     struct sc_file_info file = {.path = path, .size = n};
     struct sc_file_facts facts;
     uint64_t rows = 0;
     struct sc_error *e = f->inspect(&a, &env, &file, options, n_options, &facts);
     if (!e) {
         struct sc_scan s = {.options = (struct sc_option *)(uintptr_t)options, .n_options = n_options, .table = facts.schema, .splits = facts.splits,
-                            .n_splits = facts.n_splits};
+                            .n_splits = facts.n_splits, .hints.detected = detected};
         rows = scan(f, &s, &env);
         if (s.table.n) scan_filtered(&a, f, &s, &env);
         for (uint32_t i = 0; i < s.table.n && s.table.n > 1; i++) { /* columns by themselves: an error in one hides the others */
@@ -91,9 +96,15 @@ uint64_t sc_scan_bytes(struct sc_str format, struct sc_str path, const void *byt
 
 uint64_t sc_scan_bytes_as(struct sc_str format, const struct sc_schema *schema, const void *bytes, size_t n,
                           struct sc_option *options, uint32_t n_options) {
+    return sc_scan_bytes_as_detected(format, schema, bytes, n, options, n_options, (struct sc_detected){0});
+}
+
+uint64_t sc_scan_bytes_as_detected(struct sc_str format, const struct sc_schema *schema, const void *bytes, size_t n,
+                                   struct sc_option *options, uint32_t n_options, struct sc_detected detected) {
     struct sc_memory_file m;
     struct sc_reader_env env = {.storage = sc_memory_file(&m, bytes, n), .batch_rows = 64};
     struct sc_split split = {.path = SC_STR("file"), .len = n, .file_size = n};
-    struct sc_scan s = {.options = options, .n_options = n_options, .table = *schema, .splits = &split, .n_splits = 1};
+    struct sc_scan s = {.options = options, .n_options = n_options, .table = *schema, .splits = &split, .n_splits = 1,
+                        .hints.detected = detected};
     return scan(sc_format_find(format), &s, &env);
 }

@@ -58,6 +58,7 @@ struct sc_reader_env {
     const struct sc_warner *warner; /* on the driver, where files are inspected; else NULL */
     _Atomic uint64_t *bytes_read;   /* grows with every sc_reader_env_read; may be NULL */
     bool tests_in_turn;             /* as in sc_eval_env, for the scan's filters */
+    struct sc_detected detected;    /* for inspect, which has no scan with hints */
 };
 
 static inline struct sc_error *sc_reader_env_read(const struct sc_reader_env *env, struct sc_file *f, uint64_t off, void *to, size_t n) {

@@ -1,6 +1,7 @@
 /* Reads a stage from bytes that may be anything. Counts size memory only when so many things can follow. */
 #include "code.h"
 #include "methods.h"
+#include "roles/common/serde/csv/style.h"
 
 #include <xxhash.h>
 
@@ -83,6 +84,19 @@ static bool get_write(struct decode *d, struct sc_write *w) {
     return get_text(d, &w->label) && get_writer_hints(d, &w->hints);
 }
 
+static bool get_detected(struct decode *d, struct sc_detected *x) {
+    x->flags = sc_get_u8(&d->r);
+    if (x->flags > SC_DETECTED_ALL || !get_text(d, &x->skip_lines)) return false;
+    if (x->skip_lines.n && !sc_str_ends(x->skip_lines, SC_STR("\n"))) return false;
+    size_t n = sc_get_count(&d->r, 2);
+    if (n > UINT32_MAX || !(x->styles = got(d, SC_NEW_N(d->a, struct sc_detected_style, n)))) return false;
+    for (; x->n_styles < n; x->n_styles++) {
+        struct sc_detected_style *s = &x->styles[x->n_styles];
+        if (!get_text(d, &s->column) || (s->style = sc_get_u8(&d->r)) > SC_STYLE_LAST) return false;
+    }
+    return !d->r.failed;
+}
+
 static bool get_scan_hints(struct decode *d, struct sc_scan_hints *h) {
     if (!get_options(d, &h->defaults, &h->n_defaults)) return false;
     size_t n = sc_get_count(&d->r, 1);
@@ -99,7 +113,8 @@ static bool get_scan_hints(struct decode *d, struct sc_scan_hints *h) {
     h->is_snapshot = flags & 4;
     h->is_external = flags & 8;
     return flags < 16 && h->width <= INT32_MAX && get_text(d, &h->mapping) && get_text(d, &h->system_zone) &&
-           get_text(d, &h->inferred_format) && get_text(d, &h->external_filters) && get_text(d, &h->external_query);
+           get_text(d, &h->inferred_format) && get_text(d, &h->external_filters) && get_text(d, &h->external_query) &&
+           get_detected(d, &h->detected);
 }
 
 static bool get_scan(struct decode *d, struct sc_scan *s) {

@@ -38,6 +38,13 @@ void sc_scan_hints_encode(struct sc_buf *b, const struct sc_scan_hints *h) {
     sc_put_str(b, h->inferred_format);
     sc_put_str(b, h->external_filters);
     sc_put_str(b, h->external_query);
+    sc_put_u8(b, h->detected.flags);
+    sc_put_str(b, h->detected.skip_lines);
+    sc_put_varint(b, h->detected.n_styles);
+    for (uint32_t i = 0; i < h->detected.n_styles; i++) {
+        sc_put_str(b, h->detected.styles[i].column);
+        sc_put_u8(b, h->detected.styles[i].style);
+    }
 }
 
 static void put_scan(struct sc_buf *b, const struct sc_scan *s, bool splits) {

@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "roles/common/conf/option.h"
+#include "roles/common/serde/detected.h"
 
 #define SC_NO_ID INT64_MIN
 
@@ -21,6 +22,7 @@ struct sc_scan_hints {
     struct sc_str mapping;         /* with is_snapshot: an encoded sc_column_mapping; may be empty */
     struct sc_str system_zone;     /* as in sc_writer_hints */
     struct sc_str inferred_format; /* of the files, if the scan infers their schema. The options are that format's */
+    struct sc_detected detected;
     /* Only for EXPLAIN, and redacted: what a database or a connector evaluates, if is_external. */
     bool is_external;
     struct sc_str external_filters, external_query; /* the latter is the first split's; may be empty */

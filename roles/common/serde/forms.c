@@ -85,7 +85,7 @@ struct sc_error *sc_forms_read(const struct sc_forms_env *given, const struct sc
     if ((x = sc_option_find(o, n, "columnNameOfCorruptRecord"))) ret->corrupt = x->value;
     if ((x = sc_option_find(o, n, "locale")))
         SC_TRY(read_locale(env, x->value, ret));
-    ret->keep_identifiers = sc_option_is_on(o, n, SC_DETECTED_IDENTIFIERS);
+    ret->keep_identifiers = env->detected.flags & SC_DETECTED_IDENTIFIERS;
     if ((x = sc_option_find(o, n, SC_PRINT_STYLE))) ret->binary = (uint8_t)sc_print_style(sc_arena_strndup(env->a, x->value.p, x->value.n));
     if ((x = sc_option_find(o, n, "singleVariantColumn"))) ret->variant = x->value;
     ret->infers_time = sc_option_is_on(o, n, SC_FORMS_TIME_TYPE);

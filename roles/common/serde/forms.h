@@ -4,6 +4,7 @@
 #define SC_EXPR_FORMS_H
 
 #include "base/buf.h"
+#include "detected.h"
 #include "roles/common/conf/option.h"
 #include "roles/common/value/datetime/pattern.h"
 #include "roles/common/column/vector.h"
@@ -33,6 +34,7 @@ struct sc_forms_env {
     enum sc_pattern_policy policy;
     bool writing;
     const struct sc_type *type; /* what is read or written; NULL: any types */
+    struct sc_detected detected; /* of the files that are read */
 };
 
 #define SC_FORMS_POLICY "spark.sql.legacy.timeParserPolicy" /* taken among the options, as SC_PRINT_STYLE is: it has none of its own */

@@ -52,14 +52,14 @@ static struct sc_error *guess_types(struct sc_csv_records *r, const struct sc_cs
 }
 
 static struct sc_error *infer_types(struct sc_arena *a, struct sc_csv_records *r, const struct sc_csv_options *o, bool found,
-                                    const struct sc_option *options, uint32_t n_options, struct sc_file_facts *ret) {
+                                    const struct sc_detected *detected, struct sc_file_facts *ret) {
     struct sc_csv_guess *g = SC_NEW_N(a, struct sc_csv_guess, ret->schema.n);
     struct sc_zone_cache zones = {.n = 0};
     SC_TRY_ALLOC(g);
     enum sc_csv_style *styles = SC_NEW_N(a, enum sc_csv_style, ret->schema.n);
     SC_TRY_ALLOC(styles);
     for (uint32_t i = 0; i < ret->schema.n; i++)
-        styles[i] = sc_csv_style_of(options, n_options, ret->schema.fields[i].name);
+        styles[i] = sc_csv_style_of(detected, ret->schema.fields[i].name);
     struct sc_error *e = guess_types(r, o, found, &zones, g, styles, ret);
     sc_zone_cache_free(&zones);
     for (uint32_t i = 0; i < ret->schema.n && !e; i++) {
@@ -106,7 +106,7 @@ static struct sc_error *enter_split(struct sc_csv_records *r, const struct sc_cs
 }
 
 static struct sc_error *infer_split(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_csv_options *o, const struct sc_split *split,
-                                    const struct sc_option *options, uint32_t n_options, struct sc_file_facts *ret) {
+                                    struct sc_file_facts *ret) {
     struct sc_csv_records r = {0};
     struct sc_split whole = *split;
     bool found = false;
@@ -118,7 +118,7 @@ static struct sc_error *infer_split(struct sc_arena *a, const struct sc_reader_e
     if (!e && found && (o->skip_headers || (o->header && !o->multi_line))) e = sc_csv_keep_header(&r); /* Spark infers from no line that equals it */
     if (!e && found) e = sc_csv_name_columns(a, o, &r.scan, &ret->schema);
     if (!e && found && o->infer) e = enter_split(&r, o, env, *split, &found);
-    if (!e && o->infer) e = infer_types(a, &r, o, found, options, n_options, ret);
+    if (!e && o->infer) e = infer_types(a, &r, o, found, &env->detected, ret);
     sc_csv_records_close(&r);
     return e;
 }
@@ -127,13 +127,13 @@ struct sc_error *sc_csv_infer_split(struct sc_arena *a, const struct sc_reader_e
                                     uint32_t n_options, struct sc_file_facts *ret) {
     struct sc_csv_options o;
     *ret = (struct sc_file_facts){0};
-    SC_TRY(sc_csv_options_read(&(struct sc_forms_env){.a = a, .zone_name = sc_str_c(env->time_zone)}, options, n_options, &o));
-    return infer_split(a, env, &o, split, options, n_options, ret);
+    SC_TRY(sc_csv_options_read(&(struct sc_forms_env){.a = a, .zone_name = sc_str_c(env->time_zone), .detected = env->detected}, options, n_options, &o));
+    return infer_split(a, env, &o, split, ret);
 }
 
 struct sc_error *sc_csv_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                 uint32_t n_options, struct sc_file_facts *ret) {
-    const struct sc_forms_env forms = {.a = a, .zone_name = sc_str_c(env->time_zone)};
+    const struct sc_forms_env forms = {.a = a, .zone_name = sc_str_c(env->time_zone), .detected = env->detected};
     struct sc_csv_options o;
     *ret = (struct sc_file_facts){0};
     SC_TRY(sc_csv_options_read(&forms, options, n_options, &o));
@@ -141,5 +141,5 @@ struct sc_error *sc_csv_inspect(struct sc_arena *a, const struct sc_reader_env *
     if (env->schema_known) return NULL;
     if (o.forms.variant.n) return sc_forms_variant_schema(a, &o.forms, &ret->schema);
     const struct sc_split whole = {.path = file->path, .len = file->size, .file_size = file->size, .mtime_us = file->mtime_us};
-    return infer_split(a, env, &o, &whole, options, n_options, ret);
+    return infer_split(a, env, &o, &whole, ret);
 }

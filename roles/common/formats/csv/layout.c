@@ -199,13 +199,9 @@ uint32_t sc_csv_find_column(struct sc_arena *a, struct sc_hash_index *index, con
     return similar;
 }
 
-enum sc_csv_style sc_csv_style_of(const struct sc_option *options, uint32_t n, struct sc_str column) {
-    const struct sc_str prefix = SC_STR(SC_DETECTED_STYLE);
-    for (uint32_t i = 0; i < n; i++) {
-        struct sc_str key = options[i].key;
-        if (sc_str_starts(key, prefix) && options[i].value.n == 1 &&
-            sc_str_ieq(sc_str_sub(key, prefix.n, key.n), sc_str_trim(column)))
-            return (enum sc_csv_style)(unsigned char)options[i].value.p[0];
-    }
+enum sc_csv_style sc_csv_style_of(const struct sc_detected *detected, struct sc_str column) {
+    for (uint32_t i = 0; i < detected->n_styles; i++)
+        if (sc_str_ieq(detected->styles[i].column, sc_str_trim(column)))
+            return detected->styles[i].style;
     return SC_STYLE_STANDARD;
 }

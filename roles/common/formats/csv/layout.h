@@ -37,7 +37,7 @@ struct sc_error *sc_csv_name_columns(struct sc_arena *a, const struct sc_csv_opt
  * `hint` is tried first. `index` starts zeroed and serves one schema, which may grow; its storage comes from `a`. */
 uint32_t sc_csv_find_column(struct sc_arena *a, struct sc_hash_index *index, const struct sc_schema *s,
                             struct sc_str name, uint32_t hint);
-enum sc_csv_style sc_csv_style_of(const struct sc_option *options, uint32_t n, struct sc_str column);
+enum sc_csv_style sc_csv_style_of(const struct sc_detected *detected, struct sc_str column);
 
 /* sc_format's merge. */
 struct sc_error *sc_csv_merge(struct sc_arena *a, const struct sc_file_facts *files, uint32_t n,

@@ -75,7 +75,7 @@ static struct sc_error *make_columns(struct reader *r) {
         if (!r->cols[i].data || !r->cols[i].valid) return sc_error_no_memory();
         SC_TRY(sc_scan_default(&r->mem, r->scan, f, r->env.time_zone, &r->cols[i].missing));
         if (sc_phys_of(f->type) != SC_P_STR) /* strings would refer to the rewritten text */
-            r->cols[i].style = sc_csv_style_of(r->scan->options, r->scan->n_options, f->name);
+            r->cols[i].style = sc_csv_style_of(&r->scan->hints.detected, f->name);
         r->vecs[i] = (struct sc_vec){.type = f->type, .phys = sc_phys_of(f->type), .form = SC_FLAT, .data = r->cols[i].data};
     }
     return NULL;
@@ -185,7 +185,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     r->scan = scan;
     r->env = *env;
     r->batch_rows = env->batch_rows ? SC_MIN(env->batch_rows, SC_BATCH_ROWS_MAX) : SC_BATCH_ROWS;
-    const struct sc_forms_env forms = {.a = &r->mem, .zone_name = sc_str_c(env->time_zone)};
+    const struct sc_forms_env forms = {.a = &r->mem, .zone_name = sc_str_c(env->time_zone), .detected = scan->hints.detected};
     struct sc_error *e = sc_csv_options_read(&forms, scan->options, scan->n_options, &r->options);
     if (!e) e = make_columns(r);
     if (!e) count_fields(r);

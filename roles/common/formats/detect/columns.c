@@ -205,9 +205,8 @@ static struct conventions find_conventions(const struct sc_csv_options *o, const
 }
 
 static struct sc_error *set_style(struct sc_detection *d, struct sc_str column, enum sc_csv_style style) {
-    const char *key = sc_arena_printf(&d->scratch, SC_DETECTED_STYLE SC_STR_FMT, SC_STR_ARG(sc_str_trim(column)));
-    const char *value = sc_arena_printf(&d->scratch, "%c", (char)style);
-    return key && value ? sc_detect_set(d, key, value) : sc_error_no_memory();
+    const struct sc_detected_style found = {sc_arena_str(&d->scratch, sc_str_trim(column)), (uint8_t)style};
+    return found.column.p && sc_vec_push(&d->scratch, &d->styles, found) ? NULL : sc_error_no_memory();
 }
 
 static bool first_time(bool *reported) {
@@ -413,5 +412,6 @@ struct sc_error *sc_spellings_decide(struct sc_detection *d, const struct sc_csv
             SC_TRY(decide_dates(d, column, c, &table, &reported));
         }
     }
-    return sc_detect_set(d, SC_DETECTED_IDENTIFIERS, "true");
+    d->flags |= SC_DETECTED_IDENTIFIERS;
+    return NULL;
 }

@@ -268,7 +268,7 @@ static struct sc_error *detect_line_breaks(struct csv *c) {
     c->o.stray_quotes = c->o.multi_line;
     if (!c->o.multi_line)
         return NULL;
-    SC_TRY(sc_detect_set(c->d, SC_DETECTED_STRAY_QUOTES, "true"));
+    c->d->flags |= SC_DETECTED_STRAY_QUOTES;
     return sc_detect_set(c->d, "multiLine", "true");
 }
 
@@ -477,9 +477,9 @@ static struct sc_error *detect_rows(struct csv *c) {
         SC_TRY(e);
     }
     if (has_titles)
-        SC_TRY(sc_detect_set(c->d, SC_DETECTED_TITLES, "true"));
+        c->d->flags |= SC_DETECTED_TITLES;
     if (c->has_empty_rows)
-        SC_TRY(sc_detect_set(c->d, SC_DETECTED_EMPTY_ROWS, "true"));
+        c->d->flags |= SC_DETECTED_EMPTY_ROWS;
     return matches_by_name(c) ? sc_detect_set(c->d, SC_DETECTED_BY_NAME, "true") : NULL;
 }
 

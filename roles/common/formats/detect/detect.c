@@ -268,8 +268,20 @@ static struct sc_error *add_found(struct sc_arena *a, const struct sc_detection 
     return NULL;
 }
 
+static struct sc_error *copy_detected(struct sc_arena *a, const struct sc_detection *d, struct sc_detected *ret) {
+    ret->flags = d->flags;
+    SC_TRY_ALLOC((ret->skip_lines = sc_arena_str(a, d->skip_lines)).p);
+    SC_TRY_ALLOC(ret->styles = SC_NEW_N(a, struct sc_detected_style, d->styles.n));
+    for (; ret->n_styles < d->styles.n; ret->n_styles++) {
+        struct sc_detected_style *copy = &ret->styles[ret->n_styles];
+        *copy = d->styles.v[ret->n_styles];
+        SC_TRY_ALLOC((copy->column = sc_arena_str(a, copy->column)).p);
+    }
+    return NULL;
+}
+
 struct sc_error *sc_detect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_detect_table *table,
-                           struct sc_option **options, uint32_t *n_options) {
+                           struct sc_option **options, uint32_t *n_options, struct sc_detected *ret) {
     struct sc_detection d = {.env = env, .table = table, .given = *options, .n_given = *n_options};
     if (!sc_detect_supports(table->format))
         return NULL;
@@ -282,6 +294,8 @@ struct sc_error *sc_detect(struct sc_arena *a, const struct sc_reader_env *env, 
     struct sc_error *e = examine(&d);
     if (!e && d.enabled)
         e = add_found(a, &d, options, n_options);
+    if (!e && d.enabled)
+        e = copy_detected(a, &d, ret);
     sc_arena_free(&d.scratch);
     return e;
 }

@@ -16,9 +16,10 @@ struct sc_detect_table {
 
 bool sc_detect_supports(const char *format);
 
-/* With autoDetect, replaces *options by a longer array in `a` that reads the files correctly. Otherwise warns through
- * env->warner. Files and options that cannot be read are left for the format to report. */
+/* With autoDetect, replaces *options by a longer array in `a` that reads the files correctly, and fills the
+ * zeroed *ret in `a`. Otherwise warns through env->warner. Files and options that cannot be read are left for the
+ * format to report. */
 struct sc_error *sc_detect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_detect_table *table,
-                           struct sc_option **options, uint32_t *n_options);
+                           struct sc_option **options, uint32_t *n_options, struct sc_detected *ret);
 
 #endif

@@ -27,6 +27,9 @@ struct sc_detection {
     SC_VEC(struct sc_str) encodings; /* that have been reported */
     uint32_t n_dropped;              /* rows, likewise */
     SC_VEC(struct sc_option) found;  /* options for autoDetect to add */
+    uint8_t flags;                   /* these three become its sc_detected */
+    struct sc_str skip_lines;
+    SC_VEC(struct sc_detected_style) styles;
 };
 
 static inline const struct sc_option *sc_detect_given(const struct sc_detection *d, const char *key) {

@@ -372,10 +372,10 @@ struct sc_error *sc_detect_extra_rows(struct sc_detection *d, struct sc_csv_opti
     /* Also where the sample has none, since concatenated files may be large. */
     o->skip_headers = o->header && (s.headers.certain || !s.header_may_be_data);
     if (o->skip_headers)
-        SC_TRY(sc_detect_set(d, SC_DETECTED_HEADERS, "true"));
+        d->flags |= SC_DETECTED_HEADERS;
     if (!s.lines.n)
         return NULL;
     o->skip_lines = (struct sc_str){s.lines.v, s.lines.n};
-    SC_TRY_ALLOC(sc_vec_push(&d->scratch, &d->found, ((struct sc_option){SC_STR(SC_DETECTED_LINES), o->skip_lines})));
+    d->skip_lines = o->skip_lines;
     return NULL;
 }

@@ -65,5 +65,6 @@ struct sc_error *sc_detect_xml(struct sc_detection *d) {
                           "values such as " SC_STR_FMT " lose their leading zeros or sign if they are inferred as "
                           "numbers",
                           SC_STR_ARG(example));
-    return sc_detect_set(d, SC_DETECTED_IDENTIFIERS, "true");
+    d->flags |= SC_DETECTED_IDENTIFIERS;
+    return NULL;
 }

@@ -103,6 +103,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     SC_TRY_ALLOC(r);
     *r = (struct reader){{&sc_format_inference}, scan, inferred, *env};
     r->env.footer_only = true;
+    r->env.detected = scan->hints.detected;
     r->column = (struct sc_vec){.type = scan->table.fields->type, .phys = SC_P_STR, .form = SC_FLAT, .data = &r->value};
     *ret = &r->base;
     return reader_reopen(&r->base, split);

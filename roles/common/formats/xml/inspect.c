@@ -78,7 +78,7 @@ static struct sc_error *to_schema(struct sc_arena *a, const struct sc_xml_option
 
 struct sc_error *sc_xml_inspect(struct sc_arena *a, const struct sc_reader_env *env, const struct sc_file_info *file, const struct sc_option *options,
                                 uint32_t n_options, struct sc_file_facts *ret) {
-    const struct sc_forms_env forms = {.a = a, .zone_name = sc_str_c(env->time_zone)};
+    const struct sc_forms_env forms = {.a = a, .zone_name = sc_str_c(env->time_zone), .detected = env->detected};
     struct sc_xml_options o;
     if (!sc_option_find(options, n_options, "rowTag")) return SC_ERR(XML_ROW_TAG_MISSING, {"rowTag", "`rowTag`"});
     struct sc_window w = {0};

@@ -54,7 +54,7 @@ static struct sc_error *reader_open(const struct sc_scan *scan, const struct sc_
     struct reader *r = calloc(1, sizeof *r);
     SC_TRY_ALLOC(r);
     r->records = (struct sc_records){.base.format = &sc_format_xml, .scan = scan, .env = *env, .forms = &r->options.forms, .fill = fill};
-    const struct sc_forms_env forms = {.a = &r->records.mem, .zone_name = sc_str_c(env->time_zone)};
+    const struct sc_forms_env forms = {.a = &r->records.mem, .zone_name = sc_str_c(env->time_zone), .detected = scan->hints.detected};
     struct sc_error *e = sc_xml_options_read(&forms, scan->options, scan->n_options, &r->options);
     r->options.has_namesakes = scan->hints.has_namesakes;
     if (!e) e = sc_records_init(&r->records);

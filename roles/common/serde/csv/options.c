@@ -71,8 +71,6 @@ static struct sc_error *flags(const struct sc_option *o, uint32_t n, struct sc_c
         {"ignoreLeadingWhiteSpace", &r->trim_left, false}, {"ignoreTrailingWhiteSpace", &r->trim_right, false}, {"preferDate", &r->prefer_date, false},
         {"enforceSchema", &r->check_header, true}, {"quoteAll", &r->quote_all, false}, {"escapeQuotes", &r->no_escape_quotes, true},
         {SC_CSV_QUOTE_NULLS, &r->quote_nulls, false}, {SC_DETECTED_BY_NAME, &r->by_name, false},
-        {SC_DETECTED_TITLES, &r->skip_titles, false}, {SC_DETECTED_EMPTY_ROWS, &r->skip_empty_rows, false},
-        {SC_DETECTED_STRAY_QUOTES, &r->stray_quotes, false}, {SC_DETECTED_HEADERS, &r->skip_headers, false},
     };
     for (size_t i = 0; i < SC_COUNTOF(table); i++) {
         const struct sc_option *x = sc_option_find(o, n, table[i].key);
@@ -106,12 +104,16 @@ struct sc_error *sc_csv_options_read(const struct sc_forms_env *env, const struc
     SC_TRY(flags(o, n, ret));
     SC_TRY(limits(o, n, ret));
     ret->prefer_date &= !ret->forms.is_legacy;
+    ret->skip_titles = env->detected.flags & SC_DETECTED_TITLES;
+    ret->skip_headers = env->detected.flags & SC_DETECTED_HEADERS;
+    ret->skip_empty_rows = env->detected.flags & SC_DETECTED_EMPTY_ROWS;
+    ret->stray_quotes = env->detected.flags & SC_DETECTED_STRAY_QUOTES;
+    ret->skip_lines = env->detected.skip_lines;
     const struct {
         const char *key;
         struct sc_str *to;
     } texts[] = {{"nullValue", &ret->null_value}, {"emptyValue", &ret->empty_value}, {"nanValue", &ret->nan}, {"positiveInf", &ret->inf},
-                 {"negativeInf", &ret->minus_inf}, {"charset", &ret->encoding}, {"encoding", &ret->encoding},
-                 {SC_DETECTED_LINES, &ret->skip_lines}};
+                 {"negativeInf", &ret->minus_inf}, {"charset", &ret->encoding}, {"encoding", &ret->encoding}};
     for (size_t i = 0; i < SC_COUNTOF(texts); i++) {
         const struct sc_option *x = sc_option_find(o, n, texts[i].key);
         if (x) *texts[i].to = x->value;

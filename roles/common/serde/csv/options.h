@@ -19,7 +19,7 @@ struct sc_csv_options {
     bool quote_all, no_escape_quotes; /* writing */
     bool quote_nulls;           /* writing: an empty nullValue is written as emptyValue */
     bool by_name, skip_titles, skip_headers, skip_empty_rows, stray_quotes; /* see detected.h */
-    struct sc_str skip_lines;   /* SC_DETECTED_LINES */
+    struct sc_str skip_lines;   /* likewise */
     struct sc_str null_value, empty_value, nan, inf, minus_inf;
     struct sc_str encoding;     /* empty: UTF-8 */
     int64_t max_columns, max_chars; /* of a record, of a value; -1: any number */

@@ -5,15 +5,15 @@
 
 #include "../numbers.h"
 
-/* The values are what the option SC_DETECTED_STYLE holds. */
 enum sc_csv_style {
-    SC_STYLE_STANDARD = 0,
-    SC_STYLE_DECIMAL_COMMA = ',', /* 1.234,5 or 1 234,5 */
-    SC_STYLE_DECIMAL_POINT = '.', /* 1,234.5 or 1'234.5; in both styles, (5) and 5- are negative */
-    SC_STYLE_DAY_FIRST = 'd',     /* 25.1.2023, 25/01/2023 9:30 */
-    SC_STYLE_MONTH_FIRST = 'm',   /* 1/25/2023 9:30 PM */
-    SC_STYLE_YEAR_FIRST = 'y',    /* 2023/01/25 */
-    SC_STYLE_MONTH_NAME = 'n',    /* 25 Jan 2023, 25-JAN-2023, January 25th, 2023; in English */
+    SC_STYLE_STANDARD,
+    SC_STYLE_DECIMAL_COMMA, /* 1.234,5 or 1 234,5 */
+    SC_STYLE_DECIMAL_POINT, /* 1,234.5 or 1'234.5; in both styles, (5) and 5- are negative */
+    SC_STYLE_DAY_FIRST,     /* 25.1.2023, 25/01/2023 9:30 */
+    SC_STYLE_MONTH_FIRST,   /* 1/25/2023 9:30 PM */
+    SC_STYLE_YEAR_FIRST,    /* 2023/01/25 */
+    SC_STYLE_MONTH_NAME,    /* 25 Jan 2023, 25-JAN-2023, January 25th, 2023; in English */
+    SC_STYLE_LAST = SC_STYLE_MONTH_NAME,
 };
 
 /* False, with *s unchanged, if it is not a valid value in that style. Otherwise *s points into `out`. */

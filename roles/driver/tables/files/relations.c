@@ -314,7 +314,7 @@ static struct sc_error *complete_options(struct entry *x, const struct sc_scope 
         SC_TRY(declared(a, t, &table.declared));
         table.declared.n -= t->n_partition;
     }
-    return sc_detect(a, s->env, &table, &r->options, &r->n_options);
+    return sc_detect(a, s->env, &table, &r->options, &r->n_options, &r->hints.detected);
 }
 
 struct summarized {

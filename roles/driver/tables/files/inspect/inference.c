@@ -11,8 +11,15 @@
 
 /* ---- earlier results ---- */
 
+static bool is_detected_alike(const struct sc_detected *a, const struct sc_detected *b) {
+    bool same = a->flags == b->flags && sc_str_eq(a->skip_lines, b->skip_lines) && a->n_styles == b->n_styles;
+    for (uint32_t i = 0; same && i < a->n_styles; i++)
+        same = a->styles[i].style == b->styles[i].style && sc_str_eq(a->styles[i].column, b->styles[i].column);
+    return same;
+}
+
 static bool has_same_options(const struct sc_inferred_files *a, const struct sc_inferred_files *b) {
-    bool same = a->n_options == b->n_options;
+    bool same = a->n_options == b->n_options && is_detected_alike(&a->detected, &b->detected);
     for (uint32_t i = 0; same && i < a->n_options; i++)
         same = sc_str_eq(a->options[i].key, b->options[i].key) && sc_str_eq(a->options[i].value, b->options[i].value);
     return same;
@@ -153,7 +160,8 @@ static struct sc_error *make_plan(struct job *j, struct sc_str name, const struc
                                        .analyzed_rows = j->splits.n,
                                        .n_files = 1,
                                        .files = &p->facts,
-                                       .hints.inferred_format = sc_str_c(j->format->name)};
+                                       .hints.inferred_format = sc_str_c(j->format->name),
+                                       .hints.detected = j->files->detected};
     p->node = (struct sc_logical){SC_L_RELATION, 1, &p->out, .relation = {&p->relation, &p->column}};
     *ret = &p->node;
     return NULL;

@@ -17,6 +17,7 @@ struct sc_inferred_files {
     struct sc_inferred_file *v; /* by file; NULL: their schemas do not count */
     const struct sc_option *options;
     uint32_t n_options;
+    struct sc_detected detected;
 };
 
 /* Copies to `a` what `earlier` has of the same files with the same options. */

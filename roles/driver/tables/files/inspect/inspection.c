@@ -24,7 +24,9 @@ struct sc_error *sc_inspect_file(struct sc_arena *a, const struct sc_reader_env 
         *ret = (struct sc_file_facts){.rows_known = true};
         return NULL;
     }
-    struct sc_error *e = f->inspect(a, env, file, r->options, r->n_options, ret);
+    struct sc_reader_env own = *env;
+    own.detected = r->hints.detected;
+    struct sc_error *e = f->inspect(a, &own, file, r->options, r->n_options, ret);
     if (!e || e->cls != SC_E_FILE_CORRUPT || !sc_option_is_on(r->options, r->n_options, "ignoreCorruptFiles"))
         return e;
     sc_error_free(e);
@@ -173,7 +175,7 @@ struct sc_error *sc_inspect_files(struct sc_arena *a, const struct sc_scope *s, 
     const bool infers = has_footers ? x->is_sampled && x->merges
                                     : sc_inference_extent_of(f, r->options, r->n_options) != SC_INFERENCE_NONE;
     if (infers && !x->is_declared) {
-        x->inferred = (struct sc_inferred_files){x->files, NULL, r->options, r->n_options};
+        x->inferred = (struct sc_inferred_files){x->files, NULL, r->options, r->n_options, r->hints.detected};
         SC_TRY_ALLOC(x->inferred.v = SC_NEW_N(a, struct sc_inferred_file, r->n_files));
         if (earlier)
             SC_TRY(sc_inferred_reuse(a, &earlier->inferred, &x->inferred));
