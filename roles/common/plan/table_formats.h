@@ -14,9 +14,6 @@
 #define SC_ENDING_TIMESTAMP "endingTimestamp"
 
 #define SC_ICEBERG_FORMAT "iceberg"
-/* An option of a table that is named with one more part: "snapshots", "branch_audit", "tag_v1", "at_timestamp_1",
- * "snapshot_id_1", "changes". A path has it after a '#'. */
-#define SC_ICEBERG_SELECTOR "sparkc.iceberg.selector"
 
 enum sc_table_trait {
     SC_TABLE_SELECTORS = 1 << 0,      /* a name may end with a selector, and load() and save() take names too */

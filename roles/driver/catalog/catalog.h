@@ -129,6 +129,9 @@ struct sc_table {
     bool external;              /* tables: LOCATION or a path was given */
     struct sc_str schema;       /* empty: a session's temporary view. In a named catalog: sc_table_namespace */
     struct sc_str name;
+    /* One more part of the name that it was looked up by, which a path has after a '#': "snapshots", "branch_audit",
+     * "tag_v1", "at_timestamp_1", "snapshot_id_1", "changes". Empty: none. It is never stored. */
+    struct sc_str selector;
     struct sc_str catalog;      /* a named catalog, and then it is never stored; empty: SC_CATALOG_NAME */
     unsigned catalog_lacks;     /* of that: enum sc_catalog_capability */
     struct sc_str comment;
@@ -173,7 +176,6 @@ static inline struct sc_str sc_table_path_at(const struct sc_table *t, size_t i)
 const char *sc_table_name(struct sc_arena *a, const struct sc_table *t);
 /* Its parts, with the selector last. */
 struct sc_error *sc_table_name_parts(struct sc_arena *a, const struct sc_table *t, struct sc_name_parts *ret);
-struct sc_str sc_table_selector(const struct sc_table *t); /* SC_ICEBERG_SELECTOR; empty: none */
 
 static inline struct sc_str sc_table_catalog(const struct sc_table *t) {
     return t->catalog.n ? t->catalog : SC_STR(SC_CATALOG_NAME);

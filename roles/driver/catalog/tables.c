@@ -46,13 +46,8 @@ void sc_hold_release(struct sc_hold *h) {
     *h = (struct sc_hold){0};
 }
 
-struct sc_str sc_table_selector(const struct sc_table *t) {
-    const struct sc_option *o = sc_option_find(t->options, t->n_options, SC_ICEBERG_SELECTOR);
-    return o ? o->value : SC_STR("");
-}
-
 struct sc_error *sc_table_name_parts(struct sc_arena *a, const struct sc_table *t, struct sc_name_parts *ret) {
-    const struct sc_str catalog = sc_table_catalog(t), last[] = {t->name, sc_table_selector(t)};
+    const struct sc_str catalog = sc_table_catalog(t), last[] = {t->name, t->selector};
     struct sc_name_parts namespace = {&t->schema, t->schema.n > 0};
     *ret = (struct sc_name_parts){&catalog, namespace.n};
     if (t->catalog.n) SC_TRY(sc_name_split(a, sc_table_namespace(t), &namespace));
@@ -61,7 +56,7 @@ struct sc_error *sc_table_name_parts(struct sc_arena *a, const struct sc_table *
 }
 
 const char *sc_table_name(struct sc_arena *a, const struct sc_table *t) {
-    if (t->catalog.n || sc_table_selector(t).n) {
+    if (t->catalog.n || t->selector.n) {
         struct sc_name_parts name;
         struct sc_error *e = sc_table_name_parts(a, t, &name);
         sc_error_free(e);
@@ -145,6 +140,7 @@ struct sc_table *sc_table_copy(const struct sc_table *from) {
     if (t->temporary) t->name = sc_name_lower(&a, t->name); /* a stored name keeps other capitals: its file is named after it */
     if ((t->temporary && !t->name.p) || !copy_name(&a, &t->schema) || !copy_name(&a, &t->name) || !copy_str(&a, &t->catalog) || !copy_str(&a, &t->comment) || !copy_str(&a, &t->format) || !copy_str(&a, &t->path) ||
         !copy_str(&a, &t->view.text) || !copy_str(&a, &t->view.schema) || !copy_str(&a, &t->view.settings) || !copy_str(&a, &t->view.metric_text) || !copy_options(&a, &t->options, t->n_options) ||
+        !copy_str(&a, &t->selector) ||
         !copy_options(&a, &t->properties, t->n_properties) || !copy_options(&a, &t->statistics.parts, t->statistics.n_parts) || !copy_columns(&a, &t->columns, t->n_columns) ||
         !copy_names(&a, &t->buckets.columns, t->buckets.n_columns) || !copy_names(&a, &t->buckets.sort, t->buckets.n_sort) ||
         !copy_names(&a, &t->cluster.v, t->cluster.n) || !copy_names(&a, &t->dataframe.more_paths, t->dataframe.n_more_paths) || !copy_partitions(&a, &t->partitions.v, t->partitions.n)) {

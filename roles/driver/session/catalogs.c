@@ -199,7 +199,8 @@ struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, c
     struct sc_table *t = SC_NEW(x->a, struct sc_table);
     SC_TRY_ALLOC(*ret = t);
     *t = sc_table_borrow(whole);
-    return sc_options_append(x->a, &t->options, &t->n_options, SC_STR(SC_ICEBERG_SELECTOR), parts[n - 1]);
+    SC_TRY_ALLOC((t->selector = sc_arena_str(x->a, parts[n - 1])).p);
+    return NULL;
 }
 
 struct sc_error *sc_run_list_partitions(struct sc_run *x, const struct sc_str *names, size_t n, struct sc_table *t) {
@@ -225,9 +226,8 @@ struct sc_error *sc_run_require_catalog(struct sc_run *x, const struct sc_table 
 }
 
 struct sc_error *sc_run_require_whole(struct sc_run *x, const struct sc_table *t, const char *operation) {
-    return sc_table_selector(t).n
-               ? SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", operation})
-               : NULL;
+    return t->selector.n ? SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", operation})
+                         : NULL;
 }
 
 /* ---- namespaces and their tables ---- */

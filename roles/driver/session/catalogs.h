@@ -151,7 +151,7 @@ struct sc_error *sc_run_not_in_catalog(struct sc_run *x, const struct sc_ast_nam
 /* As sc_run_namespace, and it must exist. */
 struct sc_error *sc_run_find_namespace(struct sc_run *x, const struct sc_ast_name *n, struct sc_namespace *ret);
 /* The table or view of a name in any catalog; *ret NULL if there is none. An Iceberg table may be named with one more
- * part, which becomes its option SC_ICEBERG_SELECTOR. */
+ * part, which becomes its `selector`. */
 struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts, uint32_t n,
                                const struct sc_table **ret);
 /* Makes *t, which is not counted, have at least the wanted partitions, and does nothing unless they are pending. Each

@@ -409,7 +409,7 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
     struct sc_namespace ns;
     if (mode == SC_SAVE_APPEND && c->name.n > 1 && sc_is_table_selector(c->name.parts[c->name.n - 1]))
         SC_TRY(sc_run_lookup(x, &x->scope, c->name.parts, c->name.n, &t));
-    if (t && sc_table_selector(t).n)
+    if (t && t->selector.n)
         return write_by_name(x, how, c, t);
     SC_TRY(sc_run_namespace_for(x, &c->name, &ns));
     parts[0] = sc_namespace_catalog(&ns);

@@ -44,8 +44,7 @@ bool sc_iceberg_is_travelling(const struct sc_iceberg_table *t) {
 }
 
 static struct sc_error *check_option(const struct sc_iceberg_table *t, enum sc_iceberg_read read, struct sc_str key) {
-    if (is_travel_key(key) || sc_is_file_system_key(key) || sc_str_ieqc(key, "path") ||
-        sc_str_ieqc(key, SC_ICEBERG_SELECTOR))
+    if (is_travel_key(key) || sc_is_file_system_key(key) || sc_str_ieqc(key, "path"))
         return NULL;
     for (size_t i = 0; i < SC_COUNTOF(options); i++) {
         if (!sc_str_ieqc(key, options[i].key))

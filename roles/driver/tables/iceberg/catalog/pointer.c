@@ -63,7 +63,7 @@ static bool is_by_path(const struct sc_table *t) {
 
 static struct sc_iceberg_version version_of(struct sc_arena *a, const struct sc_table *t) {
     return (struct sc_iceberg_version){
-        .selector = sc_table_selector(t), .options = t->options, .n_options = t->n_options, .a = a};
+        .selector = t->selector, .options = t->options, .n_options = t->n_options, .a = a};
 }
 
 static struct sc_error *open_catalog(struct sc_run *x, const struct sc_table *t, struct sc_namespace *ns,

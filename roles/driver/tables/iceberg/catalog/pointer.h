@@ -13,7 +13,7 @@ struct sc_json_tree;
 struct sc_iceberg_version {
     struct sc_str path;     /* of the metadata file; NUL-terminated */
     struct sc_str json;     /* its text, decompressed */
-    struct sc_str selector; /* SC_ICEBERG_SELECTOR, or that of the path; may be empty */
+    struct sc_str selector; /* the table's, or that of the path; may be empty */
     struct sc_str staged;   /* of a table that does not exist yet: the catalog's own draft; may be empty */
     int64_t number;         /* the catalog's own */
     /* For the table's files: t's options, and the catalog's settings and vended credentials as file system keys. */
