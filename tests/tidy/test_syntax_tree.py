@@ -14,6 +14,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 HEADER = ROOT / "roles/driver/compiler/parser/ast.h"
+BUCKETING = "roles/driver/compiler/bucketing.h"  # a part of the tree that the catalog shares
 BUILD = Path(os.environ.get("SC_BUILD", ROOT / "build")).resolve()
 CLANG = ["clang", "-std=c17", "-D_GNU_SOURCE", '-DSC_VERSION=""', "-Iinclude", "-I.", f"-I{BUILD}/gen", "-fsyntax-only"]
 # Places and heights need no reader. The others are the parser's own notes: how a star or an inner join was written, and
@@ -27,7 +28,7 @@ def clang(*arguments):
     return subprocess.run([*CLANG, *arguments], cwd=ROOT, capture_output=True, text=True, check=True)
 
 
-def members():
+def members(header):
     """{the offset at which its name ends: (its struct or the member that it is part of, the name)}"""
 
     def fields(nodes, owner):
@@ -37,7 +38,10 @@ def members():
             elif node["kind"] == "RecordDecl":
                 yield from fields(node.get("inner", []), node.get("name") or after.get("name") or owner)
 
-    dump = clang("-Xclang", "-ast-dump=json", "-Xclang", "-ast-dump-filter=sc_ast_", HEADER).stdout
+    dump = "".join(
+        clang("-Xclang", "-ast-dump=json", "-Xclang", f"-ast-dump-filter={prefix}", header).stdout
+        for prefix in ("sc_ast_", "sc_bucketing")
+    )
     return dict(field for record in re.split(r"(?m)^(?=\{)", dump)[1:] for field in fields([json.loads(record)], ""))
 
 
@@ -56,14 +60,16 @@ def includes_header(path):
 
 
 def unread(directory):
-    text, left = HEADER.read_bytes(), members()
-    assert len(left) > 300, "the members were not found"
+    whole = HEADER.read_bytes().replace(f'#include "{BUCKETING}"'.encode(), (ROOT / BUCKETING).read_bytes())
+    (header := Path(directory, "ast.h")).write_bytes(whole)
+    text, left = whole, members(header)
+    assert len(left) > 300 and ("sc_bucketing", "sort") in left.values(), "the members were not found"
     for offset in sorted(left, reverse=True):
         end = text.index(b"]", offset) + 1 if text[offset] == ord("[") else offset
         text = text[:end] + b' __attribute__((deprecated("%d")))' % offset + text[end:]
-    (header := Path(directory, "ast.h")).write_bytes(text)
+    header.write_bytes(text)
     left = {offset: member for offset, member in left.items() if member[1] not in NO_CLAUSES}
-    del left[HEADER.read_bytes().index(OWN_KIND) + OWN_KIND.index(b";")]
+    del left[whole.index(OWN_KIND) + OWN_KIND.index(b";")]
     paths = [
         path for path in ROOT.glob("roles/driver/**/*.c") if path.parent != HEADER.parent and includes_header(path)
     ]
