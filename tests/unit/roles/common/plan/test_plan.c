@@ -11,6 +11,7 @@
 #include "roles/common/plan/code.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/plan/state/stateful.h"
+#include "roles/common/serde/csv/style.h"
 #include "roles/driver/compiler/logical.h"
 #include "tests/support/plans.h"
 #include "tests/support/sql_catalog.h"
@@ -340,6 +341,60 @@ static void algorithms_that_do_not_apply_are_refused(void **state) {
     sql_catalog_free(&c);
 }
 
+static struct sc_plan *first_scan(struct sc_plan *n) {
+    while (n->op != SC_OP_SCAN) n = n->children[0];
+    return n;
+}
+
+static void refuse_stage(const struct sc_stage *s) {
+    struct sc_buf b = {0};
+    assert_null(sc_stage_encode(&b, s));
+    refuse(b.p, b.n, "");
+    sc_buf_free(&b);
+}
+
+static void hints_travel_and_tell_scans_apart(void **state) {
+    (void)state;
+    struct sc_query q = query(1);
+    struct sc_plan *scan = first_scan(q.stages->root);
+    const struct sc_str text = SC_STR("a\n");
+    const struct sc_scan_hints hints[] = {
+        {.defaults = &(struct sc_option){text, text}, .n_defaults = 1},
+        {.ids = (int64_t[]){SC_NO_ID, -1}, .n_ids = 2},
+        {.lengths = (uint32_t[]){0, 5}, .n_lengths = 2},
+        {.width = 3}, {.has_width = true}, {.has_namesakes = true}, {.is_snapshot = true}, {.is_external = true},
+        {.mapping = text}, {.system_zone = text}, {.inferred_format = text},
+        {.external_filters = text}, {.external_query = text},
+        {.detected.flags = SC_DETECTED_ALL}, {.detected.skip_lines = text},
+        {.detected = {.styles = &(struct sc_detected_style){text, SC_STYLE_LAST}, .n_styles = 1}},
+    };
+    for (size_t i = 0; i < SC_COUNTOF(hints); i++) {
+        struct sc_buf b = {0};
+        struct sc_stage *got;
+        scan->scan.hints = hints[i];
+        assert_null(sc_stage_encode(&b, q.stages));
+        assert_null(sc_stage_decode(&t.a, b.p, b.n, &got));
+        sc_buf_free(&b);
+        for (size_t k = 0; k < SC_COUNTOF(hints); k++) {
+            bool same;
+            scan->scan.hints = hints[k];
+            assert_null(sc_plan_same(scan, first_scan(got->root), &same));
+            assert_int_equal(same, i == k);
+        }
+    }
+    const struct sc_scan_hints wrong[] = {
+        {.width = UINT32_MAX},
+        {.lengths = (uint32_t[]){UINT32_MAX}, .n_lengths = 1},
+        {.detected.flags = SC_DETECTED_ALL + 1},
+        {.detected.skip_lines = SC_STR("a")},
+        {.detected = {.styles = &(struct sc_detected_style){text, SC_STYLE_LAST + 1}, .n_styles = 1}},
+    };
+    for (size_t i = 0; i < SC_COUNTOF(wrong); i++) {
+        scan->scan.hints = wrong[i];
+        refuse_stage(q.stages);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(every_operator_comes_back_the_same, start, stop),
@@ -350,6 +405,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(lies_are_refused_or_harmless, start, stop),
         cmocka_unit_test_setup_teardown(inconsistent_plans_are_named, start, stop),
         cmocka_unit_test_setup_teardown(algorithms_that_do_not_apply_are_refused, start, stop),
+        cmocka_unit_test_setup_teardown(hints_travel_and_tell_scans_apart, start, stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
