@@ -107,7 +107,7 @@ static const struct sc_expr *not(struct sc_arena *a, const struct sc_expr *e) {
     if (x->fn == SC_F_NOT) return x->args[0];
     if (negated(x->fn) >= 0) return sc_expr_call(a, (enum sc_fn)negated(x->fn), x->type, x->args, x->n_args);
     if (x->fn != SC_F_AND && x->fn != SC_F_OR) return e;
-    const struct sc_expr *first = x->args[0]; /* (a, b) NOT IN (…) stays whole, to become one look-up (eval/compile_shared.c) */
+    const struct sc_expr *first = x->args[0]; /* an OR of equal tuples stays whole, to become one look-up (eval/compile_shared.c) */
     if (x->fn == SC_F_OR && first->kind == SC_X_CALL && first->fn == SC_F_EQ && first->args[0]->type->n_fields && is_literal(first->args[1])) return e;
     const struct sc_expr **args = SC_NEW_N(a, const struct sc_expr *, x->n_args);
     if (!args) return NULL;

@@ -100,16 +100,14 @@ uint32_t sc_division_usable_keys(const struct sc_sort_key *keys, uint32_t n) {
     return usable;
 }
 
-/* NULL when out of memory. */
-static const struct sc_expr *encode_keys(struct sc_arena *a, const struct sc_sort_key *keys, uint32_t n) {
-    const struct sc_expr *args[KEYS_MAX + 1];
-    char *order = SC_NEW_N(a, char, n);
-    for (uint32_t i = 0; order && i < n; i++) {
-        order[i] = sc_key_order_digit(keys[i].desc, keys[i].nulls_last);
-        args[i + 1] = keys[i].expr;
+static const struct sc_expr *encode_keys(struct sc_opt *o, const struct sc_sort_key *keys, uint32_t n) {
+    const struct sc_expr *exprs[KEYS_MAX];
+    uint8_t orders[KEYS_MAX];
+    for (uint32_t i = 0; i < n; i++) {
+        exprs[i] = keys[i].expr;
+        orders[i] = (uint8_t)(sc_key_order_digit(keys[i].desc, keys[i].nulls_last) - '0');
     }
-    args[0] = order ? sc_expr_literal(a, sc_type_of(SC_T_STRING), (struct sc_value){.s = {order, n}}) : NULL;
-    return args[0] ? sc_expr_call(a, SC_F_SORT_KEY, sc_type_of(SC_T_BINARY), args, n + 1) : NULL;
+    return sc_make_sort_key(o, exprs, orders, n);
 }
 
 /* Being random, the sample marks its stage as one whose loss restarts all that depends on the bounds. */
@@ -155,11 +153,11 @@ static struct sc_error *plan_bounds(struct sc_division *d, const struct sc_expr 
 static struct sc_error *range_by_keys(struct sc_division *d, const struct sc_sort_key *keys, uint32_t n,
                                       const struct sc_logical **plan, const struct sc_expr **ret) {
     struct sc_arena *a = d->p->o.a;
-    const struct sc_expr *key = encode_keys(a, keys, n);
+    const struct sc_expr *key = encode_keys(&d->p->o, keys, n);
     const struct sc_str function = sc_native_bind(a, &sc_native_range_of_key, SC_STR(""));
     const struct sc_logical *bounds;
-    if (!key || !function.p)
-        return sc_error_no_memory();
+    SC_TRY(sc_opt_take_error(&d->p->o));
+    SC_TRY_ALLOC(function.p);
     SC_TRY(plan_bounds(d, key, &bounds));
     SC_TRY(sc_division_join(d, SC_JOIN_LEFT, bounds, NULL, plan));
     const struct sc_expr *args[] = {sc_expr_literal(a, sc_type_of(SC_T_BINARY), (struct sc_value){.s = function}), key,

@@ -29,7 +29,7 @@ bool sc_pin_is_unsettled(const struct sc_logical *n) {
     if (n->op != SC_L_AGGREGATE)
         return false;
     return sc_logical_any_expr(n, wants_position) ||
-           (sc_logical_any_expr(n, is_plain_sum) && sc_pin_is_one_split(n->children[0]));
+           (sc_logical_any_expr(n, is_plain_sum) && sc_is_one_split(n->children[0]));
 }
 
 static struct sc_error *settled(struct sc_arena *a, const struct sc_expr *e, const struct sc_expr **ret) {
@@ -51,7 +51,7 @@ static struct sc_error *settle_sum(struct sc_opt *o, const struct sc_expr *e, vo
 /* ---- positions as arguments ---- */
 
 /* max_by is the last row by its key and then its position. A third argument asks for the first of equal rows. */
-static struct sc_error *rank_by_key(struct sc_pinner *p, const struct sc_expr *e, struct sc_expr *call,
+static struct sc_error *rank_by_key(struct sc_opt *o, const struct sc_expr *e, struct sc_expr *call,
                                     const struct sc_expr **prefix) {
     const bool takes_last = e->n_args == 2, descends = takes_last == (e->fn == SC_F_MIN_BY);
     const struct sc_expr *keys[] = {e->args[1], *prefix};
@@ -59,8 +59,8 @@ static struct sc_error *rank_by_key(struct sc_pinner *p, const struct sc_expr *e
                               SC_KEY_REQUIRED | SC_KEY_ENCODED};
     call->fn = takes_last ? SC_F_LAST : SC_F_FIRST;
     call->name = (struct sc_str){0};
-    SC_TRY_ALLOC(*prefix = sc_pin_sort_key(p, keys, orders, (*prefix)->kind == SC_X_LITERAL ? 1 : 2));
-    return NULL;
+    *prefix = sc_make_sort_key(o, keys, orders, (*prefix)->kind == SC_X_LITERAL ? 1 : 2);
+    return sc_opt_take_error(o);
 }
 
 /* The position becomes the last keys of WITHIN GROUP. */
@@ -100,14 +100,14 @@ static struct sc_error *add_position(struct sc_opt *o, const struct sc_expr *e, 
     call->order = SC_ORDER_BY_POSITION;
     *ret = call;
     if (has_key)
-        return rank_by_key(SC_CONTAINER_OF(o, struct sc_pinner, o), e, call, &args[own]);
+        return rank_by_key(o, e, call, &args[own]);
     return e->window ? break_ties(o->a, call) : NULL;
 }
 
 struct sc_error *sc_pin_aggregate(struct sc_pinner *p, const struct sc_logical **n) {
     const struct sc_logical *input = (*n)->children[0];
     const struct sc_expr *position[SC_POSITION_ARGS];
-    if (sc_pin_is_one_split(input))
+    if (sc_is_one_split(input))
         SC_TRY(sc_opt_map_exprs(&p->o, *n, settle_sum, NULL, n));
     if (!sc_logical_any_expr(*n, wants_position))
         return NULL;

@@ -83,7 +83,7 @@ static double source_bytes(const struct sc_logical *n) {
 }
 
 static struct sc_error *survey_stored(struct sc_pinner *p, const struct sc_logical *n, struct survey *s) {
-    const struct sc_logical *lineage = sc_pin_lineage(n);
+    const struct sc_logical *lineage = sc_lineage_of(n);
     struct survey *known = sc_map_get(&p->surveys, SC_ADDRESS_KEY(lineage));
     if (!known) {
         SC_TRY_ALLOC(known = SC_NEW(p->o.a, struct survey));
@@ -100,7 +100,7 @@ static struct sc_error *survey_stored(struct sc_pinner *p, const struct sc_logic
 }
 
 static struct sc_error *survey(struct sc_pinner *p, const struct sc_logical *n, struct survey *s) {
-    if (sc_pin_lineage(n))
+    if (sc_lineage_of(n))
         return survey_stored(p, n, s);
     s->bytes += source_bytes(n);
     for (uint32_t i = 0; i < n->n_children; i++)

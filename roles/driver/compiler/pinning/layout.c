@@ -1,57 +1,14 @@
 /* Each operator's layout, in terms of those of its inputs. Execution keeps a layout only from a leaf, sort, limit or
  * repartitioning up through row-by-row operators. Across any other, rows carry their position and are sorted by it. */
 #include "private.h"
-#include "roles/common/plan/dataset.h"
 #include "roles/common/plan/morsels.h"
 #include "roles/driver/compiler/shuffle.h"
 
-#define UNKNOWN_COUNT 1024u /* partitions beyond a guess join the last one, in their order */
 #define PYTHON_PARTITION_BYTES 1048576.0
 #define HASH_VALUES 4294967296.0
 
 static struct sc_error *arrange(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret);
 static struct sc_error *settle(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret);
-
-bool sc_pin_has_order(const struct sc_logical *n) {
-    while (n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_HINT || n->op == SC_L_EXPAND)
-        n = n->children[0];
-    switch (n->op) {
-    case SC_L_RELATION:
-        return !sc_pin_is_loose(n) || sc_pin_states_order(n);
-    case SC_L_VALUES:
-    case SC_L_RANGE:
-    case SC_L_SORT:
-    case SC_L_LIMIT:
-    case SC_L_UNION:
-    case SC_L_WINDOW:
-    case SC_L_REPARTITION:
-    case SC_L_RECURSE:
-    case SC_L_SCRIPT:
-        return true;
-    default:
-        return sc_logical_keeps_layout(n);
-    }
-}
-
-static uint32_t count_splits(const struct sc_relation *r) {
-    uint64_t count = 0;
-    for (uint32_t i = 0; i < r->n_files; i++)
-        count += r->files[i].n_splits;
-    if (sc_relation_is_deferred(r) || !(sc_format_find(r->format) || sc_str_eqc(r->format, SC_DATASET_FORMAT)))
-        count = UNKNOWN_COUNT;
-    return r->pinned ? r->pinned->n_partitions : (uint32_t)SC_MIN(count, (uint64_t)SC_REPARTITION_MAX);
-}
-
-bool sc_pin_is_one_split(const struct sc_logical *n) {
-    while (sc_logical_is(n, SC_L_KEEPS_LAYOUT) && !sc_logical_any_expr(n, sc_opt_has_subquery))
-        n = n->children[0];
-    if (n->op == SC_L_RANGE)
-        return sc_range_morsels(sc_range_count(n->range.start, n->range.end, n->range.step), n->range.partitions) == 1;
-    if (n->op != SC_L_RELATION)
-        return n->op == SC_L_VALUES && sc_values_morsels(n->values.n_rows) == 1;
-    const struct sc_relation *r = n->relation.rel;
-    return !sc_pin_is_loose(n) && count_splits(r) == 1 && r->n_files && r->files->n_splits <= 1;
-}
 
 /* ---- building blocks ---- */
 
@@ -73,7 +30,7 @@ static struct sc_error *number(struct sc_pinner *p, const struct sc_logical *n, 
 /* The rows of n in any layout; appends keys that order them totally. */
 static struct sc_error *break_ties(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *keys,
                                    struct sc_pinned *ret) {
-    if (sc_pin_has_order(n))
+    if (sc_has_order(n))
         return number(p, n, keys, ret);
     SC_TRY(settle(p, n, &ret->plan));
     return sc_pin_content_keys(p, ret->plan, keys);
@@ -175,11 +132,11 @@ static struct sc_error *by_content(struct sc_pinner *p, const struct sc_logical 
 
 static struct sc_error *of_relation(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
     const struct sc_logical *restated = NULL;
-    if (sc_pin_is_loose(n))
+    if (sc_is_loose(n))
         SC_TRY(sc_pin_restate_order(p, n, &restated));
     if (restated)
         return arrange(p, restated, ret);
-    ret->count = count_splits(n->relation.rel);
+    ret->count = sc_count_splits(n->relation.rel);
     return NULL;
 }
 
@@ -231,7 +188,7 @@ static struct sc_error *of_sort(struct sc_pinner *p, const struct sc_logical *n,
         SC_TRY_ALLOC(sc_vec_push(p->o.a, &keys, n->sort.keys[i]));
     if (!n->sort.local || sc_logical_any_expr(n, sc_opt_has_subquery))
         return sort_totally(p, n, &keys, ret);
-    if (!sc_pin_has_order(n->children[0]))
+    if (!sc_has_order(n->children[0]))
         return by_content(p, n->children[0], keys, ret);
     SC_TRY(arrange(p, n->children[0], ret));
     SC_TRY(sc_pin_seal(p, ret));
@@ -240,7 +197,7 @@ static struct sc_error *of_sort(struct sc_pinner *p, const struct sc_logical *n,
 
 static struct sc_error *of_limit(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
     struct sc_keys keys = {0};
-    if (sc_pin_has_order(n->children[0])) {
+    if (sc_has_order(n->children[0])) {
         p->limited = sc_logical_below_projections(n->children[0]);
         SC_TRY(arrange(p, n->children[0], ret));
     } else {
@@ -281,7 +238,7 @@ static struct sc_error *of_window(struct sc_pinner *p, const struct sc_logical *
     }
     for (size_t i = 0; i < ties.n; i++)
         SC_TRY_ALLOC(sc_vec_push(p->o.a, &order, ties.v[i]));
-    if (!sc_pin_has_order(n->children[0])) /* equal rows may have got different numbers */
+    if (!sc_has_order(n->children[0])) /* equal rows may have got different numbers */
         SC_TRY(sc_pin_content_keys(p, ret->plan, &order));
     return shuffle_by_hash(p, &together, &order, ret);
 }
@@ -368,7 +325,7 @@ static struct sc_error *across_lookups(struct sc_pinner *p, const struct sc_logi
                                        struct sc_pinned *ret) {
     int side = n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_HINT ? 0 : -1;
     ret->plan = NULL;
-    if (sc_pin_has_order(n))
+    if (sc_has_order(n))
         return number(p, n, position, ret);
     if (n->op == SC_L_JOIN)
         SC_TRY(sc_pin_streamed_side(p, n, &side));
@@ -384,19 +341,13 @@ static struct sc_error *across_lookups(struct sc_pinner *p, const struct sc_logi
     return NULL;
 }
 
-static bool has_column(const struct sc_logical *n, uint32_t id) {
-    bool has = false;
-    for (uint32_t i = 0; i < n->n_out && !has; i++)
-        has = n->out[i].id == id;
-    return has;
-}
-
 /* The columns of a chain of lookups that are equal wherever the position is. */
 static struct sc_error *find_decided(struct sc_pinner *p, const struct sc_logical *n, uint32_t position,
                                      struct sc_ids *ret) {
     if (n->op == SC_L_PIN)
         return sc_ids_add_out(p->o.a, ret, n) ? NULL : sc_error_no_memory();
-    SC_TRY(find_decided(p, n->children[n->op == SC_L_JOIN && has_column(n->children[1], position)], position, ret));
+    const bool is_right = n->op == SC_L_JOIN && sc_logical_position(n->children[1], position) < n->children[1]->n_out;
+    SC_TRY(find_decided(p, n->children[is_right], position, ret));
     for (uint32_t i = 0; n->op == SC_L_PROJECT && i < n->n_out; i++) {
         struct sc_ids refs = {0};
         SC_TRY(sc_opt_refs(&p->o, n->exprs.exprs[i], &refs, NULL));
@@ -504,7 +455,7 @@ static struct sc_error *of_node(struct sc_pinner *p, const struct sc_logical *n,
     case SC_L_UNION:
         return of_union(p, n, ret);
     default:
-        if (n->op == SC_L_RELATION && sc_pin_has_order(n))
+        if (n->op == SC_L_RELATION && sc_has_order(n))
             return of_relation(p, n, ret);
         return sc_logical_keeps_layout(n) ? row_by_row(p, n, ret) : by_content(p, n, (struct sc_keys){0}, ret);
     }

@@ -4,7 +4,6 @@
 #include "private.h"
 #include "roles/common/functions/misc/partition.h"
 
-#define KEYS_PER_CALL 64u
 #define SHARED_KEYS_MAX 32u /* in a chain of self-joins they would double with each subplan */
 
 enum role { VALUE, ORDINAL, BRANCH };
@@ -32,15 +31,8 @@ static struct sc_error *order_of(struct walk *w, const struct sc_logical *n, boo
 
 /* ---- keys ---- */
 
-static uint32_t index_of(const struct sc_logical *n, uint32_t id) {
-    uint32_t at = n->n_out - 1;
-    while (at && n->out[at].id != id)
-        at--;
-    return at;
-}
-
 static const struct sc_attr *attr_of(const struct rows *r, size_t key) {
-    return &r->plan->out[index_of(r->plan, r->keys.v[key].id)];
+    return &r->plan->out[sc_logical_position(r->plan, r->keys.v[key].id)];
 }
 
 static struct sc_attr new_attr(struct sc_pinner *p, const struct sc_type *type, bool nullable) {
@@ -69,23 +61,6 @@ static struct sc_error *append_value(struct sc_pinner *p, struct rows *r, const 
     return append_key(p, r, (struct key){(*e)->col, order, VALUE});
 }
 
-const struct sc_expr *sc_pin_sort_key(struct sc_pinner *p, const struct sc_expr *const *keys, const uint8_t *orders,
-                                      size_t n) {
-    const uint32_t count = (uint32_t)SC_MIN(n, (size_t)KEYS_PER_CALL);
-    const struct sc_expr **args = SC_NEW_N(p->o.a, const struct sc_expr *, count + 1);
-    char *digits = SC_NEW_N(p->o.a, char, count);
-    if (!args || !digits)
-        return NULL;
-    for (uint32_t i = 0; i < count; i++) {
-        const bool takes_rest = i + 1 == count && n > count;
-        digits[i] = (char)('0' + (takes_rest ? SC_KEY_ENCODED : orders[i]));
-        args[i + 1] = takes_rest ? sc_pin_sort_key(p, keys + i, orders + i, n - i) : keys[i];
-    }
-    args[0] = sc_expr_literal(p->o.a, sc_type_of(SC_T_STRING), (struct sc_value){.s = {digits, count}});
-    return args[0] && args[count] ? sc_expr_call(p->o.a, SC_F_SORT_KEY, sc_type_of(SC_T_BINARY), args, count + 1)
-                                  : NULL;
-}
-
 /* The keys as a prefix and an ordinal, neither of which is ever null. `branch` goes before them unless it is NULL. */
 static struct sc_error *to_position(struct sc_pinner *p, const struct rows *r, const struct sc_expr *branch,
                                     const struct sc_expr **ret) {
@@ -110,8 +85,10 @@ static struct sc_error *to_position(struct sc_pinner *p, const struct rows *r, c
     if (!n)
         ret[0] = sc_expr_literal(a, sc_type_of(SC_T_BINARY), (struct sc_value){.s = SC_STR("")});
     else
-        ret[0] = n == 1 && *orders == (SC_KEY_ENCODED | SC_KEY_REQUIRED) ? *keys : sc_pin_sort_key(p, keys, orders, n);
-    return ret[0] && ret[1] ? NULL : sc_error_no_memory();
+        ret[0] =
+            n == 1 && *orders == (SC_KEY_ENCODED | SC_KEY_REQUIRED) ? *keys : sc_make_sort_key(&p->o, keys, orders, n);
+    sc_opt_has_memory(&p->o, ret[0] && ret[1]);
+    return sc_opt_take_error(&p->o);
 }
 
 /* ---- nodes ---- */
@@ -424,7 +401,7 @@ static struct sc_error *of_reference(struct sc_pinner *p, const struct sc_logica
     ret->n_encoded = shared->n_encoded;
     for (size_t k = 0; k < shared->keys.n; k++) {
         const struct key key = shared->keys.v[k];
-        uint32_t at = index_of(shared->plan, key.id);
+        uint32_t at = sc_logical_position(shared->plan, key.id);
         if (at >= n->n_out) {
             wider->relation.columns[wider->n_out] = at;
             at = wider->n_out++;

@@ -168,7 +168,7 @@ static struct sc_error *pin_input_of(struct sc_pinner *p, const struct sc_logica
     if (n->op == SC_L_FILTER)
         SC_TRY(split_filter(p, &n));
     const struct sc_logical *input = n->children[0];
-    if (n->op == SC_L_PROJECT && !sc_pin_has_order(input))
+    if (n->op == SC_L_PROJECT && !sc_has_order(input))
         SC_TRY(narrow_input(p, n, &input));
     if (n->op != SC_L_PROJECT || n->children[0]->op == SC_L_WINDOW || sc_logical_any_expr(n, sc_opt_has_subquery))
         SC_TRY(sc_opt_map_exprs(&p->o, n, n->op == SC_L_FILTER ? extract_condition : extract, &x, &n));
@@ -244,17 +244,6 @@ struct sc_error *sc_pin_inputs(struct sc_arena *a, const struct sc_compile_env *
     return sc_opt_name_output(&p.o, original, plan);
 }
 
-/* Has each row a position that follows from those in the sources? A reader can repeat a total sort. */
-static bool is_ordered_throughout(const struct sc_conf *conf, const struct sc_logical *n) {
-    if (n->op == SC_L_PIN || !n->n_children)
-        return !sc_pin_is_loose(n);
-    bool is_ordered = sc_logical_keeps_layout(n) || n->op == SC_L_UNION || n->op == SC_L_LIMIT ||
-                      (n->op == SC_L_REPARTITION && !sc_repartition_is_adaptive(conf, &n->repartition));
-    for (uint32_t i = 0; i < n->n_children && is_ordered; i++)
-        is_ordered = is_ordered_throughout(conf, n->children[i]);
-    return is_ordered && !sc_logical_any_expr(n, sc_opt_has_subquery);
-}
-
 struct sc_error *sc_pin_result(struct sc_arena *a, const struct sc_compile_env *env, const struct sc_logical *lineage,
                                const struct sc_logical **plan, uint32_t *ret_partitions) {
     struct sc_pinner p;
@@ -264,7 +253,7 @@ struct sc_error *sc_pin_result(struct sc_arena *a, const struct sc_compile_env *
     SC_TRY_ALLOC(reader);
     SC_TRY(init(&p, a, env, *plan));
     SC_TRY(sc_pin_restate_order(&p, reader, &reader));
-    if (!reader || is_ordered_throughout(env->conf, *plan))
+    if (!reader || sc_is_ordered_throughout(env->conf, *plan))
         SC_TRY(sc_pin(&p, *plan, &rows));
     *plan = rows.plan;
     *ret_partitions = rows.count;

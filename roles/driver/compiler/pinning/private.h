@@ -29,10 +29,6 @@ struct sc_keys { /* as SC_VEC */
 
 /* A Pin with the rows of n. */
 struct sc_error *sc_pin(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret);
-/* False if its rows have no order but that of their values. */
-bool sc_pin_has_order(const struct sc_logical *n);
-/* Are its rows those of a single split, so that one thread gets them all, in their order? */
-bool sc_pin_is_one_split(const struct sc_logical *n);
 
 /* ---- order.c ---- */
 
@@ -40,9 +36,6 @@ bool sc_pin_is_one_split(const struct sc_logical *n);
  * them, which order the rows of each group. */
 struct sc_error *sc_pin_positions(struct sc_pinner *p, const struct sc_logical *aggregate,
                                   const struct sc_logical **input, const struct sc_expr **ret);
-/* A call of `sort key`; `orders` has the bits of enum sc_key_order for each key. NULL when out of memory. */
-const struct sc_expr *sc_pin_sort_key(struct sc_pinner *p, const struct sc_expr *const *keys, const uint8_t *orders,
-                                      size_t n);
 
 /* ---- aggregates.c ---- */
 
@@ -73,13 +66,8 @@ struct sc_error *sc_pin_restate_partitions(struct sc_pinner *p, const struct sc_
 
 /* ---- stored.c ---- */
 
-/* The plan whose rows n reads from a cache or a shared subplan; NULL: it is another node. */
-const struct sc_logical *sc_pin_lineage(const struct sc_logical *n);
-/* Is it such a node, whose rows were stored in no fixed layout? */
-bool sc_pin_is_loose(const struct sc_logical *n);
-/* Does the lineage of a loose node end with a sort or a repartitioning? */
-bool sc_pin_states_order(const struct sc_logical *n);
-/* These operators again, over n. *ret is NULL if their keys are not among its columns. */
+/* The sorts and repartitionings that end the lineage of a loose node, again, over it. *ret is NULL if their keys are
+ * not among its columns. */
 struct sc_error *sc_pin_restate_order(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret);
 
 /* ---- nodes.c ---- */

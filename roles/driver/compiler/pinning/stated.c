@@ -79,7 +79,7 @@ static struct sc_error *find_stated(struct stated *s, const struct sc_logical *n
     s->is_known = false;
     if (n->op == SC_L_JOIN)
         return across_join(s, n);
-    if (sc_pin_lineage(n) && sc_pin_states_order(n)) {
+    if (sc_lineage_of(n) && sc_states_order(n)) {
         s->is_stored = true;
         SC_TRY(sc_pin_restate_order(s->p, n, &n));
     }

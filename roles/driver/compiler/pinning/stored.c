@@ -2,26 +2,6 @@
  * after an executor is lost. So a pinned reader takes them as unordered, and repeats what ordered them. */
 #include "private.h"
 
-const struct sc_logical *sc_pin_lineage(const struct sc_logical *n) {
-    if (n->op != SC_L_RELATION)
-        return NULL;
-    return sc_subplan_of(n) ? sc_subplan_of(n)->body : n->relation.lineage;
-}
-
-bool sc_pin_is_loose(const struct sc_logical *n) {
-    return sc_pin_lineage(n) && !n->relation.rel->pinned;
-}
-
-static bool ends_ordered(const struct sc_logical *n) {
-    while ((n->op != SC_L_SORT && sc_logical_keeps_layout(n)) || n->op == SC_L_LIMIT)
-        n = n->children[0];
-    return n->op == SC_L_SORT || (n->op == SC_L_REPARTITION && !n->repartition.is_implicit);
-}
-
-bool sc_pin_states_order(const struct sc_logical *n) {
-    return !n->relation.is_unordered && ends_ordered(sc_pin_lineage(n));
-}
-
 struct descent {
     struct sc_pinner *p;
     const struct sc_logical *scan;
@@ -31,9 +11,7 @@ struct descent {
 
 static void pass_projection(struct descent *d, const struct sc_logical *project) {
     for (uint32_t i = 0; i < d->scan->n_out; i++) {
-        uint32_t at = 0;
-        while (at < project->n_out && project->out[at].id != d->ids[i])
-            at++;
+        const uint32_t at = sc_logical_position(project, d->ids[i]);
         bool is_copy = at < project->n_out && project->exprs.exprs[at]->kind == SC_X_COLUMN;
         d->ids[i] = is_copy ? project->exprs.exprs[at]->col : 0;
     }
@@ -56,7 +34,7 @@ static struct sc_error *stored_key(const struct sc_expr *e, void *arg, const str
 
 static struct sc_error *restate(struct descent *d, const struct sc_logical *n, const struct sc_logical **ret) {
     *ret = d->scan;
-    if (!ends_ordered(n))
+    if (!sc_ends_ordered(n))
         return NULL;
     for (; n->op != SC_L_SORT && n->op != SC_L_REPARTITION; n = n->children[0]) {
         if (n->op == SC_L_PROJECT)
@@ -72,7 +50,7 @@ static struct sc_error *restate(struct descent *d, const struct sc_logical *n, c
 }
 
 struct sc_error *sc_pin_restate_order(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret) {
-    const struct sc_logical *lineage = sc_pin_lineage(n);
+    const struct sc_logical *lineage = sc_lineage_of(n);
     struct sc_logical *scan = SC_NEW(p->o.a, struct sc_logical);
     struct descent d = {p, scan, SC_NEW_N(p->o.a, uint32_t, n->n_out)};
     if (!scan || !d.ids)

@@ -1,5 +1,5 @@
-/* What is known of a logical node: statistics, bounds, keys, order and determinacy. Its nullability is in its
- * attributes.
+/* What is known of a logical node: statistics, bounds, keys, order, partitions and determinacy. Its nullability is in
+ * its attributes.
  *
  * A property follows from the node and what is below it, so no rule can leave anything behind for a later one. Those
  * that are costly are remembered by the node's address, in the arena of `o`. Errors are noted as in make.h, and the
@@ -80,6 +80,23 @@ struct sc_join_keys sc_join_keys_of(struct sc_opt *o, const struct sc_logical *j
 /* No two rows agree in all of these expressions. Nulls count as equal. */
 bool sc_is_unique(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr *const *keys, size_t n_keys);
 bool sc_is_one_row(const struct sc_logical *n); /* exactly one, always */
+
+/* ---- order.c ---- */
+
+/* False if its rows have no order but that of their values. */
+bool sc_has_order(const struct sc_logical *n);
+/* Has each row a position that follows from those in the sources? A reader can repeat a total sort. */
+bool sc_is_ordered_throughout(const struct sc_conf *conf, const struct sc_logical *n);
+/* Does a sort or a stated repartitioning decide the layout of its rows? */
+bool sc_ends_ordered(const struct sc_logical *n);
+/* The partitions of a relation; a guess if its splits are not known yet. */
+uint32_t sc_count_splits(const struct sc_relation *r);
+/* Are its rows those of a single split, so that one thread gets them all, in their order? */
+bool sc_is_one_split(const struct sc_logical *n);
+/* The plan whose rows n reads from a cache or a shared subplan; NULL: it is another node. */
+const struct sc_logical *sc_lineage_of(const struct sc_logical *n);
+bool sc_is_loose(const struct sc_logical *n);     /* it is such a node, and they were stored in no fixed layout */
+bool sc_states_order(const struct sc_logical *n); /* of such a node: its lineage ends ordered */
 
 /* ---- determinacy.c ---- */
 
