@@ -104,6 +104,7 @@ struct sc_logical {
             uint32_t n_buckets, bucket_column;
             const uint32_t *buckets; /* by split */
             const struct sc_logical *lineage; /* the analyzed plan whose cached rows these are, or NULL */
+            const struct sc_frequent_column *frequent; /* frequent.h; NULL: none are known */
             bool is_unordered;                /* operators above it restore the order that the lineage states */
         } relation;
         struct { const struct sc_value **rows; uint64_t n_rows; } values;

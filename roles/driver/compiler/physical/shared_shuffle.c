@@ -1,9 +1,11 @@
 /* One shuffle for an aggregate and the one above it, as count(DISTINCT x) GROUP BY g makes them. Rows that are hashed
  * by g alone are together for both. That pays where a partial aggregate would remove few rows.
  *
- * All rows of an outer group then go to one task. Statistics tell how many groups there are, but not whether one of
- * them is large, so the sizes of the partitions decide in the end: skewed ones are divided among tasks that aggregate
+ * All rows of an outer group then go to one task. Statistics tell how many groups there are, but not always whether
+ * one is large, so the sizes of the partitions decide in the end: skewed ones are divided among tasks that aggregate
  * partially, and the usual exchanges follow. */
+#include <math.h>
+
 #include "physical.h"
 #include "roles/common/plan/optimizations.h"
 
@@ -46,21 +48,23 @@ struct sc_error *sc_physical_share_shuffle(struct sc_planner *p, const struct sc
     const struct sc_expr **logical = SC_NEW_N(p->o.a, const struct sc_expr *, n_keys);
     if (!bound || !logical)
         return sc_error_no_memory();
-    double null_share = 1; /* at most, of the group whose keys are all null */
+    double largest_share = 1; /* at most, of the group whose keys are all null or frequent */
     for (uint32_t k = 0; k < n_keys; k++) {
         const uint32_t i = inner_key(outer->children[0], outer->exprs.exprs[k], inner);
         if (i == UINT32_MAX)
             return NULL;
         bound[k] = groups[i];
         logical[k] = inner->exprs.exprs[i];
-        null_share = SC_MIN(null_share, sc_stats_attr(sc_stats_of(&p->o, inner), inner->out[i].id)->null_share);
+        const struct sc_attr_stats *s = sc_stats_attr(
+            logical[k]->kind == SC_X_COLUMN ? sc_stats_of(&p->o, inner->children[0]) : NULL, logical[k]->col);
+        largest_share = fmin(largest_share, fmax(s->null_share, s->frequent ? s->frequent->v[0].share : 0));
     }
     for (uint32_t i = 0; i < inner->exprs.n_groups; i++)
         if (groups[i]->kind != SC_X_COLUMN ||
             !(p->seed || sc_stats_attr(sc_stats_of(&p->o, inner->children[0]), inner->exprs.exprs[i]->col)->is_counted))
             return NULL;
     const double n_groups = sc_stats_rows(&p->o, outer);
-    const bool pays = n_groups >= GROUPS_PER_SLOT_MIN * slots(p) && null_share * slots(p) <= SLOT_SHARES_MAX;
+    const bool pays = n_groups >= GROUPS_PER_SLOT_MIN * slots(p) && largest_share * slots(p) <= SLOT_SHARES_MAX;
     if (!sc_physical_choose(p, SC_CHOICE_SHARED_SHUFFLE, pays))
         return NULL;
     SC_TRY(sc_exchange_hash(p, f, bound, logical, n_keys, sc_exchange_parts(p, f->bytes)));

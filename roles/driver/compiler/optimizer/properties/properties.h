@@ -7,6 +7,7 @@
 #ifndef SC_OPTIMIZER_PROPERTIES_H
 #define SC_OPTIMIZER_PROPERTIES_H
 
+#include "roles/driver/compiler/frequent.h"
 #include "roles/driver/compiler/optimizer/make.h"
 
 /* ---- statistics.c: estimates, from those of files ---- */
@@ -24,6 +25,8 @@ struct sc_attr_stats {
     double filtered_rows, filtered_distinct; /* as these two, after a filter right above that; 0: there is none */
     double null_share;
     double stored_bytes; /* of a value in its files, encoded but not compressed */
+    /* NULL: no values are known to stand out. */
+    const struct sc_frequent *frequent;
 };
 
 struct sc_plan_stats {
@@ -44,6 +47,7 @@ double sc_stats_bytes(struct sc_opt *o, const struct sc_logical *n);        /* o
 double sc_stats_width(const struct sc_type *t);                             /* bytes of a value */
 double sc_stats_list_length(const struct sc_expr *list, double if_unknown); /* of an array or map; at least 1 */
 double sc_stats_distinct_left(const struct sc_attr_stats *s);               /* after the filter on its relation */
+const struct sc_expr *sc_stats_uncast(const struct sc_expr *e); /* below a cast from one integer type to another */
 /* For each column of n, the number of its distinct values; 0: unknown, or as many as rows. A number above the rows is
  * that of the values which its own were chosen from, and lets a join with them be seen as selective. */
 void sc_stats_count_distinct(struct sc_opt *o, const struct sc_logical *n, uint64_t *ret);

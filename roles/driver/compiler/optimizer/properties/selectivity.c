@@ -1,4 +1,5 @@
-/* The share of rows that conditions let through. Columns are taken as independent, and values as evenly spread. */
+/* The share of rows that conditions let through. Columns are taken as independent, and all but their frequent
+ * values as evenly spread. */
 #include <math.h>
 
 #include "properties.h"
@@ -22,6 +23,14 @@ static double distinct_of(const struct sc_plan_stats *in, const struct sc_expr *
 }
 
 static double equal_share(const struct sc_plan_stats *in, const struct sc_expr *x, const struct sc_expr *y) {
+    const struct sc_frequent *f = stats_of(in, sc_stats_uncast(x))->frequent;
+    sc_i128 stored;
+    if (f && y->kind == SC_X_LITERAL && !y->value->null && sc_type_eq(x->type, y->type)) {
+        const double share = sc_frequent_share(f, sc_value_as_stored(y->value, y->type, &stored)
+                                                      ? sc_frequent_integer(stored)
+                                                      : sc_hash_bytes(y->value->s.p, y->value->s.n));
+        return share ? share : f->rest / fmax(distinct_of(in, x) - f->n, 1);
+    }
     return 1 / (y->kind == SC_X_LITERAL ? distinct_of(in, x) : fmax(distinct_of(in, x), distinct_of(in, y)));
 }
 
@@ -171,6 +180,10 @@ static double referenced(struct key_stats unique, struct key_stats foreign) {
  * since a range of integers only bounds the number from above. */
 double sc_key_selectivity(const struct sc_plan_stats *in, const struct sc_exprs keys[2], const double rows[2]) {
     const struct key_stats l = of_keys(in, &keys[0], rows[0]), r = of_keys(in, &keys[1], rows[1]);
+    const struct sc_frequent *a = keys[0].n == 1 ? stats_of(in, sc_stats_uncast(keys[0].v[0]))->frequent : NULL;
+    const struct sc_frequent *b = a ? stats_of(in, sc_stats_uncast(keys[1].v[0]))->frequent : NULL;
+    if (b)
+        return sc_frequent_join(a, distinct_of(in, keys[0].v[0]), b, distinct_of(in, keys[1].v[0]));
     const bool l_unique = l.distinct >= 0.9 * l.rows, r_unique = r.distinct >= 0.9 * r.rows;
     const double values = l_unique && r_unique ? fmin(l.distinct, r.distinct)
                           : l_unique           ? referenced(l, r)

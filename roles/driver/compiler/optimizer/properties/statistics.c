@@ -39,6 +39,11 @@ double sc_stats_list_length(const struct sc_expr *list, double if_unknown) {
     return sc_expr_is_call(list, SC_F_ARRAY) || sc_expr_is_call(list, SC_F_MAP) ? SC_MAX(list->n_args, 1u) : if_unknown;
 }
 
+const struct sc_expr *sc_stats_uncast(const struct sc_expr *e) {
+    return e->kind == SC_X_CAST && sc_type_is_integral(e->type) && sc_type_is_integral(e->args[0]->type) ? e->args[0]
+                                                                                                         : e;
+}
+
 /* ---- leaves ---- */
 
 static double relation_rows(const struct sc_relation *r) {
@@ -145,7 +150,7 @@ static bool is_one_table(const struct sc_logical *n) {
     return n->op == SC_L_RELATION;
 }
 
-/* Conditions on the same columns remove combinations of their values as they do rows. */
+/* Conditions on the same columns remove combinations of their values as they do rows, maybe the frequent ones. */
 static void narrow_distinct(struct sc_opt *o, const struct sc_logical *n, const struct sc_plan_stats *in,
                             struct sc_attr_stats *own) {
     struct sc_ids refs[PAIRED_CONJUNCTS_MAX] = {{0}};
@@ -162,8 +167,10 @@ static void narrow_distinct(struct sc_opt *o, const struct sc_logical *n, const 
             n_columns += sc_ids_has(&refs[i], n->out[c].id);
         const double share = pow(sc_selectivity(in, alike, n_alike), 1.0 / SC_MAX(n_columns, 1u));
         for (uint32_t c = 0; c < n->n_out; c++)
-            if (sc_ids_has(&refs[i], n->out[c].id))
+            if (sc_ids_has(&refs[i], n->out[c].id)) {
                 own[c].filtered_distinct = fmin(own[c].filtered_distinct, fmax(own[c].distinct * share, 1));
+                own[c].frequent = sc_expr_is_call(n->filter.preds[i], SC_F_IS_NOT_NULL) ? own[c].frequent : NULL;
+            }
     }
 }
 
@@ -194,6 +201,18 @@ static double join_rows(struct sc_opt *o, const struct sc_logical *n, const stru
     return by_type[n->join.type];
 }
 
+/* Of x % n with a literal n, and of pmod(x, n), which the analyzer writes as a CASE over that. Else infinite. */
+static double remainders(const struct sc_expr *e) {
+    const bool is_pmod = e->kind == SC_X_CASE && e->n_args == 3 && sc_expr_is_call(e->args[0], SC_F_LT) &&
+                         sc_expr_eq(e->args[0]->args[0], e->args[2]) &&
+                         sc_expr_is_call(sc_stats_uncast(e->args[1]), SC_F_MOD);
+    double n;
+    e = is_pmod ? e->args[2] : e;
+    const bool is_known = sc_expr_is_call(e, SC_F_MOD) && sc_type_is_integral(e->type) &&
+                          e->args[1]->kind == SC_X_LITERAL && sc_value_as_double(e->args[1]->value, e->type, &n);
+    return is_known ? fmax(is_pmod && n > 0 ? n : 2 * fabs(n) - 1, 1) : (double)INFINITY;
+}
+
 /* At most: a function has no more values than its arguments have combinations. */
 static double distinct_results(const struct sc_plan_stats *in, const struct sc_expr *e) {
     if (e->kind == SC_X_COLUMN && sc_stats_attr(in, e->col)->known)
@@ -201,11 +220,11 @@ static double distinct_results(const struct sc_plan_stats *in, const struct sc_e
     if (sc_expr_is_call(e, SC_F_YEAR))
         return 7;
     if ((e->kind != SC_X_CALL && e->kind != SC_X_CAST && e->kind != SC_X_LITERAL) || !sc_node_is_deterministic(e))
-        return in->rows;
+        return fmin(in->rows, remainders(e));
     double combinations = 1;
     for (uint32_t i = 0; i < e->n_args && combinations < in->rows; i++)
         combinations *= distinct_results(in, e->args[i]);
-    return fmin(combinations, in->rows);
+    return fmin(fmin(combinations, in->rows), remainders(e));
 }
 
 static struct sc_attr_stats of_expr(const struct sc_plan_stats *in, const struct sc_expr *e) {
@@ -224,6 +243,7 @@ static struct sc_attr_stats of_expr(const struct sc_plan_stats *in, const struct
                                    .hi = r.hi};
     }
     s.distinct = distinct_results(in, e);
+    s.frequent = sc_stats_attr(sc_stats_uncast(e)->kind == SC_X_COLUMN ? in : NULL, sc_stats_uncast(e)->col)->frequent;
     s.of_rows = in->rows;
     return s;
 }
@@ -262,6 +282,7 @@ static struct sc_attr_stats renewed(struct sc_attr_stats s, double rows) {
     s.filtered_rows = s.filtered_distinct = 0;
     s.of_rows = rows;
     s.is_counted = false;
+    s.frequent = NULL;
     return s;
 }
 
@@ -285,6 +306,7 @@ static struct sc_attr_stats of_expand(const struct sc_logical *n, const struct s
         e += n->n_out;
     struct sc_attr_stats s = of_expr(in, *e);
     s.has_exact = s.has_range = s.is_counted = false;
+    s.frequent = NULL;
     s.distinct = (*e)->kind == SC_X_LITERAL ? n->expand.n_sets : s.distinct;
     return s;
 }
@@ -326,7 +348,15 @@ static struct sc_attr_stats of_column(struct sc_opt *o, const struct sc_logical 
     struct sc_attr_stats s = {.distinct = rows, .of_rows = rows, .aggregate = n->op == SC_L_AGGREGATE};
     switch (n->op) {
     case SC_L_RELATION:
-        return of_stored(n->relation.rel, n->relation.columns[i], rows);
+        s = of_stored(n->relation.rel, n->relation.columns[i], rows);
+        for (const struct sc_frequent_column *c = n->relation.frequent; c; c = c->next)
+            s.frequent = c->column == n->relation.columns[i] ? &c->values : s.frequent;
+        return s;
+    case SC_L_RANGE:
+        s.has_range = true;
+        s.min = (double)n->range.start + fmin((ceil(rows) - 1) * (double)n->range.step, 0);
+        s.max = s.min + (ceil(rows) - 1) * fabs((double)n->range.step);
+        return s;
     case SC_L_VALUES:
         return of_values(n, i);
     case SC_L_FILTER:
