@@ -145,6 +145,22 @@ double sc_cost_of_join(struct sc_volume left, struct sc_volume right, struct sc_
            out.rows * (JOINED_ROW + JOINED_BYTE * out.row_bytes);
 }
 
+/* The share of all pairs that have equal keys. Where nothing has counted the keys, each of a few may have many rows,
+ * and the plan that makes all their pairs must not look safe. */
+static double paired_share(struct sc_opt *o, const struct sc_logical *n, const struct sc_join_keys *j,
+                           const struct sc_plan_stats *both, const double rows[2]) {
+    const double share = sc_key_selectivity(both, j->keys, rows);
+    bool is_uncertain = false;
+    for (int side = 0; side < 2; side++)
+        for (size_t i = 0; i < j->keys[side].n; i++)
+            is_uncertain |=
+                j->keys[side].v[i]->kind == SC_X_COLUMN && sc_stats_attr(both, j->keys[side].v[i]->col)->is_bound;
+    is_uncertain &= n->join.type == SC_JOIN_INNER || n->join.type == SC_JOIN_LEFT || n->join.type == SC_JOIN_RIGHT;
+    for (int side = 0; side < 2 && is_uncertain; side++)
+        is_uncertain = !sc_is_unique(o, n->children[side], j->keys[side].v, j->keys[side].n);
+    return is_uncertain ? fmax(share, 1 / sqrt(fmax(rows[0], rows[1]))) : share;
+}
+
 static double join_cost(struct sc_opt *o, const struct sc_logical *n, struct context c) {
     const struct sc_join_keys j = sc_join_keys_of(o, n);
     const struct sc_plan_stats *both =
@@ -164,9 +180,8 @@ static double join_cost(struct sc_opt *o, const struct sc_logical *n, struct con
     double per_pair = 0;
     for (size_t i = 0; i < j.rest.n; i++)
         per_pair += (i ? 0 : TESTED_PAIR) + expr_cost(j.rest.v[i]);
-    const double pairs =
-        fmin(built.rows * volume(o, n->children[probe], c).rows * sc_key_selectivity(both, j.keys, rows),
-             built.rows * probed.rows);
+    const double share = j.rest.n ? paired_share(o, n, &j, both, rows) : 0;
+    const double pairs = built.rows * fmin(volume(o, n->children[probe], c).rows * share, probed.rows);
     return sc_cost_of_join(probed, built, out) + pairs * per_pair + cost(o, n->children[probe], probing) +
            cost(o, n->children[!probe], building);
 }

@@ -16,7 +16,9 @@ enum side { ASKING, AGGREGATED };
 
 struct running {
     struct sc_opt *o;
-    const struct sc_logical *join, *inputs[2];
+    const struct sc_logical *join;
+    const struct sc_logical *project; /* computes columns between the join and the node above; NULL: none does */
+    const struct sc_logical *inputs[2];
     struct sc_ids ids[2];
     struct sc_exprs keys[2];
     const struct sc_expr *bound[2];
@@ -41,6 +43,7 @@ static bool read_join(struct running *r, const struct sc_join_keys *j, int side)
         return false;
     *r = (struct running){r->o,
                           join,
+                          r->project,
                           {join->children[!side], join->children[side]},
                           {j->sides[!side], j->sides[side]},
                           {j->keys[!side], j->keys[side]}};
@@ -127,12 +130,17 @@ static const struct sc_logical *run_over_matches(struct running *r, struct sc_co
 
 /* ---- what stands above the join ---- */
 
+static const struct sc_expr *over_join(const struct running *r, const struct sc_expr *e) {
+    const struct sc_logical *p = r->project;
+    return p ? sc_make_subst(r->o, e, p, &(struct sc_exprs){p->exprs.exprs, p->n_out}) : e;
+}
+
 static const struct sc_logical *of_aggregate(struct running *r, const struct sc_logical *n) {
     struct sc_opt *o = r->o;
     struct sc_two_steps s = {0};
     struct sc_column_list keys = {0};
     for (uint32_t i = 0; i < n->n_out; i++) {
-        const struct sc_expr *e = n->exprs.exprs[i];
+        const struct sc_expr *e = over_join(r, n->exprs.exprs[i]);
         const bool is_key = i < n->exprs.n_groups;
         const bool ignores_nulls =
             r->join->join.type == SC_JOIN_INNER || (e->n_args == 1 && e->args[0]->kind == SC_X_COLUMN);
@@ -143,7 +151,7 @@ static const struct sc_logical *of_aggregate(struct running *r, const struct sc_
         is_key ? sc_partial_add_key(o, &s, sc_list_add(o, &keys, e)) : sc_partial_add_call(o, &s, e, NULL);
     }
     const struct sc_logical *parts = run_over_matches(r, keys, &s.below);
-    if (!parts || !n->exprs.n_groups || !sc_is_unique(o, r->inputs[ASKING], n->exprs.exprs, n->exprs.n_groups))
+    if (!parts || !keys.exprs.n || !sc_is_unique(o, r->inputs[ASKING], keys.exprs.v, keys.exprs.n))
         return parts ? sc_partial_finish(o, &s, parts, n) : n;
     for (size_t i = s.above.n_groups; i < s.above.exprs.n && !o->error; i++) /* each group has one part */
         s.above.exprs.v[i] = s.above.exprs.v[i]->args[0];
@@ -153,7 +161,7 @@ static const struct sc_logical *of_aggregate(struct running *r, const struct sc_
 /* Only a row's best match can be the first of its partition. The window stays, to choose among those. */
 static const struct sc_logical *of_first_rows(struct running *r, const struct sc_logical *n) {
     struct sc_opt *o = r->o;
-    const struct sc_expr *rank = n->window.fns[0];
+    const struct sc_expr *rank = over_join(r, n->window.fns[0]);
     const struct sc_window_spec *w = rank->window;
     struct sc_column_list values = {0}, calls = {0};
     bool fits = rank->fn == SC_F_ROW_NUMBER && n->window.n == 1 && n->window.most == 1 && w->n_order;
@@ -164,19 +172,22 @@ static const struct sc_logical *of_first_rows(struct running *r, const struct sc
     if (!fits)
         return n;
     const struct sc_expr *order = sc_make_sort_key(o, rank->args + w->n_partition, w->order, w->n_order);
-    for (const struct sc_attr *t = n->children[0]->out; t < n->children[0]->out + n->children[0]->n_out; t++) {
+    for (const struct sc_attr *t = r->join->out; t < r->join->out + r->join->n_out; t++) {
         if (sc_ids_has(&r->ids[ASKING], t->id))
             sc_list_pass(o, &values, t);
         else
             sc_list_put(o, &calls, sc_make_call(o, SC_F_MIN_BY, t->type, sc_make_column(o, t), order), *t);
     }
     const struct sc_logical *best = run_over_matches(r, values, &calls);
+    best = best && r->project ? sc_make_with_child(o, r->project, 0, best) : best;
     return best ? sc_make_with_child(o, n, 0, sc_make_shape(o, best, n->children[0])) : n;
 }
 
 const struct sc_logical *sc_opt_running_aggregates(struct sc_opt *o, const struct sc_logical *n) {
     const bool may_fit = n->op == SC_L_AGGREGATE || n->op == SC_L_WINDOW;
     struct running r = {o, may_fit ? sc_opt_below_passing(n->children[0]) : n};
+    if (may_fit && r.join->op == SC_L_PROJECT && sc_logical_is_deterministic(r.join))
+        r = (struct running){o, sc_opt_below_passing(r.join->children[0]), r.join};
     if (!may_fit || r.join->op != SC_L_JOIN)
         return n;
     const struct sc_join_keys j = sc_join_keys_of(o, r.join);

@@ -18,6 +18,7 @@ struct sc_attr_stats {
     bool has_exact;  /* lo and hi bound the values as stored, so decimals without their point. Proven, not estimated */
     bool aggregate;  /* the result of an aggregate function */
     bool is_counted; /* it comes straight from files with statistics; for any other, `distinct` is a guess */
+    bool is_bound;   /* nothing has counted its values, so `distinct` is the most that there can be */
     double min, max;
     sc_i128 lo, hi;
     double distinct;                         /* at least 1 */

@@ -101,6 +101,7 @@ static struct sc_attr_stats of_stored(const struct sc_relation *r, uint32_t colu
     const bool repeats_in_files = has_counts && most < 0.1 * rows / r->n_files;
     s.null_share = rows > 0 ? fmin(nulls / rows, 1) : 0;
     s.stored_bytes = bytes > 0 && rows > 0 ? bytes / rows : VALUE_BYTES_ON_DISK;
+    s.is_bound = !stated && !has_counts;
     s.distinct = stated ? stated : !has_counts ? rows : repeats_in_files ? most : sum;
     if (stated > rows && sc_str_eqc(r->format, SC_DATASET_FORMAT)) { /* as after a filter */
         s.of_rows = stated;
@@ -111,7 +112,8 @@ static struct sc_attr_stats of_stored(const struct sc_relation *r, uint32_t colu
 }
 
 static struct sc_attr_stats of_values(const struct sc_logical *n, uint32_t column) {
-    struct sc_attr_stats s = {.distinct = (double)n->values.n_rows, .of_rows = (double)n->values.n_rows};
+    struct sc_attr_stats s = {
+        .distinct = (double)n->values.n_rows, .of_rows = (double)n->values.n_rows, .is_bound = true};
     for (uint64_t r = 0; r < n->values.n_rows && (!s.known || s.has_exact); r++) {
         const struct sc_value *v = &n->values.rows[r][column];
         struct sc_attr_stats own = {0};
@@ -243,6 +245,8 @@ static struct sc_attr_stats of_expr(const struct sc_plan_stats *in, const struct
                                    .hi = r.hi};
     }
     s.distinct = distinct_results(in, e);
+    s.is_bound = e->kind != SC_X_LITERAL;
+    s.null_share = e->kind == SC_X_LITERAL && e->value->null;
     s.frequent = sc_stats_attr(sc_stats_uncast(e)->kind == SC_X_COLUMN ? in : NULL, sc_stats_uncast(e)->col)->frequent;
     s.of_rows = in->rows;
     return s;
@@ -250,14 +254,14 @@ static struct sc_attr_stats of_expr(const struct sc_plan_stats *in, const struct
 
 /* The keys that come from one relation have no more combinations than it has rows. Its strings mostly depend on each
  * other, as a city does on its state, so all but the most varied one count less. Relations are told apart by size. */
-static double count_groups(const struct sc_logical *n, const struct sc_plan_stats *in) {
+static double count_groups(const struct sc_plan_stats *in, const struct sc_expr *const *keys, uint32_t n) {
     struct source {
         double rows, rows_left, numbers, strings, most_varied;
     } sources[SOURCES_MAX];
     uint32_t n_sources = 0;
     double all = 1;
-    for (uint32_t i = 0; i < n->exprs.n_groups; i++) {
-        const struct sc_attr_stats key = of_expr(in, n->exprs.exprs[i]);
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_attr_stats key = of_expr(in, keys[i]);
         const double distinct = sc_stats_distinct_left(&key);
         struct source *s = sources;
         while (s < sources + n_sources && s->rows != key.of_rows)
@@ -267,7 +271,7 @@ static double count_groups(const struct sc_logical *n, const struct sc_plan_stat
         if (s == sources + n_sources)
             sources[n_sources++] = (struct source){key.of_rows, 1, 1, 1, 1};
         s->rows_left = fmax(s->rows_left, key.filtered_rows ? key.filtered_rows : key.of_rows);
-        const bool is_string = sc_type_is_string(n->exprs.exprs[i]->type);
+        const bool is_string = sc_type_is_string(keys[i]->type);
         *(is_string ? &s->strings : &s->numbers) *= distinct;
         s->most_varied = fmax(s->most_varied, is_string ? distinct : 1);
     }
@@ -290,11 +294,14 @@ static struct sc_attr_stats of_union(struct sc_opt *o, const struct sc_logical *
     struct sc_attr_stats s =
         renewed(*sc_stats_attr(sc_stats_of(o, n->children[0]), n->children[0]->out[column].id), rows);
     s.known = true;
+    s.null_share *= sc_stats_rows(o, n->children[0]) / rows;
     for (uint32_t c = 1; c < n->n_children; c++) {
         const struct sc_attr_stats *more =
             sc_stats_attr(sc_stats_of(o, n->children[c]), n->children[c]->out[column].id);
         widen(&s, more);
         s.distinct += sc_stats_distinct_left(more);
+        s.is_bound |= more->is_bound;
+        s.null_share += more->null_share * sc_stats_rows(o, n->children[c]) / rows;
     }
     return s;
 }
@@ -308,6 +315,16 @@ static struct sc_attr_stats of_expand(const struct sc_logical *n, const struct s
     s.has_exact = s.has_range = s.is_counted = false;
     s.frequent = NULL;
     s.distinct = (*e)->kind == SC_X_LITERAL ? n->expand.n_sets : s.distinct;
+    return s;
+}
+
+/* A rank has as many values as a partition has rows. */
+static struct sc_attr_stats of_window(const struct sc_expr *fn, const struct sc_plan_stats *in) {
+    struct sc_attr_stats s = {.distinct = in->rows, .of_rows = in->rows};
+    if (fn->fn == SC_F_ROW_NUMBER || fn->fn == SC_F_RANK || fn->fn == SC_F_DENSE_RANK) {
+        s.max = s.distinct = in->rows / count_groups(in, fn->args + fn->window->n_args, fn->window->n_partition);
+        s.has_range = true;
+    }
     return s;
 }
 
@@ -327,7 +344,7 @@ static double rows_of(struct sc_opt *o, const struct sc_logical *n, const struct
     case SC_L_JOIN:
         return join_rows(o, n, in);
     case SC_L_AGGREGATE:
-        return count_groups(n, in);
+        return count_groups(in, n->exprs.exprs, n->exprs.n_groups);
     case SC_L_LIMIT:
         return fmin(all, (double)n->limit.limit);
     case SC_L_RECURSE:
@@ -374,6 +391,8 @@ static struct sc_attr_stats of_column(struct sc_opt *o, const struct sc_logical 
         return of_union(o, n, i, rows);
     case SC_L_EXPAND:
         return of_expand(n, in, i);
+    case SC_L_WINDOW:
+        return of_window(n->window.fns[i - sc_logical_first_own(n)], in);
     default:
         s.distinct = n->op == SC_L_JOIN ? 2 : rows; /* a join's own column is its mark */
         return s;
