@@ -5,7 +5,7 @@
 #include "base/attr.h"
 
 enum sc_optimization {
-#define SC_OPTIMIZATION(id, name) SC_OPTIMIZE_##id,
+#define SC_OPTIMIZATION(id, name, doc) SC_OPTIMIZE_##id,
 #include "optimizations.def"
 #undef SC_OPTIMIZATION
 };

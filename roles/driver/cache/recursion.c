@@ -2,6 +2,7 @@
 
 #include "private.h"
 #include "roles/driver/compiler/choices.h"
+#include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/optimizer/properties/properties.h"
 
 #define LARGE_TASKS 16 /* a large input is worth so many tasks of the least size */
@@ -227,7 +228,7 @@ struct sc_error *sc_run_recursions(struct sc_run *x, enum sc_read_mode mode, con
     struct sc_runner *runner = x->s->env.runner;
     struct walk w = {x};
     if (mode != SC_READ_FILL || !runner->cache || !has_recursion(*plan) ||
-        sc_opt_is_excluded(&x->env, "SpreadRecursion"))
+        sc_excludes(x->env.conf, SC_OPTIMIZE_SPREAD_RECURSION))
         return NULL;
     SC_TRY(runner->topology(runner, &x->s->conf, x->r->cancel, &w.topology));
     if (w.topology.executors <= 1 && w.topology.slots_each <= 1)

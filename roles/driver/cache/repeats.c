@@ -7,6 +7,7 @@
 
 #include "reuse.h"
 #include "roles/driver/compiler/choices.h"
+#include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/optimizer/reuse/reuse.h"
 
 #define EXAMINED_MAX 64u
@@ -214,7 +215,7 @@ struct sc_error *sc_share_repeats(struct sc_arena *a, const struct sc_logical *p
     *ret = plan;
     struct sc_error *e = sc_fingerprint_exact(plan, note_subplan, &s);
     *ret_had_references = s.has_references;
-    if (!e && !sc_opt_is_excluded(env, "ReuseSubplans"))
+    if (!e && !sc_excludes(env->conf, SC_OPTIMIZE_REUSE_SUBPLANS))
         e = choose(&s, cancel, &is_any_shared);
     if (!e && is_any_shared)
         e = build(&s, a, ret);

@@ -20,9 +20,10 @@ bool sc_excludes_name(const struct sc_conf *conf, const char *name) {
 
 bool sc_excludes(const struct sc_conf *conf, enum sc_optimization optimization) {
     static const char *const names[] = {
-#define SC_OPTIMIZATION(id, name) name,
+#define SC_OPTIMIZATION(id, name, doc) name,
 #include "roles/common/plan/optimizations.def"
 #undef SC_OPTIMIZATION
     };
+    _Static_assert(SC_COUNTOF(names) <= 32, "sc_stage.excluded has a bit for each optimization");
     return sc_excludes_name(conf, names[optimization]);
 }

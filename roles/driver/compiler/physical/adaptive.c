@@ -53,7 +53,7 @@ static struct sc_task_sizing read_sizing(const struct sc_conf *conf, bool is_ada
 
 static uint32_t read_excluded(const struct sc_compile_env *env) {
     uint32_t excluded = 0;
-#define SC_OPTIMIZATION(id, name) excluded |= (uint32_t)sc_opt_is_excluded(env, name) << SC_OPTIMIZE_##id;
+#define SC_OPTIMIZATION(id, name, doc) excluded |= (uint32_t)sc_opt_is_excluded(env, name) << SC_OPTIMIZE_##id;
 #include "roles/common/plan/optimizations.def"
 #undef SC_OPTIMIZATION
     return excluded;

@@ -6,6 +6,7 @@
 #include "relations.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/serde/forms.h"
+#include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/vended.h"
 
@@ -134,7 +135,7 @@ static struct sc_error *scan(struct sc_run *x, const struct sc_scan_request *req
     *node = *request->relation;
     node->relation.rel = r;
     node->relation.splits = splits;
-    const bool skips = !sc_opt_is_excluded(&x->env, "DataSkipping");
+    const bool skips = !sc_excludes(x->env.conf, SC_OPTIMIZE_DATA_SKIPPING);
     for (uint32_t i = 0; i < n_files; i++) { /* as in Spark, only pruned directories get no numbers */
         const struct sc_file_facts *f = &r->files[i];
         if (!in_partitions[i])

@@ -3,6 +3,7 @@
 #include "private.h"
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/value/datetime/zone.h"
+#include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/tables/files/files.h"
 
@@ -115,7 +116,7 @@ static struct sc_error *rewrite_filters(struct skipper *k) {
     for (uint32_t i = 0; i < request->n_filters; i++) {
         const struct sc_expr *filter = sc_expr_map(x->a, request->filters[i], rewrite, k);
         SC_TRY_ALLOC(filter);
-        if (sc_expr_is_deterministic(request->filters[i]) && !sc_opt_is_excluded(&x->env, "DataSkipping"))
+        if (sc_expr_is_deterministic(request->filters[i]) && !sc_excludes(x->env.conf, SC_OPTIMIZE_DATA_SKIPPING))
             SC_TRY_ALLOC(sc_vec_push(x->a, &k->filters, filter));
     }
     SC_TRY_ALLOC(k->stats = SC_NEW_N(x->a, struct sc_col_stats, k->scan->n_columns + k->fields.n));

@@ -4,6 +4,7 @@
 #include "roles/common/formats/snapshot/position_deletes.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/partition.h"
+#include "roles/driver/compiler/excluded.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
 
 #define SPLIT_BYTES ((uint64_t)64 << 20) /* of a file whose row groups are unknown */
@@ -129,7 +130,7 @@ static struct sc_error *set_up(struct splitter *p) {
         p->reads_origin |= c->kind == SC_SET_ORIGIN;
         p->reads_files |= c->kind != SC_SET_CONSTANT;
         if (c->kind != SC_SET_DATA || !sc_file_entry_keeps_bounds(c->statistics.type) ||
-            sc_opt_is_excluded(&s->x->env, "DataSkipping"))
+            sc_excludes(s->x->env.conf, SC_OPTIMIZE_DATA_SKIPPING))
             continue;
         SC_TRY_ALLOC(sc_vec_push(s->x->a, &p->keys, &c->statistics));
         SC_TRY_ALLOC(sc_vec_push(s->x->a, &p->key_ordinals, c->ordinal));

@@ -7,6 +7,7 @@
 #include "roles/common/formats/scan/prune.h"
 #include "roles/common/formats/snapshot/single_value.h"
 #include "roles/common/value/text.h"
+#include "roles/driver/compiler/excluded.h"
 
 #define HOUR_US (SC_DAY_US / 24)
 #define DAYS_MAX INT64_C(100000000) /* below what overflows in microseconds */
@@ -244,7 +245,7 @@ static struct sc_error *use_spec(struct pruner *p, int64_t id) {
     p->spec = sc_iceberg_spec_by_id(&p->source->table.metadata, id);
     SC_TRY_ALLOC(p->stats = SC_NEW_N(p->a, struct sc_col_stats, p->spec->fields.n));
     const struct sc_expr *all = sc_opt_join_bool(p->a, SC_F_AND, p->request->filters, p->request->n_filters);
-    p->buckets = all && !sc_opt_is_excluded(&p->source->table.x->env, "DataSkipping") ? project(p, all) : NULL;
+    p->buckets = all && !sc_excludes(p->source->table.x->env.conf, SC_OPTIMIZE_DATA_SKIPPING) ? project(p, all) : NULL;
     return NULL;
 }
 
