@@ -19,11 +19,15 @@ ALIASES = "roles/common/expr/aliases.def"
 ERRORS = "include/base/errors.def"
 PROTECTIONS = "include/base/settings/protections.def"
 METRICS = "metrics/registry/metrics.def"
+RULES = "roles/driver/compiler/optimizer/rules.def"
+OPTIMIZATIONS = "roles/common/plan/optimizations.def"
+PYTHON_OPTIMIZATIONS = "contrib/python/sparkc_shared/optimizations.py"
 
 # ---- reading the tables ----
 
 STRING = r'"(?:\\.|[^"\\])*"'
-ENTRY = re.compile(rf'/\*(?P<comment>.*?)\*/|^(?P<macro>SC_\w+)\((?P<arguments>(?:{STRING}|[^"()])*)\)', re.M | re.S)
+ARGUMENTS = rf'(?:{STRING}|\([^"()]*\)|[^"()])*'
+ENTRY = re.compile(rf"/\*(?P<comment>.*?)\*/|^(?P<macro>SC_\w+)\((?P<arguments>{ARGUMENTS})\)", re.M | re.S)
 ESCAPES = {"n": "\n", "t": "\t", '"': '"', "'": "'", "\\": "\\", "?": "?"}
 
 
@@ -424,11 +428,68 @@ def metrics_page() -> Iterator[str]:
         yield table(["Name", "Type", "Labels", "Description"], rows)
 
 
+# ---- optimizations ----
+
+OPTIMIZATIONS_EXAMPLE = """```console
+$ query="EXPLAIN COST SELECT count(*) FROM (SELECT id FROM range(9) ORDER BY id) WHERE id > 1 + 1"
+$ sparkc sql -S -e "$query" | grep -A 1 Fired
+== Rules That Fired ==
+SimplifyExpressions, PushDownPredicates, CollapseProjects, EliminateSorts
+$ sparkc sql -S --conf spark.sql.optimizer.excludedRules=EliminateSorts -e "$query" | grep -A 1 Fired
+== Rules That Fired ==
+SimplifyExpressions, PushDownPredicates, CollapseProjects
+```"""
+
+
+@dataclass(frozen=True)
+class Optimization:
+    name: str
+    description: str
+    is_required: bool = False
+
+
+def read_rules() -> list[Optimization]:
+    """In the order of their first runs. Only that row of a rule has its text."""
+    rules: dict[str, Optimization] = {}
+    for name, _, need, *_, description in (row.fields for row in read_table(RULES)):
+        rules.setdefault(name, Optimization(name, description, need == "REQUIRED"))
+    return list(rules.values())
+
+
+def read_optimizations() -> dict[str, list[Optimization]]:
+    """By the titles of their sections."""
+    engine = [(row.fields[1], row.fields[2]) for row in read_table(OPTIMIZATIONS)]
+    source = (ROOT / PYTHON_OPTIMIZATIONS).read_text(encoding="utf-8")
+    python = re.findall(r'^[A-Z_]+ = "(\w+)".*\n(?:"""(.*)""")?', source, re.M)
+    return {
+        "Optimizer rules": read_rules(),
+        "Planning and execution": [Optimization(*pair) for pair in sorted(engine)],
+        "Python": [Optimization(*pair) for pair in sorted(python)],
+    }
+
+
+def optimizations_page() -> Iterator[str]:
+    yield opening("Optimizations", RULES, OPTIMIZATIONS, PYTHON_OPTIMIZATIONS)
+    yield "`EXPLAIN COST` lists the rules that have changed a query, and a setting turns any optimization off by name:"
+    yield OPTIMIZATIONS_EXAMPLE
+    yield (
+        "`spark.sql.optimizer.excludedRules` takes names separated by commas, or `*` for all. The names are sparkc's\n"
+        "own; an unknown one is ignored, and so is that of a *required* rule. `EXPLAIN COST` lists only the rules of\n"
+        "the first table, which has them in the order of their first runs. Some fire only where they are estimated to\n"
+        "save time, and so not on small tables. See also [Performance tuning](tuning.md)."
+    )
+    for title, members in read_optimizations().items():
+        yield f"## {title}"
+        rows = ([code(o.name) + " (required)" * o.is_required, prose(o.description)] for o in members)
+        yield table(["Name", "What it does"], rows)
+
+
 PAGES: dict[str, Callable[[], Iterator[str]]] = {
     "settings.md": settings_page,
     "functions.md": functions_page,
     "errors.md": errors_page,
     "metrics.md": metrics_page,
+    "optimizations.md": optimizations_page,
 }
 
 

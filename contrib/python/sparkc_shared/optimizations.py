@@ -1,4 +1,7 @@
-"""The optimizations of the Python side. Like the engine's, each is turned off by its name in a setting."""
+"""The optimizations of the Python side. Like the engine's, each is turned off by its name in a setting.
+
+The text after a name goes into the manual.
+"""
 
 from __future__ import annotations
 
@@ -10,8 +13,11 @@ from collections.abc import Iterator
 
 SETTING = "spark.sql.optimizer.excludedRules"
 COLUMNAR_RESULTS = "ColumnarResults"  # row_columns.py, sparkc/sql/parity/results.py
+"""PySpark converts results and the arguments of Python functions a column at a time instead of a row at a time."""
 COLUMNAR_LOCAL_DATA = "ColumnarLocalData"  # sparkc/sql/parity/local_columns.py
+"""`createDataFrame` converts local data a column at a time."""
 RDD_LOOPS = "RddLoops"  # sparkc_worker/rdd_loops.py
+"""RDD operations run quicker equivalents of PySpark's own loops, and collect garbage less often."""
 
 EPOCH = datetime.datetime(1970, 1, 1)
 
