@@ -7,6 +7,7 @@ import zoneinfo
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from operator import add
+from unittest import mock
 
 import numpy as np
 import pandas as pd
@@ -45,6 +46,41 @@ def both(spark, name, action):
         at = next((i for i, pair in enumerate(zip(quick, general)) if pair[0] != pair[1]), 0)  # noqa: B905
         pytest.fail(f"{quick[max(at - 100, 0) : at + 200]}\ninstead of\n{general[max(at - 100, 0) : at + 200]}")
     return quick
+
+
+def calls_with_and_without(spark, monkeypatch, name, module, function, action):
+    """Does the action call the function? First as usual, and then with the optimization excluded."""
+    spy = mock.Mock(wraps=getattr(module, function))
+    monkeypatch.setattr(module, function, spy)
+    action()
+    is_usual = spy.called
+    spy.reset_mock()
+    spark.conf.set(EXCLUDED, name)
+    try:
+        action()
+    finally:
+        spark.conf.unset(EXCLUDED)
+    return is_usual, spy.called
+
+
+def test_results_are_converted_by_column_unless_excluded(spark, monkeypatch):
+    from sparkc_shared import row_columns
+
+    collect = spark.range(row_columns.ROWS_MIN).collect
+    assert calls_with_and_without(spark, monkeypatch, "ColumnarResults", row_columns, "_values", collect) == (
+        True,
+        False,
+    )
+
+
+def test_local_data_is_converted_by_column_unless_excluded(spark, monkeypatch):
+    from sparkc.sql.parity import local_columns
+
+    def create():
+        spark.createDataFrame([(i,) for i in range(100)], "id long")
+
+    calls = calls_with_and_without(spark, monkeypatch, "ColumnarLocalData", local_columns, "columns_of", create)
+    assert calls == (True, False)
 
 
 # ---- results ----

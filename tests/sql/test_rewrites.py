@@ -2,8 +2,7 @@
 """The optimizations of generated and analysts' SQL change no result: each query returns the rows that it does without
 them, on two threads and on two executors. SC_SEED picks other queries.
 
-A query comes with a text that its plan must have, or with None if no plan shows what it tests. Each optimization must
-change some plan, or have a case in logic/optimizations.test that does not end without it."""
+A query comes with a text that its plan must have, or with None if no plan shows what it tests."""
 
 import os
 import random
@@ -386,7 +385,7 @@ def main(directory):
         options = ("--master", master, "--conf", f"spark.sql.optimizer.excludedRules={excluded}")
         return run(script, *options).split("#\n")[:-1]
 
-    failed, every_query = False, []
+    failed = False
     for kind in (
         lookups,
         overlapping_conditions,
@@ -406,7 +405,6 @@ def main(directory):
     ):
         cases = list(kind())
         queries = [query for _, _, query in cases]
-        every_query += queries
         expected = results(queries, "local[2]", NAMES)
         problems = []
         for master in (usual_master(2), "local-cluster[2,1,512]"):
@@ -417,12 +415,7 @@ def main(directory):
             problems += [f"{name} lacks {shown}: {plan}"] * (shown not in plan)
         print(f"not ok {kind.__name__}: seed {SEED}" if problems else f"ok {kind.__name__}", *problems[:3], sep="\n  ")
         failed |= bool(problems)
-    explained = [f"EXPLAIN {query}" for query in every_query]
-    plans, at_size = results(explained, "local[2]"), Path(__file__).with_name("logic").joinpath("optimizations.test")
-    unseen = [name for name in NAMES.split(",") if f"case {name}\n" not in at_size.read_text()]
-    idle = [name for name in unseen if results(explained, "local[2]", name) == plans]
-    print(f"not ok no plan depends on {idle}" if idle else "ok each optimization applies")
-    return failed or bool(idle)
+    return failed
 
 
 with tempfile.TemporaryDirectory() as scratch:

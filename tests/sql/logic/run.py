@@ -17,13 +17,15 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 from harness import DISTRIBUTION_SEED, SEED_SETTING, SLOTS, THREE_EXECUTORS, WAIT_S, environment
 from processes import SPARKC, run_tests
 
+EXCLUDED = "spark.sql.optimizer.excludedRules"
 LOCAL = {"spark.master": f"local[{SLOTS}]", "spark.ui.enabled": "false", "spark.driver.memory": "1g"}
 MODES = {
     "local": LOCAL,
-    "unoptimized": LOCAL | {"spark.sql.optimizer.excludedRules": "*"},
+    "unoptimized": LOCAL | {EXCLUDED: "*"},
     "distributed": LOCAL | {"spark.master": THREE_EXECUTORS, SEED_SETTING: DISTRIBUTION_SEED or 1},
 }
 EMPTY_LINE = "(empty)"
+NEEDS = {"needs": "EXPLAIN", "needscost": "EXPLAIN COST", "needsrun": "EXPLAIN ANALYZE"}
 
 
 @dataclass
@@ -73,7 +75,7 @@ def parse(text):
         if not line or line.startswith("#"):
             continue
         kind, *words = ["case", line[5:]] if line.startswith("case ") else shlex.split(line)
-        if kind in ("onlyif", "plan", "noplan", "warning"):
+        if kind in ("onlyif", "plan", "noplan", "planonce", "warning", *NEEDS):
             assert words and (kind != "onlyif" or set(words) <= set(MODES)), f"line {number} is not a valid directive"
             directives.append([kind, *words])
             continue
@@ -110,14 +112,36 @@ def check_plan(record, plan, error, _):
     assert not error, error
     assert all(text in plan for texts in record.given("plan") for text in texts), plan
     assert not any(text in plan for texts in record.given("noplan") for text in texts), plan
+    assert all(plan.count(text) == 1 for texts in record.given("planonce") for text in texts), plan
+
+
+def steady_part(plan):
+    """Of what EXPLAIN ANALYZE has measured, only the rows of each operator."""
+    return re.findall(r"(\w+).*\(rows: (\d+)", plan) or plan
+
+
+def steps_of_needs(record, explain, names):
+    plans = []
+
+    def check(name, _, plan, error, __):
+        assert not error, error
+        plans.append(steady_part(plan.split("\n", 1)[1]))  # after the row of SET
+        assert not name or plans[-1] != plans[0], f"it does not need {name}: {plan}"
+        assert name or plans[-1] == plans[0], f"it varies with nothing excluded: {plans[0]}\n{plans[-1]}"
+
+    for name in ("", *names, ""):
+        yield record, f"SET {EXCLUDED} = {name or 'nothing'}; {explain} {record.sql}", functools.partial(check, name)
 
 
 def run_session(directory, mode, restart, records):
     steps = []
     for record in records:
         steps.append((record, record.sql, check_answer))
-        if mode == "local" and (record.given("plan") or record.given("noplan")):
+        if mode == "local" and any(map(record.given, ("plan", "noplan", "planonce"))):
             steps.append((record, f"EXPLAIN {record.sql}", check_plan))
+        for directive, explain in NEEDS.items():
+            if mode == "local" and (lines := record.given(directive)):
+                steps += steps_of_needs(record, explain, [name for names in lines for name in names])
     command = [SPARKC.parent / "tests/sql/logic/session", *(f"{key}={value}" for key, value in MODES[mode].items())]
     command += [word.replace("${dir}", directory) for word in restart]
     scripts = "".join(f"{sql}\0" for _, sql, _ in steps).replace("${dir}", directory)
