@@ -15,5 +15,5 @@ $(BUILD)/bench-tpcds-%/ready: $(TPCDS_VENV)/ready FORCE
 	$(call cached,$$(cat tests/bench/tpcds-requirements.txt),$(TPCDS_VENV)/bin/tpcgen-cli tpcds parquet -s $* --output-dir="$$1")
 
 .PHONY: check-tpcds
-check-tpcds: all $(BENCH_VENV)/ready $(BUILD)/bench-tpcds-$(SCALE)/ready ## TPC-DS returns DuckDB's rows, locally and on three executors; TPCDS_QUERIES=directory SCALE= QUERIES='1 14a'
-	$(BENCH_VENV)/bin/python tests/bench/tpcds.py $(BIN) $(BUILD)/bench-tpcds-$(SCALE) $(QUERIES)
+check-tpcds: all $(BENCH_VENV)/ready $(BUILD)/bench-tpcds-$(SCALE)/ready $(BUILD)/tpch-$(SCALE)/ready ## TPC-DS returns DuckDB's rows, locally and on three executors, and unfired rules change no TPC plan; TPCDS_QUERIES=directory SCALE= QUERIES='1 14a'
+	$(BENCH_VENV)/bin/python tests/bench/tpcds.py $(BIN) $(BUILD)/bench-tpcds-$(SCALE) $(BUILD)/tpch-$(SCALE) $(QUERIES)

@@ -1,6 +1,7 @@
 """TPC-DS: its tables and queries for the benchmark, and a check of sparkc's rows against DuckDB's.
+It also checks that rules which do not fire leave its plans alone, and those of TPC-H.
 
-usage: tpcds.py SPARKC DATA [QUERY…]
+usage: tpcds.py SPARKC DATA TPCH_DATA [QUERY…]
 
 The queries are not part of this repository. TPCDS_QUERIES names the directory that has them (README.md).
 """
@@ -67,9 +68,13 @@ def duckdb_rows(data, chosen):
     return {name: db.execute(for_duckdb(text)).fetchall() for name, text in chosen.items()}
 
 
+def views(data):
+    return [f"CREATE TEMPORARY VIEW {t} USING {f} OPTIONS (path '{path}')" for t, (f, path) in tables(data).items()]
+
+
 def sparkc_rows(command, env, data, chosen):
     """Name -> printed rows. All queries run in one session."""
-    script = [f"CREATE TEMPORARY VIEW {t} USING {f} OPTIONS (path '{path}')" for t, (f, path) in tables(data).items()]
+    script = views(data)
     for text in chosen.values():
         script += [text, f"SELECT '{END_OF_ROWS}'"]
     done = subprocess.run(
@@ -102,12 +107,20 @@ def check_cluster(sparkc, data, chosen, expected):
         cluster.stop()
 
 
-def main(sparkc, data, *names):
+def check_plans(sparkc, data, tpch_data, chosen):
+    import unfired
+
+    script = "".join(f"{view};\n" for view in views(data))
+    return unfired.count_tpch_changes(sparkc, tpch_data) + unfired.count_changes("TPC-DS", sparkc, script, chosen)
+
+
+def main(sparkc, data, tpch_data, *names):
     chosen = {name: text for name, text in texts().items() if not names or name in names or name[1:] in names}
+    n_changed = check_plans(sparkc, data, tpch_data, chosen)
     expected = duckdb_rows(data, chosen)
     local = sparkc_rows([sparkc, "sql", "--driver-memory", "2g"], None, data, chosen)
-    return bool(count_differences("local", local, expected) + check_cluster(sparkc, data, chosen, expected))
+    return bool(n_changed + count_differences("local", local, expected) + check_cluster(sparkc, data, chosen, expected))
 
 
 if __name__ == "__main__":
-    sys.exit(main(os.path.abspath(sys.argv[1]), os.path.abspath(sys.argv[2]), *sys.argv[3:]))
+    sys.exit(main(*map(os.path.abspath, sys.argv[1:4]), *sys.argv[4:]))
