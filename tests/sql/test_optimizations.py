@@ -27,7 +27,6 @@ ELSEWHERE = {
 }
 OPTIMIZATIONS = [member for members in generate.read_optimizations().values() for member in members]
 OPTIONAL = {optimization.name for optimization in OPTIMIZATIONS if not optimization.is_required}
-UNTESTED = {"ReuseAggregates"}
 
 
 def needed_names():
@@ -40,7 +39,7 @@ def needed_names():
 
 def each_optimization_has_a_test():
     tested = {*needed_names(), *ELSEWHERE}
-    for name in sorted(OPTIONAL - tested - UNTESTED):
+    for name in sorted(OPTIONAL - tested):
         yield f"{name} has none: add a query that needs it to tests/sql/logic/needs.test"
     for name in sorted(tested - OPTIONAL):
         yield f"{name} is not an optional optimization"

@@ -285,8 +285,15 @@ def running_aggregates():
         yield (
             "a self-join",
             "Window",
-            digest(f"SELECT a.k, sum(b.k) s, min(b.v) m, count(b.g) n FROM {join} GROUP BY 1"),
+            digest(f"SELECT a.k, sum(b.k) s, min(b.v) m, count(b.g) n, avg(b.g) x FROM {join} GROUP BY 1"),
         )
+        order = f"b.k {rng.choice(['', 'DESC', 'NULLS LAST', 'DESC NULLS FIRST'])}, b.id {rng.choice(['', 'DESC'])}"
+        first = f"FROM mid b WHERE {key} b.v {op} a.v ORDER BY {order} LIMIT 1"
+        yield "as of", "min_by", digest(f"SELECT id, (SELECT b.id % 9 {first}) AS x FROM mid a")
+        lateral = f"{rng.choice(['', 'LEFT'])} JOIN LATERAL (SELECT nvl(b.k, -1) x, b.id y {first})"
+        yield "as of, lateral", "min_by", digest(f"SELECT id, x, y FROM mid a {lateral}")
+        best = f"QUALIFY row_number() OVER (PARTITION BY a.k ORDER BY {order}) = 1"
+        yield "the best pair", "min_by", digest(f"SELECT a.k, b.id, nvl(b.g, -1) g FROM {join} {best}")
 
 
 def duplicates():
@@ -352,7 +359,8 @@ def windows():
             f"sum(v) OVER ({keys}) a, count(*) OVER ({keys}) b, max(name) OVER ({keys}) c, median(u) OVER ({keys}) d"
         )
         calls += rng.choice(["", f", size(collect_set(u) OVER ({keys})) e"])
-        yield "whole partitions", "Join", digest(f"SELECT id, {calls} FROM big")
+        is_close = "collect_set" in calls and "name" in keys  # nearly each row is a group, which costs as a sort does
+        yield "whole partitions", None if is_close else "Join", digest(f"SELECT id, {calls} FROM big")
     bounds = ["UNBOUNDED PRECEDING", "300 PRECEDING", "70 PRECEDING", "2 PRECEDING", "CURRENT ROW", "1 FOLLOWING"]
     bounds += ["90 FOLLOWING", "UNBOUNDED FOLLOWING"]
     for _ in range(10):

@@ -122,7 +122,7 @@ static const struct sc_logical *below_side(struct sc_opt *o, const struct sc_log
         return n;
     join = sc_make_with_child(o, join, side, below_joins(o, sc_make_aggregate(o, x.input, &s.below)));
     /* The query may have the same groups already, as in `k IN (SELECT k FROM f GROUP BY k HAVING …)`. */
-    return sc_partial_finish(o, &s, sc_opt_is_excluded(o->env, "ShareScans") ? join : sc_share_in_joins(o, join), n);
+    return sc_partial_finish(o, &s, sc_share_in_joins(o, join), n);
 }
 
 /* The cheapest of the aggregate n and its ways to go below the joins of its input. */
