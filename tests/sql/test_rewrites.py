@@ -342,6 +342,9 @@ def shared_scans():
         calls = ["count(*)", "sum(v)", "count(v) + 1", "max(name)"]
         each = [f"(SELECT {rng.choice(calls)} FROM big {w or 'WHERE true'} AND u = mid.v) x{i}" for i, w in wheres]
         yield "correlated subqueries", "FILTER", digest(f"SELECT id, {', '.join(each)} FROM mid")
+    wheres = ["", "WHERE k IS NULL", "WHERE k > 30 OR g = 1", *(f"WHERE k BETWEEN {i} AND {i + 9}" for i in (0, 5, 50))]
+    ranges = " UNION ALL ".join(f"SELECT g, k, sum(v) s, count(*) n FROM big {w} GROUP BY g, k" for w in wheres)
+    yield "ranges of the keys", "functions=[sum(v), count(1)]", digest(ranges)
     rows = " UNION ALL ".join(f"SELECT {i}, id, 7 div (u - {i + 1}) FROM big WHERE u = {i}" for i in range(5))
     apart = "SELECT max(v) x FROM mid UNION ALL SELECT min(u) FROM big UNION ALL SELECT count(*) FROM mixed"
     for last in ("ORDER BY x LIMIT 2", "LIMIT 2", "LIMIT 1 OFFSET 1"):

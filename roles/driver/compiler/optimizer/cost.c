@@ -17,7 +17,8 @@
 #define STORED_BYTE 0.2
 #define STORE_BYTE 1.5
 #define SPILL_BYTE 4.0
-#define IN_MEMORY_BYTES 256e6 /* a larger dataset is expected to spill */
+#define IN_MEMORY_BYTES 256e6 /* a larger dataset or hash table is expected to spill */
+#define STATE_BYTES 3.0       /* that a group takes for each of its result's, in the tables of all threads */
 #define EXPRESSION 1.0
 #define PYTHON_ROW 1000.0
 #define BUILD_ROW 12.0
@@ -29,6 +30,9 @@
 #define COPY_BYTE 0.15
 #define KEY 2.0
 #define STRING_KEY 8.0
+#define COMPOUND_KEY 8.0 /* hashing several keys, where one may index an array */
+#define LOOKUP 12.0
+#define CELL 16.0 /* finding the call that a row belongs to, and its state */
 #define CACHE_MISS 6.0
 #define CACHED_GROUPS 5e4
 #define NEW_GROUP 15.0
@@ -120,10 +124,11 @@ static void pass_filters(struct sc_opt *o, const struct sc_logical *n, struct co
 
 /* ---- operators ---- */
 
-/* Runtime filters save less than they drop, since a page is decompressed if any of its rows passes. */
-static double scan_cost(struct sc_opt *o, const struct sc_logical *n, struct context c) {
+/* `share` of its rows pass the filter above it. Filters save less than they drop, since a page is decompressed if any
+ * of its rows passes. */
+static double scan_cost(struct sc_opt *o, const struct sc_logical *n, struct context c, double share) {
     const struct sc_volume all = volume(o, n, (struct context){c.used, NULL, c.wanted});
-    const double passing = volume(o, n, c).rows;
+    const double passing = volume(o, n, c).rows * share;
     double row = 0, read = sqrt(all.rows * passing);
     if (sc_str_eqc(n->relation.rel->format, SC_DATASET_FORMAT))
         return all.rows * all.row_bytes * STORED_BYTE;
@@ -186,6 +191,10 @@ static double join_cost(struct sc_opt *o, const struct sc_logical *n, struct con
            cost(o, n->children[!probe], building);
 }
 
+static double spill_cost(double bytes) {
+    return fmax(bytes - IN_MEMORY_BYTES, 0) * SPILL_BYTE;
+}
+
 /* For an input row. Calls share equal filters, and one look-up for those that exclude each other. */
 static double grouping_cost(struct sc_opt *o, const struct sc_logical *n, double groups) {
     const struct sc_expr **filters = SC_MAKE_N(o, const struct sc_expr *, n->n_out);
@@ -194,7 +203,8 @@ static double grouping_cost(struct sc_opt *o, const struct sc_logical *n, double
         filters[i] = n->exprs.exprs[i]->filter;
     if (!filters || !sc_opt_note(o, sc_lookup_cells(o->a, filters, n->n_out, &cells)))
         return 0;
-    double total = (groups > CACHED_GROUPS ? CACHE_MISS : 0) + (double)cells.selectors.n * STRING_KEY;
+    double total = (groups > CACHED_GROUPS ? CACHE_MISS : 0) + (double)cells.selectors.n * (LOOKUP + CELL);
+    total += n->exprs.n_groups > 1 ? COMPOUND_KEY : 0;
     for (uint32_t i = 0; i < n->n_out; i++) {
         const struct sc_expr *e = n->exprs.exprs[i];
         if (i < n->exprs.n_groups)
@@ -209,12 +219,28 @@ static double grouping_cost(struct sc_opt *o, const struct sc_logical *n, double
     return total;
 }
 
+/* For an input row. */
+static double filter_cost(struct sc_opt *o, const struct sc_logical *n) {
+    double total = 0;
+    for (uint32_t i = 0; i < n->filter.n_preds; i++) {
+        const struct sc_expr *e = n->filter.preds[i];
+        struct sc_lookup lookup = {0};
+        if (sc_expr_is_call(e, SC_F_OR))
+            sc_opt_note(o, sc_lookup_read(o->a, e->args, e->n_args, 1, true, &lookup));
+        total += lookup.n_conditions && lookup.n_conditions == e->n_args ? LOOKUP : expr_cost(e);
+    }
+    return total;
+}
+
 /* Without that of its input. */
 static double operator_cost(struct sc_opt *o, const struct sc_logical *n, struct sc_volume in, struct sc_volume out) {
     if (n->op == SC_L_AGGREGATE)
-        return in.rows * grouping_cost(o, n, out.rows) + out.rows * (NEW_GROUP + out.row_bytes * GROUP_BYTE);
+        return in.rows * grouping_cost(o, n, out.rows) + out.rows * (NEW_GROUP + out.row_bytes * GROUP_BYTE) +
+               spill_cost(out.rows * out.row_bytes * STATE_BYTES);
     struct sc_logical copy = *n;
     double per_row = 0;
+    if (n->op == SC_L_FILTER)
+        return in.rows * filter_cost(o, n);
     sc_opt_note(o, sc_logical_map_exprs(o->a, &copy, add_calls, &per_row));
     if (n->op == SC_L_SORT || n->op == SC_L_WINDOW || n->op == SC_L_REPARTITION || n->op == SC_L_RECURSE)
         return in.rows * per_row + out.rows * (SORT_ROW + out.row_bytes * SORT_BYTE);
@@ -226,7 +252,7 @@ static double operator_cost(struct sc_opt *o, const struct sc_logical *n, struct
 
 static double cost(struct sc_opt *o, const struct sc_logical *n, struct context c) {
     if (n->op == SC_L_JOIN || n->op == SC_L_RELATION)
-        return n->op == SC_L_JOIN ? join_cost(o, n, c) : scan_cost(o, n, c);
+        return n->op == SC_L_JOIN ? join_cost(o, n, c) : scan_cost(o, n, c, 1);
     if (n->op == SC_L_AGGREGATE || n->op == SC_L_SORT || n->op == SC_L_WINDOW)
         c.wanted = 1;
     const struct sc_volume out = volume(o, n, c);
@@ -234,6 +260,8 @@ static double cost(struct sc_opt *o, const struct sc_logical *n, struct context 
     pass_filters(o, n, &c);
     const struct sc_volume in = n->n_children ? volume(o, n->children[0], c) : (struct sc_volume){0};
     double total = operator_cost(o, n, in, out);
+    if (n->op == SC_L_FILTER && n->children[0]->op == SC_L_RELATION)
+        return total + scan_cost(o, n->children[0], c, out.rows / in.rows);
     if (n->op == SC_L_LIMIT) {
         c.wanted *= fmin(((double)n->limit.limit + (double)n->limit.offset) / in.rows, 1);
         n = n->children[0]->op == SC_L_SORT && c.wanted < 0.1 ? n->children[0]
@@ -252,7 +280,7 @@ double sc_cost_of_plan(struct sc_opt *o, const struct sc_logical *plan) {
 
 double sc_cost_of_storing(struct sc_opt *o, const struct sc_logical *plan) {
     const double bytes = sc_stats_bytes(o, plan);
-    return SC_COST_JOB + bytes * STORE_BYTE + fmax(bytes - IN_MEMORY_BYTES, 0) * SPILL_BYTE;
+    return SC_COST_JOB + bytes * STORE_BYTE + spill_cost(bytes);
 }
 
 bool sc_cost_is_gain(double before, double after) {

@@ -229,6 +229,10 @@ static double distinct_results(const struct sc_plan_stats *in, const struct sc_e
     return fmin(fmin(combinations, in->rows), remainders(e));
 }
 
+static double values_in_bounds(const struct sc_attr_stats *s) {
+    return s->has_exact ? (double)((sc_u128)s->hi - (sc_u128)s->lo) + 1 : (double)INFINITY;
+}
+
 static struct sc_attr_stats of_expr(const struct sc_plan_stats *in, const struct sc_expr *e) {
     if (e->kind == SC_X_COLUMN && sc_stats_attr(in, e->col)->known)
         return *sc_stats_attr(in, e->col);
@@ -244,7 +248,7 @@ static struct sc_attr_stats of_expr(const struct sc_plan_stats *in, const struct
                                    .lo = r.lo,
                                    .hi = r.hi};
     }
-    s.distinct = distinct_results(in, e);
+    s.distinct = fmin(distinct_results(in, e), values_in_bounds(&s));
     s.is_bound = e->kind != SC_X_LITERAL;
     s.null_share = e->kind == SC_X_LITERAL && e->value->null;
     s.frequent = sc_stats_attr(sc_stats_uncast(e)->kind == SC_X_COLUMN ? in : NULL, sc_stats_uncast(e)->col)->frequent;
@@ -421,8 +425,7 @@ static void derive(struct sc_opt *o, const struct sc_logical *n, struct sc_plan_
         struct sc_attr_stats *c = &own[i - first];
         *c = of_column(o, n, i, &in, s->rows);
         c->known = true;
-        c->distinct =
-            fmax(c->has_exact ? fmin(c->distinct, (double)((sc_u128)c->hi - (sc_u128)c->lo) + 1) : c->distinct, 1);
+        c->distinct = fmax(fmin(c->distinct, values_in_bounds(c)), 1);
     }
     if (n->op == SC_L_FILTER && !first && own)
         narrow_distinct(o, n, &in, own);

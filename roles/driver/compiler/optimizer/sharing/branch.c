@@ -94,10 +94,34 @@ static const struct sc_logical *scan_for_all(struct sc_opt *o, const struct sc_s
     return sc_make_rewritten(o, x, sc_opt_simplify_expressions);
 }
 
-/* `condition` is the branch's, unless all have the same. */
+/* Do they compute the same, each for some whole groups? One set of calls then serves all. */
+static bool differ_by_keys(struct sc_opt *o, const struct sc_scan_branch *branches, size_t n) {
+    struct sc_ids keys = {0};
+    bool do_so = true;
+    for (uint32_t i = 0; i < count_keys(branches); i++)
+        if (branches->exprs.v[i]->kind == SC_X_COLUMN)
+            sc_ids_insert(o, &keys, branches->exprs.v[i]->col);
+    for (const struct sc_scan_branch *b = branches; do_so && b < branches + n; b++) {
+        do_so = count_keys(b) && b->exprs.n == branches->exprs.n &&
+                (!b->condition || sc_reads_only(o, b->condition, &keys));
+        for (size_t i = 0; do_so && i < b->exprs.n; i++)
+            do_so = sc_expr_eq(b->exprs.v[i], branches->exprs.v[i]);
+    }
+    return do_so;
+}
+
+static const struct sc_expr *as_key(struct sc_arena *a, const struct sc_expr *e, void *arg) {
+    const struct sc_column_list *calls = arg;
+    for (uint32_t i = 0; e->kind == SC_X_COLUMN && i < calls->n_groups; i++)
+        if (sc_expr_eq(e, calls->exprs.v[i]))
+            return sc_opt_attr(a, &calls->out.v[i]);
+    return e;
+}
+
+/* The condition chooses the branch's rows, and `by_keys` its groups. Both may be NULL. */
 static bool add_aggregates(struct sc_opt *o, struct sc_column_list *calls, struct sc_scan_branch *b,
-                           const struct sc_expr *condition) {
-    struct sc_exprs own = {0};
+                           const struct sc_expr *condition, const struct sc_expr *by_keys) {
+    struct sc_exprs own = sc_conjuncts_of(o, by_keys);
     b->columns = (struct sc_exprs){0};
     for (uint32_t i = 0; i < b->exprs.n; i++) {
         const struct sc_expr *e = b->exprs.v[i];
@@ -119,12 +143,15 @@ const struct sc_logical *sc_branches_merge(struct sc_opt *o, struct sc_scan_bran
     bool is_common = true;
     for (size_t i = 1; i < n; i++)
         is_common &= sc_expr_eq(branches[i].condition, branches->condition);
+    const bool by_keys = !is_common && differ_by_keys(o, branches, n);
     for (uint32_t i = 0; i < calls.n_groups; i++)
         sc_list_put(o, &calls, branches->exprs.v[i], sc_make_attr(o, branches->exprs.v[i]));
     for (struct sc_scan_branch *b = branches; b < branches + n; b++) {
         b->is_own = is_common ? NULL : b->condition;
         b->columns = b->exprs;
-        if (b->aggregate && !add_aggregates(o, &calls, b, b->is_own))
+        const struct sc_expr *groups =
+            by_keys && b->is_own && !o->error ? sc_made_expr(o, sc_expr_map(o->a, b->is_own, as_key, &calls)) : NULL;
+        if (b->aggregate && !add_aggregates(o, &calls, b, by_keys ? NULL : b->is_own, groups))
             return NULL;
     }
     const struct sc_logical *rows = scan_for_all(o, branches, is_common ? 1 : n);
