@@ -325,27 +325,28 @@ def large_inputs():
 
 
 def shared_scans():
+    """Columnar scans skip so much that few of these would be merged."""
     filters = ["WHERE k = 1", "WHERE k = 2 AND v > 9", "WHERE k > 38", "WHERE k = 99", "WHERE name LIKE '%7'"]
     for last in ("", "WHERE u < 9"):
         wheres = list(enumerate([*filters, last]))
         totals = "count(*), sum(v) + count(*) FILTER (WHERE g = 1), max(name)"
-        yield "totals", "Expand", " UNION ALL ".join(f"SELECT {i}, {totals} FROM big {w}" for i, w in wheres)
+        yield "totals", "Expand", " UNION ALL ".join(f"SELECT {i}, {totals} FROM lines {w}" for i, w in wheres)
         groups = " UNION ALL ".join(
-            f"SELECT {i} b, g, 9 div count(*) n, min(v) m FROM big {w} GROUP BY g" for i, w in wheres
+            f"SELECT {i} b, g, 9 div count(*) n, min(v) m FROM lines {w} GROUP BY g" for i, w in wheres
         )
         yield "groups", "Expand", digest(groups)
         yield "groups stay in their branches", "Expand", f"SELECT b FROM ({groups})"
         scalars = ", ".join(
-            f"(SELECT {rng.choice(['count(*)', 'max(v)', 'sum(u) + 1'])} FROM big {w})" for _, w in wheres
+            f"(SELECT {rng.choice(['count(*)', 'max(v)', 'sum(u) + 1'])} FROM lines {w})" for _, w in wheres
         )
         yield "scalar subqueries", "FILTER", f"SELECT {scalars}"
         calls = ["count(*)", "sum(v)", "count(v) + 1", "max(name)"]
-        each = [f"(SELECT {rng.choice(calls)} FROM big {w or 'WHERE true'} AND u = mid.v) x{i}" for i, w in wheres]
+        each = [f"(SELECT {rng.choice(calls)} FROM lines {w or 'WHERE true'} AND u = mid.v) x{i}" for i, w in wheres]
         yield "correlated subqueries", "FILTER", digest(f"SELECT id, {', '.join(each)} FROM mid")
     wheres = ["", "WHERE k IS NULL", "WHERE k > 30 OR g = 1", *(f"WHERE k BETWEEN {i} AND {i + 9}" for i in (0, 5, 50))]
-    ranges = " UNION ALL ".join(f"SELECT g, k, sum(v) s, count(*) n FROM big {w} GROUP BY g, k" for w in wheres)
+    ranges = " UNION ALL ".join(f"SELECT g, k, sum(v) s, count(*) n FROM lines {w} GROUP BY g, k" for w in wheres)
     yield "ranges of the keys", "functions=[sum(v), count(1)]", digest(ranges)
-    rows = " UNION ALL ".join(f"SELECT {i}, id, 7 div (u - {i + 1}) FROM big WHERE u = {i}" for i in range(5))
+    rows = " UNION ALL ".join(f"SELECT {i}, id, 7 div (u - {i + 1}) FROM lines WHERE u = {i}" for i in range(5))
     apart = "SELECT max(v) x FROM mid UNION ALL SELECT min(u) FROM big UNION ALL SELECT count(*) FROM mixed"
     for last in ("ORDER BY x LIMIT 2", "LIMIT 2", "LIMIT 1 OFFSET 1"):
         yield "a limit counts the rows of all branches", None, f"{apart} {last}"
@@ -390,6 +391,9 @@ def run(script, *options):
 def main(directory):
     run("".join(f"INSERT OVERWRITE DIRECTORY '{directory}/{t}' USING parquet {q};" for t, q in TABLES.items()))
     views = "".join(f"CREATE TEMPORARY VIEW {t} USING parquet OPTIONS (path '{directory}/{t}');\n" for t in TABLES)
+    run(f"{views}INSERT OVERWRITE DIRECTORY '{directory}/lines' USING csv SELECT * FROM big WHERE id < 9000")
+    columns = "id BIGINT, g INT, k INT, u INT, v INT, solid INT, name STRING"
+    views += f"CREATE TEMPORARY VIEW lines ({columns}) USING csv OPTIONS (path '{directory}/lines');\n"
 
     def results(queries, master, excluded=""):
         script = views + "".join(f"{query};\nSELECT '#';\n" for query in queries)
