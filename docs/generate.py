@@ -432,12 +432,10 @@ def metrics_page() -> Iterator[str]:
 
 OPTIMIZATIONS_EXAMPLE = """```console
 $ query="EXPLAIN COST SELECT count(*) FROM (SELECT id FROM range(9) ORDER BY id) WHERE id > 1 + 1"
-$ sparkc sql -S -e "$query" | grep -A 1 Fired
-== Rules That Fired ==
-SimplifyExpressions, PushDownPredicates, CollapseProjects, EliminateSorts
-$ sparkc sql -S --conf spark.sql.optimizer.excludedRules=EliminateSorts -e "$query" | grep -A 1 Fired
-== Rules That Fired ==
-SimplifyExpressions, PushDownPredicates, CollapseProjects
+$ sparkc sql -S -e "$query" | grep fired
+Rules that fired: SimplifyExpressions, PushDownPredicates, CollapseProjects, EliminateSorts
+$ sparkc sql -S --conf spark.sql.optimizer.excludedRules=EliminateSorts -e "$query" | grep fired
+Rules that fired: SimplifyExpressions, PushDownPredicates, CollapseProjects
 ```"""
 
 

@@ -23,14 +23,14 @@ TABLES = [
        SELECT item, day, sum(amount) AS total, max(amount) AS most, min(amount) AS unread FROM sales GROUP BY 1, 2""",
 ]
 SELF_JOIN = """SELECT count(*), sum(a.total - b.most) FROM totals a JOIN totals b ON a.item = b.item
-               WHERE a.day = 1 AND b.day = 2 AND a.item > 5"""
+               WHERE a.day IN (1, 2, 3, 4) AND b.day IN (2, 3, 4, 5) AND a.item > 5"""
 DIVISION = """WITH c AS (SELECT item, day, zero, sum(amount) / zero AS ratio FROM sales GROUP BY 1, 2, 3)
               SELECT (SELECT round(max(ratio)) FROM c WHERE zero > 0), (SELECT count(*) FROM c)"""
 SHARED = [
     SELF_JOIN,
     DIVISION,
     "SELECT count(*) FROM totals a WHERE total > (SELECT avg(total) FROM totals b WHERE a.day = b.day)",
-    "SELECT count(*) FROM (SELECT 1 FROM totals UNION ALL SELECT 2 FROM totals)",
+    "SELECT count(*) FROM (SELECT 1 FROM totals UNION ALL (SELECT 2 FROM totals LIMIT 9999))",
     """WITH RECURSIVE r(n) AS (SELECT min(item) FROM totals UNION ALL
        SELECT n + 1 FROM r JOIN totals ON item = n AND day = 0 WHERE n < 5) SELECT sum(n) FROM r""",
 ]
@@ -101,7 +101,7 @@ def the_body_computes_what_its_readers_need(scratch):
     query, body = plan.split("== Shared")
     assert query.count("InMemoryTableScan subplan 1") == 2 and "Scan parquet" not in query, plan
     assert "max(amount)" in body and "sum(amount)" in body and "min(amount)" not in body, plan
-    assert "(day IN (1, 2))" in body and "(item > 5)" in body and "(item > 5)" not in query, plan
+    assert "(day IN (1, 2, 3, 4, 5))" in body and "(item > 5)" in body and "(item > 5)" not in query, plan
 
 
 def sharing_that_does_not_pay_is_left_out(scratch):

@@ -29,7 +29,7 @@ def explain(sparkc, views, queries, how, excluded=""):
 
 
 def fired_rules(plan):
-    lines = re.findall(r"== Rules That Fired ==\n(.*)", plan)
+    lines = re.findall(r"Rules that fired: (.*)", plan)
     assert lines, plan
     return set(re.findall(r"\w+", " ".join(lines)))
 

@@ -185,7 +185,7 @@ static struct sc_error *explain(struct sc_run *x, uint8_t mode, const struct sc_
         const char *o, *rules = sc_opt_fired_rules(x->a, *fired);
         SC_TRY_ALLOC(rules);
         SC_TRY(sc_logical_explain_cost(x->a, optimized, &x->env, &o));
-        before = sc_arena_printf(x->a, "== Optimized Logical Plan ==\n%s\n== Rules That Fired ==\n%s\n\n", o, rules);
+        before = sc_arena_printf(x->a, "== Optimized Logical Plan ==\n%s\nRules that fired: %s\n\n", o, rules);
     }
     if (!text || !before) return sc_error_no_memory();
     if (mode != SC_EXPLAIN_CODEGEN)
