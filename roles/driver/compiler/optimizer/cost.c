@@ -12,7 +12,7 @@
 
 #define COLUMNAR_VALUE 2.0 /* decoding */
 #define COLUMNAR_BYTE 0.75 /* decompressing */
-#define SKIPPED_ROWS 2e5   /* that a reader can skip only together */
+#define SKIPPED_ROWS 2e4   /* that a reader can skip only together */
 #define TEXT_ROW 300.0
 #define STORED_BYTE 0.2
 #define STORE_BYTE 1.5
@@ -179,7 +179,9 @@ static double join_cost(struct sc_opt *o, const struct sc_logical *n, struct con
     if (j.keys[0].n && (n->join.type == SC_JOIN_INNER || n->join.type == SC_JOIN_SEMI)) {
         const double each = sc_key_selectivity(both, (struct sc_exprs[]){{j.keys[0].v, 1}, {j.keys[1].v, 1}}, rows);
         const bool is_top = sc_logical_below_projections(n->children[!probe])->op == SC_L_LIMIT;
-        add_filter(o, j.keys[probe].v[0], (struct runtime_filter){.selectivity = each * built.rows, is_top}, &probing);
+        /* The first rows in an order have few keys if these repeat. */
+        const double share = is_top ? fmax(each, built.rows / rows[probe]) : each * built.rows;
+        add_filter(o, j.keys[probe].v[0], (struct runtime_filter){.selectivity = share, is_top}, &probing);
     }
     const struct sc_volume probed = volume(o, n->children[probe], probing);
     double per_pair = 0;
