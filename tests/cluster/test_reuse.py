@@ -32,7 +32,7 @@ SHARED = [
     "SELECT count(*) FROM totals a WHERE total > (SELECT avg(total) FROM totals b WHERE a.day = b.day)",
     "SELECT count(*) FROM (SELECT 1 FROM totals UNION ALL (SELECT 2 FROM totals LIMIT 9999))",
     """WITH RECURSIVE r(n) AS (SELECT min(item) FROM totals UNION ALL
-       SELECT n + 1 FROM r JOIN totals ON item = n AND day = 0 WHERE n < 5) SELECT sum(n) FROM r""",
+       SELECT n + 1 FROM r JOIN totals ON item + day * 1000 = n WHERE n < 5) SELECT sum(n) FROM r""",
 ]
 CHAINS = {  # a step, and the result of 25
     "SELECT a.id, a.v + b.v AS v FROM {0} a JOIN {0} b ON a.id = b.id": 45 << 25,
