@@ -14,6 +14,11 @@ static bool varies_if_pinned(const struct sc_expr *e) {
     return !sc_expr_walk(e, follows_from_layout, &(bool){true});
 }
 
+static bool is_not_of(const struct sc_expr *e, void *plan) {
+    const struct sc_logical *n = plan;
+    return e->kind != SC_X_SUBQUERY && (e->kind != SC_X_COLUMN || sc_logical_position(n, e->col) == n->n_out);
+}
+
 static bool is_repeatable(const struct sc_logical *n, bool is_pinned) {
     const struct sc_logical *from = n;
     while (from->op == SC_L_LIMIT || from->op == SC_L_PROJECT)
@@ -23,7 +28,8 @@ static bool is_repeatable(const struct sc_logical *n, bool is_pinned) {
                                             : sc_logical_is_deterministic(n);
     is &= n->op != SC_L_LIMIT || from->op == SC_L_SORT || is_pinned; /* sorts are stable */
     const bool takes_any_row =
-        n->op == SC_L_JOIN && !n->join.condition &&
+        n->op == SC_L_JOIN &&
+        (!n->join.condition || sc_expr_walk(n->join.condition, is_not_of, (void *)n->children[1])) &&
         (n->join.type == SC_JOIN_SEMI || n->join.type == SC_JOIN_ANTI || n->join.type == SC_JOIN_MARK);
     for (uint32_t i = 0; is && i < n->n_children; i++) {
         const struct sc_logical *child = n->children[i];
