@@ -10,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
 sys.path.insert(0, str(ROOT / "tests/support"))
-from harness import WAIT_S, environment
+from harness import SEED_SETTING, WAIT_S, environment
 
 BAND = "a.id BETWEEN b.id AND b.id + 1"
 EITHER = "(a.id = b.id OR a.id = b.id + 2)"
@@ -65,7 +65,7 @@ USED = [  # the query, its operator, one algorithm that it uses
 
 def outputs(scripts, master):
     script = "".join(f"{sql};\nSELECT '#';\n" for sql in scripts)
-    command = [SPARKC, "sql", "-S", "--master", master]
+    command = [SPARKC, "sql", "-S", "--master", master, "--conf", f"{SEED_SETTING}=0"]
     done = subprocess.run(
         command, input=script, capture_output=True, text=True, timeout=WAIT_S, env=environment(Path.cwd())
     )

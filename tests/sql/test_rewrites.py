@@ -13,7 +13,7 @@ from pathlib import Path
 
 SPARKC = Path(os.environ.get("SC_BUILD", "build")).resolve() / "sparkc"
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from harness import WAIT_S, environment, usual_master
+from harness import DISTRIBUTION_SEED, SEED_SETTING, WAIT_S, environment, usual_master
 
 SEED = int(os.environ.get("SC_SEED", "1"))
 NAMES = """LookUpConstants,FilterAggregates,SubstringJoins,NotInByNulls,SlidingStates,ShareScans,CountWindowSets,
@@ -335,7 +335,8 @@ def shared_scans():
             f"SELECT {i} b, g, 9 div count(*) n, min(v) m FROM lines {w} GROUP BY g" for i, w in wheres
         )
         yield "groups", "Expand", digest(groups)
-        yield "groups stay in their branches", "Expand", f"SELECT b FROM ({groups})"
+        if not DISTRIBUTION_SEED:  # which merges at random, and unmerged groups come partition by partition
+            yield "groups stay in their branches", "Expand", f"SELECT b FROM ({groups})"
         scalars = ", ".join(
             f"(SELECT {rng.choice(['count(*)', 'max(v)', 'sum(u) + 1'])} FROM lines {w})" for _, w in wheres
         )
@@ -395,10 +396,10 @@ def main(directory):
     columns = "id BIGINT, g INT, k INT, u INT, v INT, solid INT, name STRING"
     views += f"CREATE TEMPORARY VIEW lines ({columns}) USING csv OPTIONS (path '{directory}/lines');\n"
 
-    def results(queries, master, excluded=""):
+    def results(queries, master, excluded="", *more):
         script = views + "".join(f"{query};\nSELECT '#';\n" for query in queries)
         options = ("--master", master, "--conf", f"spark.sql.optimizer.excludedRules={excluded}")
-        return run(script, *options).split("#\n")[:-1]
+        return run(script, *options, *more).split("#\n")[:-1]
 
     failed = False
     for kind in (
@@ -426,7 +427,8 @@ def main(directory):
             for (name, _, query), got, want in zip(cases, results(queries, master), expected, strict=True):
                 problems += [f"{name} on {master}: {got[:200]!r}, not {want[:200]!r}: {query}"] * (got != want)
         planned = [(name, shown, f"EXPLAIN {query}") for name, shown, query in cases if shown]
-        for (name, shown, _), plan in zip(planned, results([p[2] for p in planned], "local[2]"), strict=True):
+        plans = results([p[2] for p in planned], "local[2]", "", "--conf", f"{SEED_SETTING}=0")
+        for (name, shown, _), plan in zip(planned, plans, strict=True):
             problems += [f"{name} lacks {shown}: {plan}"] * (shown not in plan)
         print(f"not ok {kind.__name__}: seed {SEED}" if problems else f"ok {kind.__name__}", *problems[:3], sep="\n  ")
         failed |= bool(problems)

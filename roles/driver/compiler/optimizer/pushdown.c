@@ -50,15 +50,14 @@ static struct sc_error *with_child(struct sc_opt *o, const struct sc_logical *n,
 /* May pred be evaluated on the expressions below instead of the columns that they make? Of an aggregate only on its groups. */
 static struct sc_error *passes(struct sc_opt *o, const struct sc_logical *n, uint32_t n_exprs, const struct sc_expr *pred, bool *ret) {
     struct sc_ids refs = {0}, outer = {0};
-    *ret = true;
     SC_TRY(sc_opt_refs(o, pred, &refs, &outer));
+    *ret = sc_ids_empty(&outer) || n->op != SC_L_PROJECT || sc_opt_passes_on(n); /* it will be a join's condition, and that is best on columns */
     bool any = false;
     for (uint32_t i = 0; i < n->n_out && *ret; i++) {
         if (!sc_ids_has(&refs, n->out[i].id)) continue;
         any = true;
         *ret = i < n_exprs && !sc_opt_has_subquery(n->exprs.exprs[i]) &&
                (!sc_opt_calls_python(n->exprs.exprs[i]) || must_enter(o, n, pred)); /* it would be called twice */
-        *ret &= sc_ids_empty(&outer) || sc_expr_is_safe(n->exprs.exprs[i]) || n->op != SC_L_PROJECT; /* it becomes a join's condition, best on columns */
     }
     *ret = *ret && (any || n->op == SC_L_PROJECT);
     return NULL;
