@@ -119,6 +119,11 @@ class Writes(Lane):
             raise
         self.verify(name, sql, [after])
 
+    def finish(self):
+        """Only a table's next write removes what a killed one has staged, and chance may have chosen other tables."""
+        inserts = "".join(f"INSERT INTO {name} SELECT id, id, 0 FROM range(1000);" for name in self.FORMATS)
+        run_sql(self.cluster, inserts, LOCAL | self.CATALOG, is_killable=False)
+
     def apply(self, name, kind, new):
         partitions = {p: [p, count, total] for p, count, total in self.tables[name] if kind != "overwrite"}
         for p, count, total in new:
