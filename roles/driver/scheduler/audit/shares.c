@@ -90,6 +90,21 @@ static void credit(struct audit *a, const struct sc_plan *n, bool is_looked_up) 
         credit(a, n->children[i], is_looked_up || looks_up(n, i));
 }
 
+/* In a stage without splits: returns whether n reads only its empty tables. What these look up needs no task either. */
+static bool excuse_lookups(struct audit *a, const struct sc_plan *n, bool is_excused) {
+    struct source *s = is_source(n) ? sc_map_get(&a->sources, address_key(&n)) : NULL;
+    bool is_empty = !s || n->op == SC_OP_SCAN;
+    if (s && is_excused && n->op != SC_OP_SCAN)
+        s->is_looked_up = true;
+    for (uint32_t i = 0; !is_leaf(n) && i < n->n_children; i++)
+        if (!looks_up(n, i))
+            is_empty &= excuse_lookups(a, n->children[i], is_excused);
+    for (uint32_t i = 0; !is_leaf(n) && i < n->n_children; i++)
+        if (looks_up(n, i))
+            excuse_lookups(a, n->children[i], is_excused || is_empty);
+    return is_empty;
+}
+
 static struct sc_error *check_sources(const struct audit *a) {
     for (uint32_t i = 0; i < a->sources.n; i++) {
         const struct source *s = a->sources.entries[i].value;
@@ -140,6 +155,7 @@ static struct sc_error *audit(struct audit *a) {
     if (!st->n_splits && st->tasks->piece.branch) { /* empty tables need no task */
         a->group.has_splits = true;
         credit(a, st->plan->root, false);
+        excuse_lookups(a, st->plan->root, false);
     }
     for (const struct task *t = st->tasks; t < st->tasks + st->n_tasks; t += a->group.n_tasks) {
         struct sc_plan *root = st->plan->root;
