@@ -2,8 +2,7 @@
  *
  *   "SCP1" | u32 version | u32 length of the body | u64 XXH3 of the body | body
  *   body:  id, output, n_partitions, flags, excluded optimizations, output keys, sort keys, plan
- *   plan:  op, id, shared and pinned, estimate, output schema, number of children, what the operator has (encode.c), then its children
- *          a shared node that came before: SC_PLAN_AGAIN, its number among those that are complete
+ *   plan:  op, id, pinned, estimate, output schema, number of children, what the operator has (encode.c), then its children
  *
  * Decoding goes in two steps: decode.c reads structures that are whole in themselves; check.c makes sure that they fit
  * together, so that an executor may trust ordinals, types and counts. */
@@ -19,9 +18,6 @@
 #define SC_PLAN_NODES_MAX 65536u /* and ids below it: they index metrics */
 #define SC_PLAN_PARTS_MAX 65536u
 
-#define SC_PLAN_AGAIN 0xffu
-
-enum { SC_NODE_SHARED = 1, SC_NODE_PINNED = 2 };
 enum { SC_STAGE_DETERMINATE = 1, SC_STAGE_GANG = 2 };
 
 /* How many children an operator has; -1: any number, at least one. */

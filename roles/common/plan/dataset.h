@@ -27,9 +27,10 @@
 
 enum sc_retention_level {
     SC_RETAIN_NOTHING,
-    SC_RETAIN_MEMORY, /* on the executor: in memory while there is room, then on disk */
-    SC_RETAIN_DISK,   /* on the executor's disk */
-    SC_RETAIN_FILES,  /* in a directory that every executor can read */
+    SC_RETAIN_MEMORY,  /* on the executor: in memory while there is room, then on disk */
+    SC_RETAIN_DISK,    /* on the executor's disk */
+    SC_RETAIN_FILES,   /* in a directory that every executor can read */
+    SC_RETAIN_SCRATCH, /* as MEMORY, for one statement. No program sees its partitions, so they are small */
     SC_RETAIN_COUNT
 };
 

@@ -11,12 +11,7 @@
 struct decode {
     struct sc_arena *a;
     struct sc_reader r;
-    uint32_t nodes; /* read; a shared one's count again wherever it stands: who walks the plan meets them so often */
-    struct {
-        struct sc_plan *node;
-        uint32_t nodes;
-    } shared[SC_PLAN_SHARED_MAX];
-    uint32_t n_shared;
+    uint32_t nodes; /* read */
     bool no_memory;
 };
 
@@ -262,24 +257,13 @@ static bool get_details(struct decode *d, struct sc_plan *x) {
     }
 }
 
-static struct sc_plan *get_again(struct decode *d) {
-    uint64_t i = sc_get_varint(&d->r);
-    if (i >= d->n_shared || d->nodes + d->shared[i].nodes > SC_PLAN_NODES_MAX) return NULL;
-    d->nodes += d->shared[i].nodes;
-    return d->shared[i].node;
-}
-
 static struct sc_plan *get_node(struct decode *d, uint32_t depth) {
-    uint32_t before = d->nodes;
     unsigned op = sc_get_u8(&d->r);
-    if (op == SC_PLAN_AGAIN) return get_again(d);
     struct sc_plan *x = depth && ++d->nodes <= SC_PLAN_NODES_MAX ? got(d, SC_NEW(d->a, struct sc_plan)) : NULL;
     if (!x) return NULL;
     x->op = (uint8_t)op;
     uint64_t id = sc_get_varint(&d->r);
-    unsigned flags = sc_get_u8(&d->r);
-    x->shared = flags & SC_NODE_SHARED;
-    x->is_pinned = flags & SC_NODE_PINNED;
+    x->is_pinned = sc_get_u8(&d->r);
     x->est_rows = sc_get_f64(&d->r);
     if (x->op >= SC_OP_COUNT || id >= SC_PLAN_NODES_MAX || !sc_schema_decode(d->a, &d->r, &x->out)) return NULL;
     x->id = (uint32_t)id;
@@ -289,10 +273,6 @@ static struct sc_plan *get_node(struct decode *d, uint32_t depth) {
     if (!get_details(d, x) || !(x->children = got(d, SC_NEW_N(d->a, struct sc_plan *, n)))) return NULL;
     for (; x->n_children < n; x->n_children++)
         if (!(x->children[x->n_children] = get_node(d, depth - 1))) return NULL;
-    if (!x->shared) return x;
-    if (x->op != SC_OP_AGGREGATE || d->n_shared == SC_PLAN_SHARED_MAX) return NULL;
-    d->shared[d->n_shared].node = x;
-    d->shared[d->n_shared++].nodes = d->nodes - before;
     return x;
 }
 

@@ -134,20 +134,7 @@ struct encode {
     struct sc_buf *b;
     bool splits;
     bool bare; /* for comparison: without what does not change the rows */
-    const struct sc_plan *shared[SC_PLAN_SHARED_MAX]; /* written already */
-    uint32_t n_shared;
 };
-
-/* A shared node that was written before: its number. */
-static bool put_again(struct encode *to, const struct sc_plan *n) {
-    for (uint32_t i = 0; n->shared && i < to->n_shared; i++) {
-        if (to->shared[i] != n) continue;
-        sc_put_u8(to->b, SC_PLAN_AGAIN);
-        sc_put_varint(to->b, i);
-        return true;
-    }
-    return false;
-}
 
 static void put_schema(struct encode *to, const struct sc_schema *s) {
     if (!to->bare) {
@@ -161,11 +148,10 @@ static void put_schema(struct encode *to, const struct sc_schema *s) {
 static void put_node(struct encode *to, const struct sc_plan *n) {
     struct sc_buf *b = to->b;
     bool splits = to->splits;
-    if (put_again(to, n)) return;
     sc_put_u8(b, n->op);
     if (!to->bare) {
         sc_put_varint(b, n->id);
-        sc_put_u8(b, (uint8_t)((n->shared ? SC_NODE_SHARED : 0) | (n->is_pinned ? SC_NODE_PINNED : 0)));
+        sc_put_u8(b, n->is_pinned);
         sc_put_f64(b, n->est_rows);
     }
     put_schema(to, &n->out);
@@ -219,34 +205,7 @@ static void put_node(struct encode *to, const struct sc_plan *n) {
             sc_op_methods(n)->encode(n, b);
     }
     for (uint32_t i = 0; i < n->n_children; i++) put_node(to, n->children[i]);
-    if (!n->shared) return;
-    if (to->n_shared < SC_PLAN_SHARED_MAX)
-        to->shared[to->n_shared++] = n;
-    else
-        b->failed = true;
     to->splits = splits;
-}
-
-/* Cheap, and false for most pairs. */
-static bool alike(const struct sc_plan *a, const struct sc_plan *b) {
-    if (a->op != b->op || a->out.n != b->out.n || a->n_children != b->n_children) return false;
-    if (a->op == SC_OP_SCAN && (a->scan.n_splits != b->scan.n_splits || !sc_str_eq(a->scan.name, b->scan.name))) return false;
-    for (uint32_t i = 0; i < a->n_children; i++)
-        if (!alike(a->children[i], b->children[i])) return false;
-    return true;
-}
-
-struct sc_error *sc_plan_same(const struct sc_plan *a, const struct sc_plan *b, bool *ret) {
-    struct sc_buf text[2] = {{0}, {0}};
-    *ret = a == b;
-    if (*ret || !alike(a, b)) return NULL;
-    put_node(&(struct encode){.b = &text[0], .splits = true, .bare = true}, a);
-    put_node(&(struct encode){.b = &text[1], .splits = true, .bare = true}, b);
-    bool failed = text[0].failed || text[1].failed;
-    *ret = !failed && text[0].n == text[1].n && memcmp(text[0].p, text[1].p, text[0].n) == 0;
-    sc_buf_free(&text[0]);
-    sc_buf_free(&text[1]);
-    return NULL;
 }
 
 struct sc_error *sc_stage_digest(const struct sc_stage *s, unsigned char ret[SC_STAGE_DIGEST_BYTES]) {

@@ -16,8 +16,6 @@ struct text {
     const struct sc_explain *how;
     uint32_t *numbers; /* formatted: by plan id, then by stage */
     uint32_t next_number;
-    const struct sc_plan *shared[SC_PLAN_SHARED_MAX]; /* likewise */
-    uint32_t n_shared;
 };
 
 static const char *op_name(enum sc_op op) {
@@ -259,16 +257,6 @@ static void put_stage_figures(struct text *t, const struct sc_stage *s) {
     sc_put_c(&t->b, ")");
 }
 
-/* Was a node that stands in several places met before? */
-static bool is_again(struct text *t, const struct sc_plan *n) {
-    uint32_t i = 0;
-    if (!n->shared) return false;
-    while (i < t->n_shared && t->shared[i] != n) i++;
-    if (i < t->n_shared) return true;
-    if (i < SC_PLAN_SHARED_MAX) t->shared[t->n_shared++] = n;
-    return false;
-}
-
 static const struct sc_stage *stage_of(const struct text *t, const struct sc_plan *n) {
     return n->op == SC_OP_READ && n->read.stage < t->q->n_stages ? &t->q->stages[n->read.stage] : NULL;
 }
@@ -288,13 +276,11 @@ static void put_node(struct text *t, const struct sc_plan *n, const struct sc_br
         if (!again) put_node(t, from->root, &(struct sc_branch){at, false});
         return;
     }
-    bool again = is_again(t, n);
-    if (again) sc_put_c(&t->b, "Reused");
     sc_put_c(&t->b, node_name(n));
     put_details(t, n);
-    if (!again) put_figures(t, n);
+    put_figures(t, n);
     sc_put_c(&t->b, "\n");
-    for (uint32_t i = 0; !again && i < n->n_children; i++) put_node(t, n->children[i], &(struct sc_branch){at, i + 1 < n->n_children});
+    for (uint32_t i = 0; i < n->n_children; i++) put_node(t, n->children[i], &(struct sc_branch){at, i + 1 < n->n_children});
 }
 
 /* ---- FORMATTED ---- */
@@ -331,7 +317,7 @@ void sc_stage_put_exchange(struct sc_buf *b, struct sc_arena *scratch, const str
 static void put_short(struct text *t, const struct sc_plan *n, const struct sc_branch *at) {
     const struct sc_stage *from = stage_of(t, n);
     sc_branch_put(&t->b, at);
-    bool again = from ? t->seen[from->id] : is_again(t, n);
+    bool again = from && t->seen[from->id];
     if (from) t->seen[from->id] = true;
     sc_put_fmt(&t->b, "%s%s (%u)\n", again ? "Reused" : "", from ? exchange_name(from) : node_name(n),
                t->numbers[from ? t->how->n_figures + from->id : n->id]);

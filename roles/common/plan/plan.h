@@ -81,14 +81,12 @@ struct sc_python_job {
 
 #define SC_PLAN_DEPTH_MAX 1000u
 #define SC_READ_ROUND ((uint32_t)1 << 31)
-#define SC_PLAN_SHARED_MAX 64u /* nodes of a stage that are shared */
 
 struct sc_state_op; /* stateful.h */
 
 struct sc_plan {
     uint8_t op;               /* enum sc_op */
     uint32_t id;              /* unique in the query, small: indexes metrics */
-    bool shared;              /* stands in several places of its stage, as the same node: an AGGREGATE whose result is kept for all of them */
     bool is_pinned;           /* a source whose morsels are the partitions of a pinned input; a SORT then has only one */
     struct sc_schema out;     /* names matter only at a query's root */
     uint32_t n_children;
@@ -208,9 +206,6 @@ struct sc_stage {
  * only for gang stages. Decoding validates everything (ordinals, types, depth, counts) and never trusts a length. */
 struct sc_error *sc_stage_encode(struct sc_buf *b, const struct sc_stage *s);
 struct sc_error *sc_stage_decode(struct sc_arena *a, const void *p, size_t n, struct sc_stage **ret);
-
-/* Do two nodes give the same rows in the same columns, whatever these are called? By structure: false may also mean "not seen". */
-struct sc_error *sc_plan_same(const struct sc_plan *a, const struct sc_plan *b, bool *ret);
 
 /* The child, and in *col its column, that column *col of p's output is a copy of: dropping rows by it there drops just
  * the rows of p that have such values (of an outer join, some come with nulls instead, which match nothing). NULL: there

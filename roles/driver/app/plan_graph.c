@@ -15,23 +15,9 @@ struct drawing {
     struct sc_buf text, line;
     SC_VEC(struct sc_plan_node) nodes;
     SC_VEC(struct sc_graph_source) sources;
-    SC_VEC(const struct sc_plan *) shared; /* those drawn so far */
-    bool *is_drawn;                        /* by stage */
+    bool *is_drawn; /* by stage */
     bool is_cut;
 };
-
-static bool is_reused(struct drawing *d, const struct sc_plan *p, const struct sc_stage *input) {
-    if (input) {
-        const bool was_drawn = d->is_drawn[p->read.stage];
-        d->is_drawn[p->read.stage] = true;
-        return was_drawn;
-    }
-    for (size_t i = 0; p->shared && i < d->shared.n; i++)
-        if (d->shared.v[i] == p)
-            return true;
-    d->text.failed |= p->shared && !sc_vec_push(d->a, &d->shared, p);
-    return false;
-}
 
 /* Sets the node's name and detail, and appends its line to the text. */
 static void describe(struct drawing *d, const struct sc_plan *p, const struct sc_stage *input, bool reused,
@@ -68,9 +54,11 @@ static bool draw(struct drawing *d, const struct sc_plan *p, uint32_t stage, con
         return false;
     const bool is_exchange = p->op == SC_OP_READ && p->read.stage < d->query->n_stages;
     const struct sc_stage *input = is_exchange ? &d->query->stages[p->read.stage] : NULL;
-    const bool reused = is_reused(d, p, input);
+    const bool reused = input && d->is_drawn[p->read.stage];
+    if (input)
+        d->is_drawn[p->read.stage] = true;
     const bool is_broadcast = input && input->output == SC_OUT_BROADCAST;
-    const uint32_t op = is_broadcast ? input->root->id : reused && !input ? UINT32_MAX : p->id;
+    const uint32_t op = is_broadcast ? input->root->id : p->id;
     const bool writes_files = p->op == SC_OP_WRITE && sc_format_find(p->write.format);
     const struct sc_graph_source source = {stage, op, is_broadcast, p->op == SC_OP_WRITE ? p->children[0]->id : op,
                                            writes_files ? d->query->stages[stage].root->id : UINT32_MAX};
@@ -84,7 +72,7 @@ static bool draw(struct drawing *d, const struct sc_plan *p, uint32_t stage, con
     }
     if (input && !reused)
         node.n_children = draw(d, input->root, p->read.stage, &(struct sc_branch){at, false});
-    for (uint32_t i = 0; !reused && i < p->n_children; i++)
+    for (uint32_t i = 0; i < p->n_children; i++)
         node.n_children += draw(d, p->children[i], stage, &(struct sc_branch){at, i + 1 < p->n_children});
     if (!d->text.failed)
         d->nodes.v[index].n_children = node.n_children;

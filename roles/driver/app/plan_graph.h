@@ -16,7 +16,7 @@ struct sc_plan_graph {
     struct sc_plan_node *nodes;
     struct sc_graph_source {
         uint32_t stage;     /* index in the query */
-        uint32_t op;        /* id; UINT32_MAX: its figures are shown elsewhere */
+        uint32_t op;        /* id */
         bool has_only_rows; /* a broadcast, which shows its input's: executors read it outside of any pipeline */
         uint32_t rows_op;   /* whose rows it shows: a write's own are its files, so it shows its input's */
         uint32_t files_op;  /* of a write of files: the root of its stage, whose tasks count bytes; else UINT32_MAX */

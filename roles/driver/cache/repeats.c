@@ -13,8 +13,6 @@
 #define EXAMINED_MAX 64u
 #define TRIALS_MAX 16u
 #define TRIAL_NODES_MAX 5000u /* that all trials together may optimize */
-#define SHARED_MARKUP 1.25    /* readers that have few rows in common gain too little for the risk */
-#define COST_MIN (5 * SC_COST_JOB)
 
 struct repeat { /* equal subplans */
     const struct sc_logical *first;
@@ -117,7 +115,7 @@ static struct sc_error *examine(const struct search *s, struct sc_arena *a, cons
     SC_TRY(sc_opt_init(&o, a, s->env, r->first));
     SC_TRY(sc_opt_plan_outer(&o, r->first, &outer));
     const double cost = sc_cost_of_plan(&o, r->first);
-    *ret = sc_ids_empty(&outer) && (s->seed || o.has_references || cost * (r->count - 1) > COST_MIN);
+    *ret = sc_ids_empty(&outer) && (s->seed || o.has_references || cost * (r->count - 1) > SC_COST_JOB);
     return sc_opt_take_error(&o);
 }
 
@@ -145,8 +143,7 @@ static struct sc_error *build(struct search *s, struct sc_arena *a, const struct
 
 static struct sc_error *add_cost(struct sc_parts *parts, struct sc_shared_part *part, double *total) {
     SC_TRY(sc_parts_finish(parts, part));
-    const double cost = sc_cost_of_plan(&part->opt, part->plan);
-    *total += part->subplan ? cost * SHARED_MARKUP + sc_cost_of_storing(&part->opt, part->plan) : cost;
+    *total += (part->subplan ? sc_cost_of_sharing : sc_cost_of_plan)(&part->opt, part->plan);
     return part->subplan ? sc_part_estimate(part, &part->rows) : sc_opt_take_error(&part->opt);
 }
 
@@ -192,7 +189,7 @@ static struct sc_error *choose(struct search *s, const struct sc_cancel *cancel,
         SC_TRY(sc_cancel_check(cancel));
         if (best < 0)
             best = estimate(s);
-        if (best < COST_MIN && !s->seed)
+        if (best < SC_COST_JOB && !s->seed)
             break;
         n_trials--;
         r->is_shared = true;

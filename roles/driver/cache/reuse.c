@@ -18,6 +18,7 @@ static struct sc_error *compute(struct sc_run *x, struct sc_shared_part *part, u
     SC_TRY(sc_run_recursions(x, mode, &part->plan));
     SC_TRY(sc_dataset_new(x->s->env.runner->cache, sc_str_c(name), &estimate->schema, &d));
     d->lineage = SC_LINEAGE_SUBPLAN;
+    d->retention.level = SC_RETAIN_SCRATCH;
     struct sc_error *e = sc_dataset_read(x, d, part->plan, mode, &part->rows);
     sc_shared_unref(d);
     return e;

@@ -14,9 +14,8 @@ const char *sc_operator_label(struct sc_arena *a, const struct sc_plan *p) {
     return label ? label : sc_operator_name(p);
 }
 
-/* A node that stands in several places of its stage is passed over: it is an aggregate, and its inputs may be large. */
 static void put_python_labels(struct sc_arena *a, const struct sc_plan *p, struct sc_buf *b) {
-    for (uint32_t i = 0; i < p->n_children && !p->shared; i++)
+    for (uint32_t i = 0; i < p->n_children; i++)
         put_python_labels(a, p->children[i], b);
     if (p->op == SC_OP_PYTHON)
         sc_put_fmt(b, "%s\n", sc_operator_label(a, p));

@@ -98,7 +98,7 @@ static void finished(struct sc_sched *s, sc_ms now, struct job *j, struct stage 
     if (!e) e = sc_sched_add_sizes(j, st, t, u);
     if (!e) e = sc_audit_task(j, st, t, u);
     if (!e) e = keep_accumulator_updates(j, t, u);
-    if (!e && st->plan->output == SC_OUT_RESULT && (j->retention.level == SC_RETAIN_MEMORY || j->retention.level == SC_RETAIN_DISK))
+    if (!e && st->plan->output == SC_OUT_RESULT && j->retention.level != SC_RETAIN_NOTHING && j->retention.level != SC_RETAIN_FILES)
         e = sc_sched_add_shard(&s->execs.v[t->executor], st->wire);
     if (st->plan->output != SC_OUT_RESULT && !t->bytes && !u->result_rows) t->place = SC_NO_PLACE; /* nobody needs to read it */
     if (e) {

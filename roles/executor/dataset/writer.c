@@ -8,6 +8,7 @@
 #include "roles/common/conf/storage.h"
 
 #define SMALL_ROWS (SC_BATCH_ROWS / 4)
+#define PARTITIONS_PER_THREAD ((uint64_t)4)
 #define SMALL_BYTES ((size_t)64 << 10)
 /* Of a block's end, so that scans use its values in place (block_view.h). As much stays free at the end of a page. */
 #define ALIGNMENT ((size_t)32)
@@ -98,7 +99,8 @@ static struct sc_error *open_page(struct sc_shard_writer *w, struct lane *l, siz
 
 static struct sc_error *store(struct sc_shard_writer *w, struct lane *l, uint64_t order, const struct sc_batch *b) {
     l->chunk.n = 0;
-    SC_TRY(sc_chunk_write(&l->chunk, b, w->spec.retention.level == SC_RETAIN_MEMORY ? SC_CODEC_NONE : SC_CODEC_LZ4));
+    const bool is_written = w->shard->on_disk || w->spec.retention.level == SC_RETAIN_FILES;
+    SC_TRY(sc_chunk_write(&l->chunk, b, is_written ? SC_CODEC_LZ4 : SC_CODEC_NONE));
     struct sc_stored_block *columns = NULL;
     pthread_mutex_lock(&w->lock);
     struct sc_error *e = sc_shard_add_chunk(w->shard, order, sc_batch_count(b), l->chunk.n, &columns);
@@ -200,7 +202,9 @@ static struct sc_error *list_partitions(struct sc_shard_writer *w, struct sc_man
     uint64_t position = 0, rows = 0;
     for (size_t i = 0; i < w->shard->chunks.n; i++)
         rows += w->shard->chunks.v[i].rows;
-    const uint64_t full_rows = SC_MAX(SC_PARTITION_ROWS, rows / SC_SHARD_PARTITIONS);
+    uint64_t full_rows = SC_MAX(SC_PARTITION_ROWS, rows / SC_SHARD_PARTITIONS);
+    if (w->spec.retention.level == SC_RETAIN_SCRATCH) /* so that all threads share in reading a small shard */
+        full_rows = SC_MIN(full_rows, SC_MAX(rows / (PARTITIONS_PER_THREAD * w->spec.width), (uint64_t)SC_BATCH_ROWS));
     for (size_t i = 0; i < w->shard->chunks.n; i++) {
         const struct sc_stored_chunk *chunk = &w->shard->chunks.v[i];
         uint32_t number = numbered ? partition_of(&w->spec, chunk->order) : 0;

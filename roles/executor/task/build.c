@@ -169,8 +169,7 @@ static struct sc_error *hand(struct builder *b, struct handed h) {
 
 /* Hands key k of the join to the scans that column col of p comes from. */
 static struct sc_error *hand_key(struct builder *b, const struct sc_plan *p, uint32_t col, struct sc_node *join, uint32_t k) {
-    while (p && p->op != SC_OP_SCAN && p->op != SC_OP_UNION)
-        p = p->shared ? NULL : sc_plan_origin(p, &col); /* others want a shared one's rows whole */
+    while (p && p->op != SC_OP_SCAN && p->op != SC_OP_UNION) p = sc_plan_origin(p, &col);
     for (uint32_t i = 0; p && i < p->n_children && p->n_children <= FILTERED_INPUTS_MAX; i++)
         SC_TRY(hand_key(b, p->children[i], col, join, k));
     if (!p || p->op != SC_OP_SCAN) return NULL;
@@ -201,7 +200,6 @@ static bool all_safe(const struct sc_expr *const *v, uint32_t n) {
 static struct sc_error *hand_bound(struct builder *b, const struct sc_plan *p, uint32_t col, bool all, struct sc_node *topn) {
     const struct sc_row_filter *bound;
     for (;; p = p->children[0]) {
-        if (p->shared) return NULL;
         switch (p->op) {
         case SC_OP_SCAN:
         case SC_OP_AGGREGATE:
@@ -265,11 +263,6 @@ static struct sc_error *build(struct builder *b, const struct sc_plan *p, const 
     struct sc_arena *a = &b->x->arena;
     if (p->op >= SC_OP_COUNT || ++b->depth > SC_PLAN_DEPTH_MAX)
         return SC_ERR(INTERNAL_ERROR, {"message", "The plan cannot be run."});
-    for (struct sc_node *n = p->shared ? b->pipes->nodes : NULL; n; n = n->next) {
-        if (n->plan != p) continue;
-        b->depth--;
-        return pipe_add(b, n, to);
-    }
     if (wirings[p->op].wiring == MERGE) {
         to->confluence->is_union = true;
         for (uint32_t i = 0; i < p->n_children; i++) SC_TRY(build(b, p->children[i], used, to));
@@ -286,7 +279,7 @@ static struct sc_error *build(struct builder *b, const struct sc_plan *p, const 
     struct sc_error *e = wirings[p->op].make(b->x, p, used, child_used, &node);
     if (node) {
         node->plan = p;
-        node->used = p->shared ? NULL : used;
+        node->used = used;
         node->exec = b->x;
         node->mem.pool = b->x->pool;
         node->next = b->pipes->nodes;

@@ -442,8 +442,6 @@ static bool pipe_ready(const struct run *r, const struct sc_pipe *p) {
         if (q->sink == p->sink && q->state != SC_PIPE_ENDED &&
             (q->state != SC_PIPE_RUNNING || (q->next_morsel < q->morsels && !q->stop)))
             return false;
-    for (const struct sc_pipe *q = r->pipes.first; q && p->source->plan && p->source->plan->shared; q = q->next)
-        if (q != p && q->source == p->source && (q->state == SC_PIPE_STARTING || q->state == SC_PIPE_RUNNING)) return false;
     if (p->source->run.passes || (p->source->sink && !p->source->run.complete)) return false;
     for (uint32_t i = 0; i < p->n_ops; i++)
         if (p->ops[i]->sink && !p->ops[i]->run.complete) return false;

@@ -15,7 +15,8 @@
 #define SKIPPED_ROWS 2e4   /* that a reader can skip only together */
 #define TEXT_ROW 300.0
 #define STORED_BYTE 0.2
-#define STORE_BYTE 1.5
+#define STORE_BYTE 0.6
+#define SHARED_MARKUP 1.25 /* readers that have few rows in common gain too little for the risk */
 #define SPILL_BYTE 4.0
 #define IN_MEMORY_BYTES 256e6 /* a larger dataset or hash table is expected to spill */
 #define STATE_BYTES 3.0       /* that a group takes for each of its result's, in the tables of all threads */
@@ -280,9 +281,9 @@ double sc_cost_of_plan(struct sc_opt *o, const struct sc_logical *plan) {
     return cost(o, plan, (struct context){&used, .wanted = 1});
 }
 
-double sc_cost_of_storing(struct sc_opt *o, const struct sc_logical *plan) {
+double sc_cost_of_sharing(struct sc_opt *o, const struct sc_logical *plan) {
     const double bytes = sc_stats_bytes(o, plan);
-    return SC_COST_JOB + bytes * STORE_BYTE + spill_cost(bytes);
+    return sc_cost_of_plan(o, plan) * SHARED_MARKUP + SC_COST_JOB + bytes * STORE_BYTE + spill_cost(bytes);
 }
 
 bool sc_cost_is_gain(double before, double after) {

@@ -5,7 +5,7 @@
 
 #include "properties/properties.h"
 
-#define SC_COST_JOB 1e6
+#define SC_COST_JOB 3e5
 
 struct sc_volume {
     double rows, row_bytes; /* of the columns that are read */
@@ -13,8 +13,8 @@ struct sc_volume {
 
 /* Of an analyzed plan it is an upper bound, but for the subqueries in it. */
 double sc_cost_of_plan(struct sc_opt *o, const struct sc_logical *plan);
-/* Of keeping the plan's rows as a dataset, including the job that it takes. */
-double sc_cost_of_storing(struct sc_opt *o, const struct sc_logical *plan);
+/* Of computing a shared subplan in a job of its own, and keeping its rows. */
+double sc_cost_of_sharing(struct sc_opt *o, const struct sc_logical *plan);
 /* Of a hash table, and of a hash join that builds the cheaper one, without its inputs. */
 double sc_cost_of_building(struct sc_volume built);
 double sc_cost_of_join(struct sc_volume left, struct sc_volume right, struct sc_volume out);

@@ -1,16 +1,12 @@
 /* Aggregates: complete where all rows of a group are in one task; else partial, an exchange by group, and final. */
-#include "roles/common/expr/expr_index.h"
 #include "physical.h"
 
 #include "roles/common/functions/aggregate/aggregate.h"
-#include "roles/common/plan/optimizations.h"
 
 #include <math.h>
 
 /* Grouping before the exchange is worth its work when it leaves at most so many of the rows. */
 #define PARTIAL_MOST 0.7
-/* No runtime filter passes a reused aggregate. A larger one is left to the optimizer, which takes that into account. */
-#define REUSED_ROWS_MAX 1e5
 #define TREE_SLOTS_MIN 8u
 #define TREE_ROWS_MIN 1e5
 
@@ -45,48 +41,6 @@ static struct sc_error *partial_out(struct sc_planner *p, const struct sc_logica
     *ret = out.v;
     *ret_n = (uint32_t)out.n;
     return NULL;
-}
-
-#define HASHED_NODES_MAX 32u
-
-static uint64_t add_exprs(uint64_t h, const struct sc_expr *const *v, uint32_t n) {
-    for (uint32_t i = 0; i < n; i++) h = sc_mix64(h + sc_expr_hash(v[i]));
-    return h;
-}
-
-/* Equal for plans that sc_plan_same finds equal. */
-static uint64_t plan_hash(const struct sc_plan *x, uint32_t *budget) {
-    uint64_t h = sc_mix64((uint64_t)x->out.n << 8 | x->op);
-    --*budget;
-    switch (x->op) {
-    case SC_OP_SCAN: h = add_exprs(h + sc_hash_bytes(x->scan.name.p, x->scan.name.n), x->scan.filters, x->scan.n_filters); break;
-    case SC_OP_RANGE: h += sc_mix64((uint64_t)x->range.start) + (uint64_t)x->range.end; break;
-    case SC_OP_FILTER: h = add_exprs(h, x->filter.preds, x->filter.n_preds); break;
-    case SC_OP_PROJECT: h = add_exprs(h, x->project.exprs, x->out.n); break;
-    case SC_OP_AGGREGATE: h = add_exprs(add_exprs(h, x->agg.groups, x->agg.n_groups), x->agg.aggs, x->agg.n_aggs); break;
-    default: break;
-    }
-    for (uint32_t i = 0; i < x->n_children && *budget; i++) h = sc_mix64(h + plan_hash(x->children[i], budget));
-    return h;
-}
-
-/* A view or common table expression that a query names twice is in its plan twice. The aggregates in it keep their result anyway:
- * the second one reads what the first one made. */
-static struct sc_error *reuse(struct sc_planner *p, struct sc_frag *f) {
-    if (!p->gang || f->rows > REUSED_ROWS_MAX || !sc_optimizes(p->excluded, SC_OPTIMIZE_REUSE_AGGREGATES)) return NULL;
-    uint32_t budget = HASHED_NODES_MAX, hash = (uint32_t)plan_hash(f->root, &budget);
-    for (uint32_t i = sc_hash_index_first(&p->grouped_index, hash); i < p->grouped.n; i = sc_hash_index_next(&p->grouped_index, i)) {
-        bool same;
-        SC_TRY(sc_plan_same(p->grouped.v[i], f->root, &same));
-        if (!same || (!p->grouped.v[i]->shared && p->n_shared == SC_PLAN_SHARED_MAX)) continue;
-        f->root = p->grouped.v[i];
-        p->n_shared += !f->root->shared;
-        f->root->shared = true;
-        return NULL;
-    }
-    if (sc_physical_is_volatile(f->root)) return NULL;
-    SC_TRY_ALLOC(sc_vec_push(p->o.a, &p->grouped, f->root));
-    return sc_hash_index_add(p->o.a, &p->grouped_index, hash) ? NULL : sc_error_no_memory();
 }
 
 /* Do footers tell how many values the keys have? A guess is too high for most expressions and text files, and without a partial
@@ -193,8 +147,7 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     }
     if (together) {
         SC_TRY(aggregate(p, n, from_states ? SC_AGG_FINAL : SC_AGG_COMPLETE, groups, aggs, n->out, n->n_out, rows, f));
-        SC_TRY(sc_physical_keep_hashing(p, n, f));
-        return reuse(p, f);
+        return sc_physical_keep_hashing(p, n, f);
     }
     struct sc_attr *out = NULL;
     uint32_t n_partial = 0;

@@ -41,9 +41,6 @@ struct sc_planner {
     uint32_t n_lowered;                  /* logical nodes */
     uint64_t n_columns;                  /* of these together */
     struct sc_map relations;             /* address of a scan's table.fields, which its copies share -> its logical node */
-    SC_VEC(struct sc_plan *) grouped; /* aggregates of the one stage: an equal one need not run again */
-    struct sc_hash_index grouped_index;
-    uint32_t n_shared;
     const struct sc_division *division; /* division.h: whose plan is being lowered; NULL: the query's own is */
     const struct sc_logical *aggregate; /* the nearest one above the node that is being lowered; NULL: none */
     SC_VEC(const struct sc_logical *) claimed_hints; /* join hints that a join above them has taken */

@@ -9,13 +9,10 @@ static struct sc_error *part(struct sc_planner *p, const struct sc_logical *n, s
     own.seed = 0;
     own.topology.executors = 1;
     memset(&own.drafts, 0, sizeof own.drafts);
-    memset(&own.grouped, 0, sizeof own.grouped);
-    memset(&own.grouped_index, 0, sizeof own.grouped_index);
     SC_TRY(sc_physical_lower(&own, n, &f));
     SC_TRY(sc_physical_arrange(&own, n->out, n->n_out, &f));
     p->o = own.o;
     p->next_id = own.next_id;
-    p->n_shared = own.n_shared;
     p->claimed_hints = own.claimed_hints;
     *ret = f.root;
     return NULL;

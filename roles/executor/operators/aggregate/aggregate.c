@@ -417,7 +417,7 @@ static const struct sc_transform_fns stream = {open, stream_push, close, stream_
 
 /* Makes the operator a streaming one, when its input is stored by a key. */
 static struct sc_error *try_streaming(struct sc_exec *x, struct sc_aggregate *op, const struct sc_plan *p) {
-    for (uint32_t g = 0; g < op->n_groups && !op->owned && !p->shared; g++) {
+    for (uint32_t g = 0; g < op->n_groups && !op->owned; g++) {
         op->owned_key = g;
         if (p->agg.groups[g]->kind == SC_X_COLUMN) SC_TRY(sc_owned_find(x, p->children[0], p->agg.groups[g]->col, &op->owned));
     }
@@ -432,7 +432,6 @@ static struct sc_error *try_streaming(struct sc_exec *x, struct sc_aggregate *op
 
 static void release(struct sc_node *node) {
     struct sc_aggregate *op = (struct sc_aggregate *)node;
-    sc_agg_merged_free(op);
     sc_pairs_free(op);
     free(op->dead);
     op->dead = NULL;

@@ -81,14 +81,6 @@ struct sc_aggregate {
     bool *has_null; /* per key, in any table */
     unsigned char **dead; /* FROM_LISTS: rows that were merged into others, ascending */
     uint32_t n_dead;
-    /* A shared node's (plan.h) result is read several times, one reader after another: FROM_TABLES merges in place, so what the first
-     * one made of each partition is kept. */
-    struct sc_agg_merged {
-        struct sc_groups table; /* has the strings of merged states */
-        unsigned char **rows;
-        uint64_t n, cap;
-        bool done;
-    } *merged;
 };
 
 /* What a thread needs to move groups between tables, vectors and saved rows. */
@@ -146,7 +138,6 @@ struct sc_error *sc_agg_lists_join(struct sc_aggregate *op, bool *ret);
 /* Leaves dead rows out; returns how many of the n are left. They lie side by side in one page. */
 uint32_t sc_agg_lists_alive(const struct sc_aggregate *op, unsigned char **rows, uint32_t n);
 
-void sc_agg_merged_free(struct sc_aggregate *op);
 
 extern const struct sc_source_fns sc_aggregate_source;
 /* Streaming: a state of that source takes the groups of g, which is empty then. It gives out those that morsel m owns, and saves the others. */

@@ -61,18 +61,7 @@ struct sc_error *sc_aggregate_finish(struct sc_node *node, uint32_t round, uint6
     for (op->n_parts = 1; op->how == SC_FROM_TABLES && op->n_parts < SC_GROUP_PARTS; op->n_parts *= 2)
         if (groups / op->n_parts <= SC_SIZE(PARTITION_GROUPS, groups) && op->n_parts >= least_morsels(node)) break;
     if (op->how == SC_FROM_TABLES || op->how == SC_FROM_SPILLS) *ret_jobs = width;
-    if (op->how == SC_FROM_TABLES && node->plan->shared) SC_TRY_ALLOC(op->merged = calloc(op->n_parts, sizeof *op->merged));
     return NULL;
-}
-
-void sc_agg_merged_free(struct sc_aggregate *op) {
-    for (uint32_t i = 0; op->merged && i < op->n_parts; i++) {
-        struct sc_agg_merged *m = &op->merged[i];
-        if (m->rows) sc_mem_free(&op->node.mem, m->rows, m->cap * sizeof *m->rows);
-        sc_groups_free(&m->table);
-    }
-    free(op->merged);
-    op->merged = NULL;
 }
 
 /* The addresses of a table's groups, by partition. */
@@ -123,8 +112,7 @@ struct later {
     struct later *next;
     uint32_t level;
     uint32_t n;
-    bool borrowed;       /* others will read them too */
-    struct sc_rows in[]; /* owned unless borrowed */
+    struct sc_rows in[]; /* owned */
 };
 
 struct result_state {
@@ -137,7 +125,6 @@ struct result_state {
     struct sc_row_cursor cursor;
     unsigned char **list;
     uint64_t list_n, list_at, list_cap;
-    bool list_kept; /* it is the operator's */
     uint32_t few;   /* that may come out at once */
     struct sc_groups table; /* slots over others' rows, or groups made anew */
     uint64_t *slots, n_slots; /* of the last partition's table, for the next one: new memory costs more than zeros */
@@ -180,7 +167,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
 }
 
 static void later_free(struct later *t) {
-    for (uint32_t i = 0; i < t->n && !t->borrowed; i++) sc_rows_free(&t->in[i]);
+    for (uint32_t i = 0; i < t->n; i++) sc_rows_free(&t->in[i]);
     free(t);
 }
 
@@ -216,9 +203,8 @@ static struct sc_error *slots_use(struct result_state *s, uint64_t n) {
 static void clear(struct result_state *s) {
     sc_row_cursor_end(&s->cursor);
     s->cursor = (struct sc_row_cursor){0};
-    if (s->list && !s->list_kept) sc_mem_free(&s->op->node.mem, s->list, s->list_cap * sizeof *s->list);
+    if (s->list) sc_mem_free(&s->op->node.mem, s->list, s->list_cap * sizeof *s->list);
     s->list = NULL;
-    s->list_kept = false;
     s->list_n = s->list_at = 0;
     s->paged.n = s->paged.agg = s->paged.block = 0;
     slots_keep(s);
@@ -293,31 +279,15 @@ static struct sc_error *merge_tables(struct result_state *s, uint32_t part) {
     return NULL;
 }
 
-/* The partition as the first reader merges it, for this one and those after it. */
-static struct sc_error *merge_once(struct result_state *s, uint32_t part) {
-    struct sc_agg_merged *m = &s->op->merged[part];
-    if (!m->done) {
-        SC_TRY(merge_tables(s, part));
-        slots_keep(s); /* no group is looked up again */
-        *m = (struct sc_agg_merged){s->table, s->list, s->list_n, s->list_cap, true};
-        s->table = (struct sc_groups){0};
-    }
-    s->list = m->rows;
-    s->list_n = m->n;
-    s->list_kept = true;
-    return NULL;
-}
-
-/* Takes the rows over, unless others will read them too. */
-static struct sc_error *later_add(struct result_state *s, struct sc_rows *const *in, uint32_t n, uint32_t level, bool borrowed) {
+/* Takes the rows over. */
+static struct sc_error *later_add(struct result_state *s, struct sc_rows *const *in, uint32_t n, uint32_t level) {
     struct later *t = calloc(1, sizeof *t + n * sizeof t->in[0]);
     SC_TRY_ALLOC(t);
     t->level = level;
-    t->borrowed = borrowed;
     for (uint32_t i = 0; i < n; i++) {
         if (!in[i]->layout) continue;
         t->in[t->n++] = *in[i];
-        if (!borrowed) *in[i] = (struct sc_rows){0};
+        *in[i] = (struct sc_rows){0};
     }
     t->next = s->later;
     s->later = t;
@@ -376,7 +346,7 @@ static struct sc_error *next_saved(struct result_state *s) {
             struct sc_rows *part = &finer.part[w];
             if (!part->layout) continue;
             sc_rows_seal(part);
-            e = later_add(s, &part, 1, finer.level, false);
+            e = later_add(s, &part, 1, finer.level);
         }
         sc_agg_spill_free(&finer);
         SC_TRY(e);
@@ -393,7 +363,7 @@ static struct sc_error *morsel(void *state, uint64_t part) {
     if (op->how == SC_FROM_PAIRS) return sc_pairs_merge(op, (uint32_t)part, &s->pairs);
     s->few = s->out.cap;
     for (uint32_t i = 0; i < width && op->how == SC_FROM_TABLES; i++) s->few = SC_MIN(s->few, sc_agg_few(&op->tables[i].rows, s->out.cap));
-    if (op->how == SC_FROM_TABLES) return op->merged ? merge_once(s, (uint32_t)part) : merge_tables(s, (uint32_t)part);
+    if (op->how == SC_FROM_TABLES) return merge_tables(s, (uint32_t)part);
     if (op->how == SC_FROM_TABLE || op->how == SC_FROM_LISTS) {
         uint64_t cuts = op->page_morsels, cut = part % cuts;
         part /= cuts;
@@ -414,7 +384,7 @@ static struct sc_error *morsel(void *state, uint64_t part) {
     struct sc_rows **in = calloc(width, sizeof *in);
     SC_TRY_ALLOC(in);
     for (uint32_t i = 0; i < width; i++) in[i] = &op->spills[i].part[part];
-    struct sc_error *e = later_add(s, in, width, 0, op->node.plan->shared);
+    struct sc_error *e = later_add(s, in, width, 0);
     free(in);
     return e ? e : next_saved(s);
 }
@@ -525,7 +495,7 @@ static struct sc_error *next_block(struct result_state *s, uint32_t *ret_n) {
         }
         const uint32_t block = s->paged.block++;
         if (op->to_states) SC_TRY(emit_block(s, row, c, block));
-        if (!op->node.plan->shared) sc_page_store_drop(&op->store, c->fn.paging->block_id(row + c->state, block));
+        sc_page_store_drop(&op->store, c->fn.paging->block_id(row + c->state, block));
         *ret_n = op->to_states;
     }
     return NULL;

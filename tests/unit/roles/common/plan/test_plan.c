@@ -9,6 +9,7 @@
 #include "roles/common/graph/graph.h"
 #include "roles/common/native/bound.h"
 #include "roles/common/plan/code.h"
+#include "roles/common/plan/adaptive.h"
 #include "roles/common/plan/explain.h"
 #include "roles/common/plan/state/stateful.h"
 #include "roles/common/serde/csv/style.h"
@@ -187,32 +188,6 @@ static void every_operator_comes_back_the_same(void **state) {
         if (!seen[op]) fail_msg("operator %d was not tried", op);
 }
 
-/* The same grouping twice in one query runs once. */
-static void what_a_query_computes_twice_is_shared(void **state) {
-    (void)state;
-    sc_tp_plan side[2];
-    for (int i = 0; i < 2; i++) {
-        sc_tp_plan l = sc_tp_table(&t, "lineitem");
-        side[i] = sc_tp_group(&t, l, 1, C(&t, l, "l_suppkey"), sc_tp_agg(&t, SC_F_COUNT, sc_type_of(SC_T_LONG), C(&t, l, "l_orderkey"), false), NULL);
-    }
-    const struct sc_conf conf = {0};
-    const struct sc_compile_env env = {.conf = &conf, .time_zone = "UTC"};
-    struct sc_query q = {0};
-    struct sc_buf b = {0}, again = {0};
-    struct sc_stage *s = NULL;
-    assert_null(sc_plan_physical(&t.a, sc_tp_union(&t, side[0], side[1]), &env, &(struct sc_topology){1, 2}, &q));
-    assert_null(sc_stage_encode(&b, &q.stages[0]));
-    assert_null(sc_stage_decode(&t.a, b.p, b.n, &s));
-    assert_true(s->root->children[0]->shared);
-    assert_ptr_equal(s->root->children[0], s->root->children[1]);
-    assert_null(sc_stage_encode(&again, s));
-    assert_int_equal(b.n, again.n);
-    assert_memory_equal(b.p, again.p, b.n);
-    sc_buf_free(&b);
-    sc_buf_free(&again);
-    assert_non_null(strstr(sc_query_explain(&t.a, &q), "+- ReusedHashAggregate"));
-}
-
 /* FORMATTED numbers operators from the leaves up and then tells of each; figures stand beside the operators that have them. */
 static void explained_with_numbers_and_figures(void **state) {
     (void)state;
@@ -376,10 +351,11 @@ static void hints_travel_and_tell_scans_apart(void **state) {
         assert_null(sc_stage_decode(&t.a, b.p, b.n, &got));
         sc_buf_free(&b);
         for (size_t k = 0; k < SC_COUNTOF(hints); k++) {
-            bool same;
+            unsigned char digests[2][SC_STAGE_DIGEST_BYTES];
             scan->scan.hints = hints[k];
-            assert_null(sc_plan_same(scan, first_scan(got->root), &same));
-            assert_int_equal(same, i == k);
+            assert_null(sc_stage_digest(q.stages, digests[0]));
+            assert_null(sc_stage_digest(got, digests[1]));
+            assert_int_equal(!memcmp(digests[0], digests[1], sizeof *digests), i == k);
         }
     }
     const struct sc_scan_hints wrong[] = {
@@ -398,7 +374,6 @@ static void hints_travel_and_tell_scans_apart(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(every_operator_comes_back_the_same, start, stop),
-        cmocka_unit_test_setup_teardown(what_a_query_computes_twice_is_shared, start, stop),
         cmocka_unit_test_setup_teardown(explained_with_numbers_and_figures, start, stop),
         cmocka_unit_test_setup_teardown(splits_travel_with_gangs_only, start, stop),
         cmocka_unit_test_setup_teardown(damage_is_found, start, stop),

@@ -194,29 +194,6 @@ static void different_values(void **s) {
     }
 }
 
-/* One aggregate that several readers share gives each of them the whole result, merged from several tables or from disk. */
-static void a_shared_result_is_read_whole_by_all(void **s) {
-    (void)s;
-    static const enum sc_type_id types[] = {SC_T_LONG, SC_T_STRING, SC_T_LONG, SC_T_STRING};
-    static const struct xp_how how[] = {{1, 2048, 0, NULL}, {3, 2048, 0, NULL}, {1, 2048, 1 << 20, NULL}, {3, 500, 2 << 20, NULL}};
-    struct sc_arena a = {0};
-    struct sc_rand rand;
-    sc_rand_seed(&rand, 5);
-    struct xp_table t = xp_table_random(&a, &rand, 4, types, 100000, 300, 100);
-    for (uint32_t h = 0; h < SC_COUNTOF(how); h++) {
-        struct sc_plan *in = xp_plan_table(&a, &t, 4), *p = plan_agg(&a, in, SC_AGG_COMPLETE, 2, calls(&a, in, 2, 3));
-        struct xp_table once = xp_must_run(&a, p, &how[h]), twice = {.n_cols = once.n_cols, .n = 2 * once.n};
-        twice.v = SC_NEW_N(&a, int64_t, 2 * once.n * once.n_cols);
-        for (uint64_t i = 0; i < 2 * once.n * once.n_cols; i++) twice.v[i] = once.v[i % (once.n * once.n_cols)];
-        struct sc_plan *both[] = {p, p}, *u = xp_plan_new(&a, SC_OP_UNION, 2, both);
-        xp_plan_out_of(&a, u, p, NULL);
-        p->shared = true;
-        struct xp_table got = xp_must_run(&a, u, &how[h]);
-        xp_check_tables(&got, &twice, false, "shared");
-    }
-    sc_arena_free(&a);
-}
-
 /* Keys that come in runs and rise, as in a table stored by its key, until one does not. */
 static void sorted_keys(void **s) {
     (void)s;
@@ -271,7 +248,6 @@ int main(void) {
         cmocka_unit_test(more_groups_than_memory),
         cmocka_unit_test(groups_that_come_back),
         cmocka_unit_test(different_values),
-        cmocka_unit_test(a_shared_result_is_read_whole_by_all),
         cmocka_unit_test(floating_point_keys_group_by_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
