@@ -55,7 +55,7 @@ static struct sc_error *project_keys(const struct ranges *r, struct sc_opt *o, c
                                   .type = exprs[i]->type,
                                   .nullable = exprs[i]->nullable};
     SC_TRY_ALLOC(*ret = sc_opt_project(o, r->input, exprs, out, n));
-    return sc_opt_prune_columns(o, *ret, ret);
+    return sc_opt_apply(o, sc_opt_prune_columns, ret);
 }
 
 /* The first `size` rows by their random number, of those where it is below `fraction`. */

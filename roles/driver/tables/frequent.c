@@ -109,13 +109,6 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void
     return sc_opt_take_error(o);
 }
 
-static bool has_join(const struct sc_logical *n) {
-    for (uint32_t i = 0; i < n->n_children && n->op != SC_L_JOIN; i++)
-        if (has_join(n->children[i]))
-            return true;
-    return n->op == SC_L_JOIN;
-}
-
 struct sc_error *sc_run_find_frequent(struct sc_run *x, struct sc_opt *o, const struct sc_logical **plan) {
-    return has_join(*plan) ? sc_opt_map_plan(o, *plan, visit, &(struct walk){x, o}, plan) : NULL;
+    return sc_opt_has_join(*plan) ? sc_opt_map_plan(o, *plan, visit, &(struct walk){x, o}, plan) : NULL;
 }

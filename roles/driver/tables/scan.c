@@ -1,7 +1,7 @@
 /* The steps of planning in which providers estimate their scans, and then choose the splits. */
 #include "frequent.h"
 #include "provider.h"
-#include "roles/driver/compiler/optimizer/optimizer.h"
+#include "roles/driver/compiler/optimizer/make.h"
 #include "roles/driver/session/run.h"
 
 struct walk {
@@ -76,15 +76,15 @@ static struct sc_error *estimate(struct walk *w, const struct sc_logical *n, con
 }
 
 struct sc_error *sc_run_estimate_scans(void *run, struct sc_opt *o, const struct sc_logical **plan) {
-    const struct sc_logical *pruned;
+    const struct sc_logical *pruned = *plan;
     if (!any_wants_estimate(*plan))
         return sc_run_find_frequent(run, o, plan);
     struct walk w = {run, *o, .keeps_layout = true};
-    SC_TRY(sc_opt_prune_columns(&w.opt, *plan, &pruned));
+    SC_TRY(sc_opt_apply(&w.opt, sc_opt_prune_columns, &pruned));
     SC_TRY(sc_opt_map_plan(&w.opt, pruned, note_used, &w.used, &pruned));
     SC_TRY(estimate(&w, *plan, NULL, plan));
     if (!sc_opt_is_excluded(o->env, "RefineNullability"))
-        SC_TRY(sc_opt_refine_nullability(o, *plan, plan));
+        SC_TRY(sc_opt_apply(o, sc_opt_refine_nullability, plan));
     return sc_run_find_frequent(run, o, plan);
 }
 

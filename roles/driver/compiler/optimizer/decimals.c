@@ -28,13 +28,10 @@ static const struct sc_expr *narrow(struct sc_opt *o, const struct sc_logical *i
     return sc_expr_eq(&copy, e) ? e : sc_make_expr(o, &copy);
 }
 
-static struct sc_error *narrow_in(struct sc_opt *o, const struct sc_expr *e, void *input, const struct sc_expr **ret) {
-    *ret = narrow(o, *(const struct sc_logical **)input, e);
-    return NULL;
+static const struct sc_expr *narrow_in(struct sc_opt *o, const struct sc_expr *e, void *input) {
+    return narrow(o, *(const struct sc_logical **)input, e);
 }
 
 const struct sc_logical *sc_opt_narrow_decimals(struct sc_opt *o, const struct sc_logical *n) {
-    if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE)
-        sc_opt_note(o, sc_opt_map_exprs(o, n, narrow_in, n->children, &n));
-    return n;
+    return n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE ? sc_make_with_exprs(o, n, narrow_in, n->children) : n;
 }

@@ -5,14 +5,19 @@
 #ifndef SC_OPTIMIZER_GUARDS_H
 #define SC_OPTIMIZER_GUARDS_H
 
-#include "optimizer.h"
+#include "make.h"
 
 /* Returns what takes the place of a call whose arguments are mapped already, or the call itself. `guarded` is the call
- * with its guard, or else the same. NULL: it has failed. */
-typedef const struct sc_expr *sc_guarded_call_fn(void *ctx, const struct sc_expr *call, const struct sc_expr *guarded);
+ * with its guard, or else the same. */
+typedef const struct sc_expr *sc_guarded_call_fn(struct sc_opt *o, const struct sc_expr *call,
+                                                 const struct sc_expr *guarded, void *ctx);
 
 /* Maps all calls of Python, Java and Scala functions in e, innermost first. With `are_conjuncts_free`, the operands of
- * an outermost AND do not guard each other. NULL: out of memory, or `map` has failed. */
-const struct sc_expr *sc_opt_map_calls(struct sc_arena *a, const struct sc_expr *e, bool are_conjuncts_free,
+ * an outermost AND do not guard each other. */
+const struct sc_expr *sc_opt_map_calls(struct sc_opt *o, const struct sc_expr *e, bool are_conjuncts_free,
                                        sc_guarded_call_fn *map, void *ctx);
+/* The first argument of such a call, which describes its function, with one more field. */
+const struct sc_expr *sc_opt_record_with(struct sc_opt *o, const struct sc_expr *call, const char *key,
+                                         struct sc_str value);
+
 #endif

@@ -33,6 +33,16 @@ void sc_exprs_add(struct sc_opt *o, struct sc_exprs *list, const struct sc_expr 
     SC_APPEND(o, list, e);
 }
 
+void sc_exprs_add_all(struct sc_opt *o, struct sc_exprs *list, const struct sc_exprs *more) {
+    for (size_t i = 0; i < more->n; i++)
+        SC_APPEND(o, list, more->v[i]);
+}
+
+struct sc_error *sc_opt_apply(struct sc_opt *o, sc_opt_rule rule, const struct sc_logical **plan) {
+    *plan = rule(o, *plan);
+    return sc_opt_take_error(o);
+}
+
 /* ---- expressions ---- */
 
 const struct sc_expr *sc_made_expr(struct sc_opt *o, const struct sc_expr *e) {
@@ -87,6 +97,13 @@ const struct sc_expr *sc_make_with_argument(struct sc_opt *o, const struct sc_ex
     return sc_make_expr(o, &copy);
 }
 
+const struct sc_expr *sc_make_with_arguments(struct sc_opt *o, const struct sc_expr *e, const struct sc_exprs *args) {
+    struct sc_expr copy = *e;
+    copy.args = args->v;
+    copy.n_args = (uint32_t)args->n;
+    return sc_make_expr(o, &copy);
+}
+
 const struct sc_expr *sc_make_if(struct sc_opt *o, const struct sc_expr *when, const struct sc_expr *then,
                                  const struct sc_expr *otherwise) {
     return when ? sc_made_expr(o, sc_opt_case(o->a, when, then, otherwise ? otherwise : sc_make_null(o, then->type)))
@@ -95,6 +112,10 @@ const struct sc_expr *sc_make_if(struct sc_opt *o, const struct sc_expr *when, c
 
 const struct sc_expr *sc_make_junction(struct sc_opt *o, enum sc_fn and_or, const struct sc_exprs *list) {
     return sc_made_expr(o, o->error ? NULL : sc_opt_join_bool(o->a, and_or, list->v, list->n));
+}
+
+const struct sc_expr *sc_make_condition(struct sc_opt *o, const struct sc_exprs *conjuncts) {
+    return conjuncts->n ? sc_make_junction(o, SC_F_AND, conjuncts) : NULL;
 }
 
 const struct sc_expr *sc_make_filtered(struct sc_opt *o, const struct sc_expr *call, const struct sc_expr *filter) {
@@ -152,10 +173,53 @@ const struct sc_expr *sc_make_sort_key(struct sc_opt *o, const struct sc_expr *c
 
 const struct sc_expr *sc_make_subst(struct sc_opt *o, const struct sc_expr *e, const struct sc_logical *n,
                                     const struct sc_exprs *values) {
+    return sc_make_replaced(o, e, (struct sc_subst){n->out, values->v, (uint32_t)values->n});
+}
+
+const struct sc_expr *sc_make_replaced(struct sc_opt *o, const struct sc_expr *e, struct sc_subst s) {
+    if (!e)
+        return NULL;
     if (!o->error)
-        sc_opt_note(o, sc_opt_subst(o, e, &(struct sc_subst){n->out, values->v, (uint32_t)values->n}, &e));
+        sc_opt_note(o, sc_opt_subst(o, e, &s, &e));
     return sc_made_expr(o, e);
 }
+
+struct mapping {
+    struct sc_opt *o;
+    sc_expr_rule rule;
+    void *ctx;
+    sc_opt_rule of_plan;
+};
+
+static const struct sc_expr *map_node(struct sc_arena *a, const struct sc_expr *e, void *mapping) {
+    const struct mapping *m = mapping;
+    (void)a;
+    e = m->o->error ? NULL : m->rule(m->o, e, m->ctx);
+    return m->o->error ? NULL : e;
+}
+
+const struct sc_expr *sc_make_transformed(struct sc_opt *o, const struct sc_expr *e, sc_expr_rule rule, void *ctx) {
+    return sc_made_expr(o, sc_expr_map(o->a, e, map_node, &(struct mapping){o, rule, ctx}));
+}
+
+static struct sc_error *map_expr(struct sc_opt *o, const struct sc_expr *e, void *mapping, const struct sc_expr **ret) {
+    *ret = sc_made_expr(o, map_node(o->a, e, mapping));
+    return NULL;
+}
+
+static struct sc_error *map_plan(struct sc_opt *o, const struct sc_logical *n, void *mapping,
+                                 const struct sc_logical **ret) {
+    *ret = n;
+    return o->error ? sc_opt_take_error(o) : sc_opt_apply(o, ((const struct mapping *)mapping)->of_plan, ret);
+}
+
+const struct sc_expr *sc_make_subquery(struct sc_opt *o, const struct sc_expr *e, sc_expr_rule left, void *ctx,
+                                       sc_opt_rule plan) {
+    sc_opt_note(o, sc_opt_map_subquery(o, e, map_expr, map_plan, &(struct mapping){o, left, ctx, plan}, &e));
+    return sc_made_expr(o, e);
+}
+
+/* ---- taking apart ---- */
 
 struct sc_exprs sc_columns_of(struct sc_opt *o, const struct sc_logical *n) {
     struct sc_exprs columns = {0};
@@ -167,6 +231,58 @@ struct sc_exprs sc_columns_of(struct sc_opt *o, const struct sc_logical *n) {
 struct sc_exprs sc_conjuncts_of(struct sc_opt *o, const struct sc_expr *e) {
     struct sc_exprs conjuncts = {0};
     return sc_opt_has_memory(o, !e || sc_opt_split(o->a, e, &conjuncts)) ? conjuncts : (struct sc_exprs){0};
+}
+
+struct sc_exprs sc_disjuncts_of(struct sc_opt *o, const struct sc_expr *e) {
+    struct sc_exprs disjuncts = {0};
+    return sc_opt_has_memory(o, sc_opt_split_or(o->a, e, &disjuncts)) ? disjuncts : (struct sc_exprs){0};
+}
+
+struct sc_exprs sc_predicates_of(struct sc_opt *o, const struct sc_logical *filter) {
+    struct sc_exprs conjuncts = {0};
+    for (uint32_t i = 0; i < filter->filter.n_preds && !o->error; i++)
+        sc_opt_has_memory(o, sc_opt_split(o->a, filter->filter.preds[i], &conjuncts));
+    return o->error ? (struct sc_exprs){0} : conjuncts;
+}
+
+struct sc_equi sc_equi_of(struct sc_opt *o, const struct sc_expr *e, const struct sc_ids *left,
+                          const struct sc_ids *right) {
+    struct sc_equi sides;
+    return sc_opt_note(o, sc_opt_equi(o, e, left, right, &sides)) ? sides : (struct sc_equi){0};
+}
+
+struct sc_ids sc_refs_of(struct sc_opt *o, const struct sc_expr *e) {
+    struct sc_ids ids = {0};
+    sc_ids_insert_refs(o, &ids, e);
+    return ids;
+}
+
+struct sc_ids sc_outer_refs_of(struct sc_opt *o, const struct sc_expr *e) {
+    struct sc_ids ids = {0};
+    sc_opt_note(o, sc_opt_refs(o, e, &(struct sc_ids){0}, &ids));
+    return ids;
+}
+
+struct sc_ids sc_all_refs_of(struct sc_opt *o, const struct sc_expr *e) {
+    struct sc_ids ids = {0};
+    sc_opt_note(o, sc_opt_refs(o, e, &ids, &ids));
+    return ids;
+}
+
+struct sc_ids sc_plan_outer_of(struct sc_opt *o, const struct sc_logical *n) {
+    struct sc_ids ids = {0};
+    sc_opt_note(o, sc_opt_plan_outer(o, n, &ids));
+    return ids;
+}
+
+struct sc_ids sc_ids_copy(struct sc_opt *o, const struct sc_ids *ids) {
+    struct sc_ids copy = {0};
+    sc_ids_insert_all(o, &copy, *ids);
+    return copy;
+}
+
+void sc_ids_insert_all(struct sc_opt *o, struct sc_ids *ids, struct sc_ids more) {
+    sc_opt_has_memory(o, sc_ids_add_all(o->a, ids, &more));
 }
 
 struct sc_ids sc_output_ids(struct sc_opt *o, const struct sc_logical *n) {
@@ -184,8 +300,7 @@ void sc_ids_insert_refs(struct sc_opt *o, struct sc_ids *ids, const struct sc_ex
 }
 
 bool sc_reads_only(struct sc_opt *o, const struct sc_expr *e, const struct sc_ids *ids) {
-    struct sc_ids refs = {0};
-    sc_ids_insert_refs(o, &refs, e);
+    const struct sc_ids refs = sc_refs_of(o, e);
     return sc_ids_within(&refs, ids);
 }
 
@@ -202,11 +317,17 @@ struct sc_attr sc_make_attr(struct sc_opt *o, const struct sc_expr *e) {
                             e->nullable};
 }
 
+void sc_list_keep(struct sc_opt *o, struct sc_column_list *l, const struct sc_expr *e, struct sc_attr t) {
+    SC_APPEND(o, &l->exprs, e);
+    SC_APPEND(o, &l->out, t);
+    if (o->error)
+        l->exprs.n = l->out.n = 0;
+}
+
 const struct sc_expr *sc_list_put(struct sc_opt *o, struct sc_column_list *l, const struct sc_expr *e,
                                   struct sc_attr t) {
     t.nullable |= e->nullable;
-    SC_APPEND(o, &l->exprs, e);
-    SC_APPEND(o, &l->out, t);
+    sc_list_keep(o, l, e, t);
     return sc_make_column(o, &t);
 }
 
@@ -236,6 +357,11 @@ const struct sc_logical *sc_made_plan(struct sc_opt *o, const struct sc_logical 
 /* After an error, the arguments of a constructor may be incomplete. */
 #define MAKE(o, constructor) sc_made_plan((o), (o)->error ? NULL : (constructor))
 
+const struct sc_logical *sc_make_node(struct sc_opt *o, const struct sc_logical *like) {
+    struct sc_logical *n = SC_NEW(o->a, struct sc_logical);
+    return sc_made_plan(o, n ? memcpy(n, like, sizeof *n) : NULL);
+}
+
 const struct sc_logical *sc_make_project(struct sc_opt *o, const struct sc_logical *child,
                                          const struct sc_column_list *l) {
     return MAKE(o, sc_opt_project(o, child, l->exprs.v, l->out.v, (uint32_t)l->out.n));
@@ -248,6 +374,12 @@ const struct sc_logical *sc_make_results(struct sc_opt *o, const struct sc_logic
 
 const struct sc_logical *sc_make_shape(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *like) {
     return MAKE(o, sc_opt_shape(o, n, like));
+}
+
+const struct sc_logical *sc_make_extended(struct sc_opt *o, const struct sc_logical *n,
+                                          const struct sc_column_list *l) {
+    sc_opt_note(o, sc_opt_extend(o, n, l->exprs.v, l->out.v, l->out.n, &n));
+    return sc_made_plan(o, n);
 }
 
 const struct sc_expr *sc_make_extension(struct sc_opt *o, const struct sc_logical **plan, const struct sc_expr *e) {
@@ -274,18 +406,44 @@ const struct sc_logical *sc_make_distinct(struct sc_opt *o, const struct sc_logi
         sc_list_pass(o, &keys, t);
         keys.n_groups++;
     }
-    return keys.n_groups ? sc_make_aggregate(o, n, &keys) : MAKE(o, sc_opt_limit(o, n, 1, 0));
+    return keys.n_groups ? sc_make_aggregate(o, n, &keys) : sc_make_limit(o, n, 1, 0);
 }
 
 const struct sc_logical *sc_make_filter(struct sc_opt *o, const struct sc_logical *child,
                                         const struct sc_expr *condition) {
     const struct sc_exprs conjuncts = sc_conjuncts_of(o, condition);
-    return MAKE(o, sc_opt_filter(o, child, conjuncts.v, conjuncts.n));
+    return sc_make_filter_all(o, child, &conjuncts);
+}
+
+const struct sc_logical *sc_make_filter_all(struct sc_opt *o, const struct sc_logical *child,
+                                            const struct sc_exprs *conjuncts) {
+    return MAKE(o, sc_opt_filter(o, child, conjuncts->v, conjuncts->n));
+}
+
+const struct sc_logical *sc_make_limit(struct sc_opt *o, const struct sc_logical *child, uint64_t limit,
+                                       uint64_t offset) {
+    return MAKE(o, sc_opt_limit(o, child, limit, offset));
 }
 
 const struct sc_logical *sc_make_join(struct sc_opt *o, enum sc_join_type type, const struct sc_logical *left,
                                       const struct sc_logical *right, const struct sc_expr *condition) {
     return MAKE(o, sc_opt_join(o, type, left, right, condition));
+}
+
+const struct sc_logical *sc_make_rejoined(struct sc_opt *o, const struct sc_logical *n,
+                                          const struct sc_logical *const *inputs, const struct sc_expr *condition) {
+    struct sc_logical x = *sc_make_with_children(o, n, inputs);
+    x.join.condition = condition;
+    return sc_make_node(o, &x);
+}
+
+const struct sc_expr *sc_make_missing(struct sc_opt *o, const struct sc_logical **plan) {
+    struct sc_attr found = {o->next_id++, SC_STR("found"), sc_type_of(SC_T_BOOLEAN)};
+    struct sc_column_list column = {0};
+    sc_list_keep(o, &column, sc_make_bool(o, true), found);
+    *plan = sc_make_extended(o, *plan, &column);
+    found.nullable = true;
+    return sc_make_test(o, SC_F_IS_NULL, sc_make_column(o, &found), NULL);
 }
 
 const struct sc_logical *sc_make_expand(struct sc_opt *o, const struct sc_logical *child, const struct sc_exprs *exprs,
@@ -328,42 +486,47 @@ const struct sc_logical *sc_make_above(struct sc_opt *o, const struct sc_logical
     return sc_made_plan(o, child);
 }
 
+const struct sc_logical *sc_make_with_children(struct sc_opt *o, const struct sc_logical *n,
+                                               const struct sc_logical *const *children) {
+    return MAKE(o, sc_opt_with_children(o, n, children));
+}
+
 const struct sc_logical *sc_make_with_child(struct sc_opt *o, const struct sc_logical *n, uint32_t i,
                                             const struct sc_logical *child) {
     const struct sc_logical **children = SC_MAKE_N(o, const struct sc_logical *, n->n_children);
     for (uint32_t c = 0; children && c < n->n_children; c++)
         children[c] = c == i ? child : n->children[c];
-    return MAKE(o, sc_opt_with_children(o, n, children));
+    return sc_make_with_children(o, n, children);
 }
 
-const struct sc_logical *sc_make_over_children(struct sc_opt *o, const struct sc_logical *n,
-                                               sc_opt_local_rule rewrite) {
+const struct sc_logical *sc_make_over_children(struct sc_opt *o, const struct sc_logical *n, sc_opt_rule rule) {
     const struct sc_logical **children = SC_MAKE_N(o, const struct sc_logical *, n->n_children);
     for (uint32_t i = 0; children && i < n->n_children; i++)
-        children[i] = rewrite(o, n->children[i]);
-    return MAKE(o, sc_opt_with_children(o, n, children));
+        children[i] = rule(o, n->children[i]);
+    return sc_make_with_children(o, n, children);
 }
 
-struct mapping {
-    const struct sc_expr *(*map)(struct sc_arena *, const struct sc_expr *, void *);
-    void *ctx;
-};
-
-static struct sc_error *map_expr(struct sc_opt *o, const struct sc_expr *e, void *mapping, const struct sc_expr **ret) {
-    const struct mapping *m = mapping;
-    *ret = sc_made_expr(o, sc_expr_map(o->a, e, m->map, m->ctx));
-    return NULL;
-}
-
-const struct sc_logical *sc_make_mapped(struct sc_opt *o, const struct sc_logical *n,
-                                        const struct sc_expr *(*map)(struct sc_arena *, const struct sc_expr *, void *),
-                                        void *ctx) {
-    sc_opt_note(o, sc_opt_map_exprs(o, n, map_expr, &(struct mapping){map, ctx}, &n));
+const struct sc_logical *sc_make_bottom_up(struct sc_opt *o, const struct sc_logical *n, sc_opt_rule rule) {
+    sc_opt_note(o, sc_opt_map_plan(o, n, map_plan, &(struct mapping){.of_plan = rule}, &n));
     return sc_made_plan(o, n);
 }
 
-const struct sc_logical *sc_make_rewritten(struct sc_opt *o, const struct sc_logical *n, sc_opt_rule rule) {
+const struct sc_logical *sc_make_with_exprs(struct sc_opt *o, const struct sc_logical *n, sc_expr_rule rule,
+                                            void *ctx) {
+    sc_opt_note(o, sc_opt_map_exprs(o, n, map_expr, &(struct mapping){o, rule, ctx}, &n));
+    return sc_made_plan(o, n);
+}
+
+static const struct sc_expr *transform(struct sc_opt *o, const struct sc_expr *e, void *mapping) {
+    return sc_made_expr(o, sc_expr_map(o->a, e, map_node, mapping));
+}
+
+const struct sc_logical *sc_make_mapped(struct sc_opt *o, const struct sc_logical *n, sc_expr_rule rule, void *ctx) {
+    return sc_make_with_exprs(o, n, transform, &(struct mapping){o, rule, ctx});
+}
+
+const struct sc_logical *sc_make_fresh(struct sc_opt *o, const struct sc_logical *n) {
     if (!o->error)
-        sc_opt_note(o, rule(o, n, &n));
+        sc_opt_note(o, sc_opt_fresh(o, n, &n));
     return sc_made_plan(o, n);
 }

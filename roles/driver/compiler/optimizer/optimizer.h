@@ -29,16 +29,10 @@ struct sc_opt {
 /* Ready for the rules and their helpers on this plan; refuses plans beyond the limits below. */
 struct sc_error *sc_opt_init(struct sc_opt *o, struct sc_arena *a, const struct sc_compile_env *env, const struct sc_logical *plan);
 
-typedef struct sc_error *(*sc_opt_rule)(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret);
+typedef const struct sc_logical *(*sc_opt_rule)(struct sc_opt *o, const struct sc_logical *n); /* notes errors, as in make.h */
 
-typedef const struct sc_logical *(*sc_opt_local_rule)(struct sc_opt *o, const struct sc_logical *n); /* notes errors, as in make.h */
-
-#define PLAN(fn) struct sc_error *fn(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret);
-#define EACH(op, fn) const struct sc_logical *fn(struct sc_opt *o, const struct sc_logical *n);
-#define SC_RULE(name, phase, need, what, doc) what
+#define SC_RULE(name, phase, need, op, fn, doc) const struct sc_logical *fn(struct sc_opt *o, const struct sc_logical *n);
 #include "rules.def"
-#undef PLAN
-#undef EACH
 #undef SC_RULE
 
 /* The steps of sc_optimize, for callers that work in between. */
@@ -136,6 +130,9 @@ const struct sc_logical *sc_opt_with_children(struct sc_opt *o, const struct sc_
 struct sc_error *sc_opt_put_above(struct sc_opt *o, struct sc_logical node, const struct sc_logical **plan);
 bool sc_opt_passes_on(const struct sc_logical *n); /* a projection that only leaves columns out */
 const struct sc_logical *sc_opt_below_passing(const struct sc_logical *n); /* the first node that is not such */
+bool sc_opt_has_join(const struct sc_logical *n);
+/* Is it a join whose comparison tells null from false? That is no condition to simplify or add to. */
+bool sc_opt_compares_nulls(const struct sc_logical *n);
 bool sc_opt_is_cheap_scan(const struct sc_relation *r); /* it skips the columns that nobody reads, and needs no parsing */
 bool sc_opt_same_out(const struct sc_logical *a, const struct sc_logical *b); /* same attributes in the same order */
 /* Gives `n` the output of `like`, by a projection when it differs. Attributes of `like` must be in n's output. */
@@ -166,13 +163,12 @@ struct sc_error *sc_opt_fresh(struct sc_opt *o, const struct sc_logical *n, cons
 struct sc_error *sc_opt_simplify(struct sc_opt *o, const struct sc_expr *e, const struct sc_expr **ret);
 /* Every value of `from` has one of its own in `to`, in the same order. */
 bool sc_opt_widens(const struct sc_type *from, const struct sc_type *to);
-/* pushdown.c: `n` with preds applied to its rows, as far down as they may go. */
-struct sc_error *sc_opt_push(struct sc_opt *o, const struct sc_logical *n, const struct sc_expr *const *preds, size_t n_preds, const struct sc_logical **ret);
 /* outer_join.c: the condition is never true when attribute `id` is null. */
 bool sc_opt_rejects_null(const struct sc_expr *e, uint32_t id);
 /* grouping/partial.c: may this sum or avg be null although it has had values? Then no rule may take its null for that of no rows. */
 bool sc_opt_overflows_to_null(const struct sc_expr *call);
 bool sc_opt_calls_python(const struct sc_expr *e); /* python.c */
-bool sc_opt_is_plain_key(const struct sc_type *t);  /* keys.c */
+/* keys.c: are values that are equal as keys the same in all that can be computed from them? Not so 0.0 and -0.0, or collated strings. */
+bool sc_opt_is_plain_key(const struct sc_type *t);
 
 #endif

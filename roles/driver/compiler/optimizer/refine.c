@@ -1,81 +1,62 @@
-/* RefineNullability: files often declare columns as nullable that hold no null. Knowing better turns NOT IN into plain anti
- * joins and saves checks in every kernel. */
-#include "optimizer.h"
+/* RefineNullability: files often declare columns as nullable that hold no null. Knowing better saves checks in every
+ * kernel, and makes a plain anti join of NOT IN.
+ *
+ *   SELECT * FROM a WHERE k NOT IN (SELECT k FROM b)
+ *
+ *   Relation b [k, nullable]   ->   Relation b [k] */
+#include "make.h"
 #include "roles/common/formats/scan/prune.h"
 
-struct refine {
-    struct sc_opt *o;
-    struct sc_ids never_null; /* what the node's children give */
-    struct sc_error *err;
-};
+static const struct sc_expr *refine_node(struct sc_opt *o, const struct sc_expr *e, void *never_null);
 
-static struct sc_error *refine(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret);
-static struct sc_error *refine_expr(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret);
-
-static const struct sc_expr *refine_x(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
-    struct refine *r = ctx;
-    if (e->kind == SC_X_SUBQUERY && !r->err) r->err = sc_opt_map_subquery(r->o, e, refine_expr, refine, r, &e);
-    if (e->kind != SC_X_COLUMN || !e->nullable || !sc_ids_has(&r->never_null, e->col)) return e;
-    return sc_expr_column(a, e->col, e->type, false, e->name);
+static const struct sc_expr *refine_expr(struct sc_opt *o, const struct sc_expr *e, void *never_null) {
+    return sc_make_transformed(o, e, refine_node, never_null);
 }
 
-static struct sc_error *refine_expr(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
-    struct refine *r = ctx;
-    *ret = sc_expr_map(o->a, e, refine_x, r);
-    if (r->err) return r->err;
-    SC_TRY_ALLOC(*ret);
-    return NULL;
+static const struct sc_expr *refine_node(struct sc_opt *o, const struct sc_expr *e, void *never_null) {
+    if (e->kind == SC_X_SUBQUERY)
+        return sc_make_subquery(o, e, refine_expr, never_null, sc_opt_refine_nullability);
+    const bool refines = e->kind == SC_X_COLUMN && e->nullable && sc_ids_has(never_null, e->col);
+    return refines ? sc_make_column(o, &(struct sc_attr){e->col, e->name, e->type}) : e;
 }
 
 static bool holds_null(const struct sc_relation *rel, uint32_t column) {
-    for (uint32_t i = 0; i < rel->n_files; i++) {
-        const struct sc_file_facts *f = &rel->files[i];
-        if (f->rows_known && f->rows == 0) continue;
-        bool same = f->stats && column < f->schema.n && sc_file_column(f, rel->schema.fields[column].name, column) == column &&
-                    sc_type_eq(f->schema.fields[column].type, rel->schema.fields[column].type);
-        if (!same || !f->stats[column].has_nulls || f->stats[column].nulls) return true;
+    const struct sc_field *field = &rel->schema.fields[column];
+    for (const struct sc_file_facts *f = rel->files; f && f < rel->files + rel->n_files; f++) {
+        if (f->rows_known && !f->rows)
+            continue;
+        const bool is_same = f->stats && column < f->schema.n && sc_file_column(f, field->name, column) == column &&
+                             sc_type_eq(f->schema.fields[column].type, field->type);
+        if (!is_same || !f->stats[column].has_nulls || f->stats[column].nulls)
+            return true;
     }
-    return rel->n_files == 0;
+    return !rel->n_files;
 }
 
-/* The node's own output, from its expressions, children or files. */
-static struct sc_error *refine_out(struct sc_opt *o, struct sc_logical *x) {
-    struct sc_attr *out = SC_NEW_N(o->a, struct sc_attr, SC_MAX(x->n_out, 1u));
-    SC_TRY_ALLOC(out);
-    for (uint32_t i = 0; i < x->n_out; i++) {
-        out[i] = x->out[i];
-        if (x->op == SC_L_RELATION) {
-            out[i].nullable = out[i].nullable && holds_null(x->relation.rel, x->relation.columns[i]);
-        } else if (x->op == SC_L_UNION) {
-            out[i].nullable = false;
-            for (uint32_t c = 0; c < x->n_children; c++) out[i].nullable |= x->children[c]->out[i].nullable;
-        } else {
-            out[i].nullable = x->exprs.exprs[i]->nullable;
-        }
-    }
-    x->out = out;
-    return NULL;
+static bool is_nullable(const struct sc_logical *n, uint32_t i) {
+    if (n->op == SC_L_RELATION)
+        return n->out[i].nullable && holds_null(n->relation.rel, n->relation.columns[i]);
+    bool is = n->op != SC_L_UNION && n->exprs.exprs[i]->nullable;
+    for (uint32_t c = 0; n->op == SC_L_UNION && c < n->n_children; c++)
+        is |= n->children[c]->out[i].nullable;
+    return is;
 }
 
-static struct sc_error *refine(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
-    (void)ctx;
-    struct refine r = {.o = o};
-    const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, SC_MAX(n->n_children, 1u));
-    SC_TRY_ALLOC(children);
-    for (uint32_t i = 0; i < n->n_children; i++) {
-        SC_TRY(refine(o, n->children[i], NULL, &children[i]));
-        for (uint32_t k = 0; k < children[i]->n_out; k++)
-            if (!children[i]->out[k].nullable) SC_TRY_ALLOC(sc_ids_add(o->a, &r.never_null, children[i]->out[k].id) ? n : NULL);
+const struct sc_logical *sc_opt_refine_nullability(struct sc_opt *o, const struct sc_logical *n) {
+    struct sc_ids never_null = {0};
+    n = sc_make_over_children(o, n, sc_opt_refine_nullability);
+    for (uint32_t c = 0; c < n->n_children; c++)
+        for (uint32_t i = 0; i < n->children[c]->n_out; i++)
+            if (!n->children[c]->out[i].nullable)
+                sc_ids_insert(o, &never_null, n->children[c]->out[i].id);
+    n = sc_make_mapped(o, n, refine_node, &never_null);
+    if (n->op != SC_L_RELATION && n->op != SC_L_UNION && n->op != SC_L_PROJECT && n->op != SC_L_AGGREGATE)
+        return n;
+    struct sc_logical x = *n;
+    x.out = SC_MAKE_N(o, struct sc_attr, n->n_out);
+    for (uint32_t i = 0; x.out && i < n->n_out; i++) {
+        x.out[i] = n->out[i];
+        x.out[i].nullable = is_nullable(n, i);
     }
-    SC_TRY(sc_opt_map_exprs(o, n, refine_expr, &r, &n));
-    SC_TRY_ALLOC(n = sc_opt_with_children(o, n, children));
-    *ret = n;
-    if (n->op != SC_L_RELATION && n->op != SC_L_UNION && n->op != SC_L_PROJECT && n->op != SC_L_AGGREGATE) return NULL;
-    struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
-    SC_TRY_ALLOC(x);
-    *x = *n;
-    *ret = x;
-    return refine_out(o, x);
+    return sc_make_node(o, &x);
 }
-
-struct sc_error *sc_opt_refine_nullability(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) { return refine(o, in, NULL, ret); }

@@ -5,19 +5,16 @@
 #include "roles/driver/compiler/subplan.h"
 #include "validate.h"
 
-enum { SC_L_ANY = -1, SC_L_ROOT = -2 }; /* EACH: every node; the top one alone */
+enum { SC_L_ANY = -1, SC_L_ROOT = -2 }; /* every node; the top one alone */
 
 static const struct rule {
     const char *name;
     enum sc_rule_phase phase;
     enum { OPTIONAL, REQUIRED } need;
-    sc_opt_rule of_plan;
     int op;
-    sc_opt_local_rule of_node;
+    sc_opt_rule rewrite;
 } rules[] = {
-#define PLAN(fn) fn
-#define EACH(op, fn) NULL, SC_L_##op, fn
-#define SC_RULE(name, phase, need, what, doc) {name, SC_RULES_##phase, need, what},
+#define SC_RULE(name, phase, need, op, fn, doc) {name, SC_RULES_##phase, need, SC_L_##op, fn},
 #include "rules.def"
 };
 
@@ -85,7 +82,7 @@ struct sc_error *sc_opt_init(struct sc_opt *o, struct sc_arena *a, const struct 
 
 static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void *rule, const struct sc_logical **ret) {
     const struct rule *r = *(const struct rule **)rule;
-    *ret = r->op < 0 || r->op == n->op ? r->of_node(o, n) : n;
+    *ret = r->op < 0 || r->op == n->op ? r->rewrite(o, n) : n;
     return sc_opt_take_error(o);
 }
 
@@ -93,11 +90,7 @@ static struct sc_error *visit(struct sc_opt *o, const struct sc_logical *n, void
 static struct sc_error *run(struct sc_opt *o, const struct rule *r, const struct sc_logical **plan) {
     const struct sc_opt before = *o;
     const struct sc_logical *rewritten;
-    if (r->of_plan)
-        SC_TRY(r->of_plan(o, *plan, &rewritten));
-    else
-        SC_TRY(r->op == SC_L_ROOT ? visit(o, *plan, &r, &rewritten) : sc_opt_map_plan(o, *plan, visit, &r, &rewritten));
-    SC_TRY(sc_opt_take_error(o));
+    SC_TRY(r->op == SC_L_ROOT ? visit(o, *plan, &r, &rewritten) : sc_opt_map_plan(o, *plan, visit, &r, &rewritten));
     if (rewritten == *plan) {
         o->next_id = before.next_id;
         o->n_copied = before.n_copied;

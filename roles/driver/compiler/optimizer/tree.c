@@ -225,6 +225,14 @@ const struct sc_logical *sc_opt_below_passing(const struct sc_logical *n) {
     return n;
 }
 
+bool sc_opt_has_join(const struct sc_logical *n) {
+    bool has = n->op == SC_L_JOIN;
+    for (uint32_t i = 0; i < n->n_children && !has; i++) has = sc_opt_has_join(n->children[i]);
+    return has;
+}
+
+bool sc_opt_compares_nulls(const struct sc_logical *n) { return n->op == SC_L_JOIN && (n->join.null_aware || n->join.type == SC_JOIN_ANTI_NULL); }
+
 bool sc_opt_is_cheap_scan(const struct sc_relation *r) {
     return sc_format_has(r->format, SC_FORMAT_COLUMNAR) || sc_str_eqc(r->format, SC_DATASET_FORMAT) || sc_str_eqc(r->format, SC_SUBPLAN_FORMAT);
 }

@@ -474,8 +474,8 @@ static struct sc_error *arrange(struct sc_pinner *p, const struct sc_logical *n,
  * are numbered, and so it cannot be turned off. */
 struct sc_error *sc_pin(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
     if (sc_logical_below_projections(n)->op != SC_L_PIN) {
-        SC_TRY(sc_opt_simplify_expressions(&p->o, n, &n));
-        SC_TRY(sc_opt_push_down_predicates(&p->o, n, &n));
+        n = sc_make_bottom_up(&p->o, n, sc_opt_simplify_expressions);
+        SC_TRY(sc_opt_apply(&p->o, sc_opt_push_down_predicates, &n));
     }
     SC_TRY(arrange(p, n, ret));
     return sc_pin_seal(p, ret);

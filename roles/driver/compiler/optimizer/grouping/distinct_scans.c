@@ -31,7 +31,7 @@ static const struct sc_logical *make_branch(struct sc_opt *o, const struct sc_lo
         sc_list_put(o, &all, e, (struct sc_attr){o->next_id++, n->out[i].name, e->type});
     }
     const struct sc_logical *groups = sc_opt_rewrite_distinct_aggregates(o, sc_make_aggregate(o, n->children[0], &own));
-    return sc_make_rewritten(o, sc_make_project(o, groups, &all), sc_opt_fresh);
+    return sc_make_fresh(o, sc_make_project(o, groups, &all));
 }
 
 /* One row for each group of the union: of each call the value that is not null. */

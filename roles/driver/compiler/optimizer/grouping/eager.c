@@ -79,7 +79,7 @@ static bool split(struct sc_opt *o, const struct early *x, const struct sc_logic
 }
 
 /* Tries `rewrite` on the aggregate with FILTER clauses in place of its CASEs; n itself if that does not fire. */
-static const struct sc_logical *with_filters(struct sc_opt *o, const struct sc_logical *n, sc_opt_local_rule rewrite) {
+static const struct sc_logical *with_filters(struct sc_opt *o, const struct sc_logical *n, sc_opt_rule rewrite) {
     const struct sc_logical *filtered = sc_conditions_as_filters(o, n);
     const struct sc_logical *rewritten = filtered == n ? rewrite(o, n) : sc_make_over_children(o, filtered, rewrite);
     return rewritten == filtered ? n : rewritten;

@@ -31,7 +31,7 @@ const struct sc_logical *sc_opt_windows_as_aggregates(struct sc_opt *o, const st
         fits = sc_opt_is_plain_key(partition_key(n, i)->type);
     if (!fits || !sc_can_read_twice(n->children[0]) || !sc_opt_may_copy(o, n, 1))
         return n;
-    const struct sc_logical *copy = sc_make_rewritten(o, n, sc_opt_fresh);
+    const struct sc_logical *copy = sc_make_fresh(o, n);
     struct sc_exprs results = sc_columns_of(o, n->children[0]);
     if (o->error)
         return n;
@@ -46,8 +46,7 @@ const struct sc_logical *sc_opt_windows_as_aggregates(struct sc_opt *o, const st
         call.window = call.window->within;
         sc_exprs_add(o, &results, sc_list_add(o, &calls, sc_make_expr(o, &call)));
     }
-    const struct sc_logical *groups =
-        sc_make_rewritten(o, sc_make_aggregate(o, copy->children[0], &calls), sc_opt_prune_columns);
+    const struct sc_logical *groups = sc_opt_prune_columns(o, sc_make_aggregate(o, copy->children[0], &calls));
     groups = sc_opt_rewrite_distinct_aggregates(o, groups);
     const struct sc_logical *join =
         sc_make_join(o, SC_JOIN_INNER, n->children[0], groups, sc_make_junction(o, SC_F_AND, &on));

@@ -8,11 +8,6 @@
  * PruneColumns then drops the sets, of which there would be one for each row. */
 #include "roles/driver/compiler/optimizer/make.h"
 
-struct rewrite {
-    struct sc_opt *o;
-    const struct sc_logical *input;
-};
-
 static bool is_countable(const struct sc_expr *e, bool may_repeat) {
     return (e->fn == SC_F_COLLECT_SET || (may_repeat && e->fn == SC_F_COLLECT_LIST)) && e->window->n_args == 1 &&
            !e->filter && sc_opt_is_plain_key(e->args[0]->type) && sc_expr_is_deterministic(e);
@@ -47,23 +42,23 @@ static const struct sc_logical *with_count(struct sc_opt *o, const struct sc_log
     return sc_make_window(o, child, &own);
 }
 
-static const struct sc_expr *replace_size(struct sc_arena *a, const struct sc_expr *e, void *ctx) {
-    struct rewrite *r = ctx;
+static const struct sc_expr *replace_size(struct sc_opt *o, const struct sc_expr *e, void *plan) {
+    const struct sc_logical **input = plan;
     if (!sc_expr_is_call(e, SC_F_SIZE))
         return e;
     const bool may_repeat = sc_expr_is_call(e->args[0], SC_F_ARRAY_DISTINCT);
     const struct sc_expr *array = may_repeat ? e->args[0]->args[0] : e->args[0];
-    const struct sc_logical *before = r->input;
-    const struct sc_attr count = {r->o->next_id++, SC_STR("size"), sc_type_of(SC_T_LONG), false};
+    const struct sc_logical *before = *input;
+    const struct sc_attr count = {o->next_id++, SC_STR("size"), sc_type_of(SC_T_LONG), false};
     if (array->kind == SC_X_COLUMN)
-        r->input = with_count(r->o, r->input, array->col, may_repeat, &count);
-    return r->input == before ? e : sc_expr_cast(a, sc_make_column(r->o, &count), e->type, SC_LEGACY);
+        *input = with_count(o, *input, array->col, may_repeat, &count);
+    return *input == before ? e : sc_made_expr(o, sc_expr_cast(o->a, sc_make_column(o, &count), e->type, SC_LEGACY));
 }
 
 const struct sc_logical *sc_opt_count_window_sets(struct sc_opt *o, const struct sc_logical *n) {
     if (!o->has_window || (n->op != SC_L_PROJECT && n->op != SC_L_FILTER && n->op != SC_L_AGGREGATE))
         return n;
-    struct rewrite r = {o, n->children[0]};
-    const struct sc_logical *x = sc_make_mapped(o, n, replace_size, &r);
-    return r.input == n->children[0] ? n : sc_make_shape(o, sc_make_with_child(o, x, 0, r.input), n);
+    const struct sc_logical *input = n->children[0];
+    const struct sc_logical *x = sc_make_mapped(o, n, replace_size, &input);
+    return input == n->children[0] ? n : sc_make_shape(o, sc_make_with_child(o, x, 0, input), n);
 }

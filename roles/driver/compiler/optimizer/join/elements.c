@@ -22,9 +22,8 @@ static bool is_safe_list(struct sc_opt *o, const struct sc_expr *e) {
         return sc_expr_is_safe(e);
     const struct sc_expr *text =
         sc_made_expr(o, sc_expr_literal(o->a, e->args[0]->type, (struct sc_value){.s = SC_STR("a")}));
-    const struct sc_expr *folded = sc_make_with_argument(o, e, 0, text);
-    return sc_expr_is_safe(e->args[0]) && sc_opt_note(o, sc_opt_simplify(o, folded, &folded)) &&
-           folded->kind == SC_X_LITERAL;
+    return sc_expr_is_safe(e->args[0]) &&
+           sc_make_simplified(o, sc_make_with_argument(o, e, 0, text))->kind == SC_X_LITERAL;
 }
 
 static bool is_search(const struct sc_expr *e) {

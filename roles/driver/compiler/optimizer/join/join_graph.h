@@ -1,4 +1,4 @@
-/* A cluster of inner joins as a graph: the input of join ordering, whatever the algorithm. */
+/* A cluster of inner joins as a graph: the input of join ordering. Errors are noted as in make.h. */
 #ifndef SC_OPTIMIZER_JOIN_GRAPH_H
 #define SC_OPTIMIZER_JOIN_GRAPH_H
 
@@ -6,16 +6,16 @@
 
 #define SC_JOIN_RELS_MAX 64u
 
-struct sc_join_rel { /* something joined: a relation, or a tree of joins made so far */
+struct sc_join_rel { /* a relation, or a tree of joins made so far */
     const struct sc_logical *plan;
     uint64_t mask; /* of the relations in it */
     double rows;
 };
 
-struct sc_join_pred { /* a condition over several relations that is no equality of two columns */
+struct sc_join_pred { /* a condition over several relations, other than an equality of two columns */
     const struct sc_expr *expr;
     uint64_t mask;
-    bool used;
+    bool is_used;
 };
 
 struct sc_join_member { /* of a class of columns that are all equal */
@@ -24,15 +24,15 @@ struct sc_join_member { /* of a class of columns that are all equal */
     uint64_t mask;
 };
 
-struct sc_join_semi { /* a semi or anti join on top of some relations: it only drops rows, so it may stand anywhere above them */
+struct sc_join_semi { /* a semi or anti join: it only drops rows, so it may stand anywhere above its relations */
     const struct sc_logical *join;
     uint64_t mask;
-    bool used;
+    bool is_used;
 };
 
 struct sc_join_graph {
     struct sc_opt *o;
-    struct sc_ids *used; /* attributes that operators above read */
+    struct sc_ids *used;               /* attributes that operators above read */
     const struct sc_plan_stats *stats; /* of all relations */
     struct sc_ids ids[SC_JOIN_RELS_MAX];
     double widths[SC_JOIN_RELS_MAX]; /* bytes of those in a row */
@@ -46,22 +46,7 @@ struct sc_join_graph {
     struct sc_arena *scratch; /* of one estimate */
 };
 
-/* The rows that joining a and b gives; *ret_linked: some equality ties them. */
-struct sc_error *sc_join_estimate(struct sc_join_graph *g, const struct sc_join_rel *a, const struct sc_join_rel *b, double *ret, bool *ret_linked);
-/* Joins them with all conditions that can be checked then, the larger side on the left. */
-struct sc_error *sc_join_make(struct sc_join_graph *g, const struct sc_join_rel *a, const struct sc_join_rel *b, struct sc_join_rel *ret);
-/* Applies one semi join to r. */
-struct sc_error *sc_join_semi_apply(struct sc_join_graph *g, struct sc_join_semi *s, struct sc_join_rel *r);
-
-/* join_greedy.c: semi joins on r that drop most of its rows; and a join of two that is to give so many rows, with the semi joins that
- * are worth their work before and after it. */
-struct sc_error *sc_join_drop_early(struct sc_join_graph *g, struct sc_join_rel *r);
-struct sc_error *sc_join_pair(struct sc_join_graph *g, struct sc_join_rel *a, struct sc_join_rel *b, double rows, struct sc_join_rel *ret);
-
-/* Joins everything: the algorithms. The best tree, for at most SC_JOIN_DP_MAX relations (join_dp.c); or always the pair that gives fewest
- * rows (join_greedy.c). */
-#define SC_JOIN_DP_MAX 12u
-struct sc_error *sc_join_order_best(struct sc_join_graph *g, struct sc_join_rel *ret);
-struct sc_error *sc_join_order_greedy(struct sc_join_graph *g, struct sc_join_rel *ret);
+/* join_search.c: all relations and semi joins in one tree. */
+const struct sc_logical *sc_join_search(struct sc_join_graph *g);
 
 #endif

@@ -5,8 +5,7 @@ struct sc_join_keys sc_join_keys_of(struct sc_opt *o, const struct sc_logical *j
     struct sc_join_keys j = {{sc_output_ids(o, join->children[0]), sc_output_ids(o, join->children[1])}};
     const struct sc_exprs on = sc_conjuncts_of(o, join->join.condition);
     for (size_t i = 0; i < on.n; i++) {
-        struct sc_equi k;
-        sc_opt_note(o, sc_opt_equi(o, on.v[i], &j.sides[0], &j.sides[1], &k));
+        const struct sc_equi k = sc_equi_of(o, on.v[i], &j.sides[0], &j.sides[1]);
         sc_exprs_add(o, k.left ? &j.keys[0] : &j.rest, k.left ? k.left : on.v[i]);
         if (k.left) {
             sc_exprs_add(o, &j.keys[1], k.right);

@@ -216,7 +216,7 @@ static struct sc_error *push_columns(struct sc_parts *parts, struct sc_shared_pa
         SC_TRY(project_body(part));
     SC_TRY(sc_opt_map_plan(&part->opt, part->plan, drop_common, parts, &part->plan));
     if (!sc_opt_is_excluded(parts->env, "PruneColumns"))
-        SC_TRY(sc_opt_prune_columns(&part->opt, part->plan, &part->plan));
+        SC_TRY(sc_opt_apply(&part->opt, sc_opt_prune_columns, &part->plan));
     note_columns(parts, part->plan);
     return NULL;
 }

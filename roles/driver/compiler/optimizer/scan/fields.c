@@ -1,24 +1,29 @@
-/* SchemaPruning: of nested columns in files only the fields that the query looks at are read.
+/* SchemaPruning: of nested columns in files, only the fields that the query looks at are read.
  *
- * From the root down it is noted which parts of each attribute are asked for: s.a.b asks for one field of one field of s, s IS NULL for
- * nothing but s being there, anything else for all. From the leaves up types are then cut down, and fields are numbered anew. */
-#include "roles/driver/compiler/optimizer/optimizer.h"
+ *   SELECT s.a.b FROM t
+ *
+ *   t [s: struct<a: struct<b, d>, c>]   ->   t [s: struct<a: struct<b>>]
+ *
+ * From the root down it is noted which parts of each attribute are asked for: s.a.b asks for one field of one field of
+ * s, s IS NULL only for s being there, and anything else for all. From the leaves up types are then cut down, and
+ * fields are numbered anew. */
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/serde/json/options.h"
+#include "roles/driver/compiler/optimizer/make.h"
+
+#define LIST_COST 64u /* of reading a list or a column of nulls, in bytes of a plain value */
 
 struct need {
-    bool asked, whole;
-    struct need *child; /* per field of the type; NULL: none is asked for */
+    bool is_asked, is_whole;
+    struct need *child; /* for each field of the type; NULL: none is asked for */
 };
 
-/* A type that was cut down. */
-struct cut {
+struct cut { /* a type that was cut down */
     const struct sc_type *type;
-    const uint32_t *at; /* of each field that it had: where it is now; NULL: where it was */
+    const uint32_t *at; /* of each field that it had: where it is now */
 };
 
-/* A lambda around the expression at hand. */
-struct scope {
+struct scope { /* a lambda around the expression at hand */
     const struct sc_expr *lambda;
     uint32_t element;           /* its argument that is the parameter for an array's element; 0: none is */
     struct need need;           /* of that */
@@ -27,159 +32,132 @@ struct scope {
 };
 
 struct pruner {
-    struct scope *scope;
     struct sc_opt *o;
-    struct need *needs;            /* per attribute */
-    const struct sc_type **types;  /* per attribute: what it was cut down to, or NULL */
-    struct { struct cut *v; size_t n, cap; } cuts;
+    struct need *needs;           /* by attribute */
+    const struct sc_type **types; /* by attribute: what it was cut down to, or NULL */
+    struct scope *scope;
+    SC_VEC(struct cut) cuts;
 };
 
-static const struct need all = {.asked = true, .whole = true}, presence = {.asked = true};
+static const struct need all = {true, true}, presence = {true};
 
 /* ---- what is asked for ---- */
 
-static struct sc_error *merge(struct pruner *p, struct need *to, const struct need *from, const struct sc_type *t) {
-    to->asked |= from->asked;
-    to->whole |= from->whole;
-    if (to->whole || !from->child) return NULL;
-    if (!to->child) SC_TRY_ALLOC(to->child = SC_NEW_N(p->o->a, struct need, t->n_fields));
-    for (uint32_t i = 0; i < t->n_fields; i++) SC_TRY(merge(p, &to->child[i], &from->child[i], t->fields[i].type));
-    return NULL;
+static void merge(struct pruner *p, struct need *to, struct need from, const struct sc_type *t) {
+    to->is_asked |= from.is_asked;
+    to->is_whole |= from.is_whole;
+    if (to->is_whole || !from.child)
+        return;
+    to->child = to->child ? to->child : SC_MAKE_N(p->o, struct need, t->n_fields);
+    for (uint32_t i = 0; to->child && i < t->n_fields; i++)
+        merge(p, &to->child[i], from.child[i], t->fields[i].type);
 }
 
-/* The need of a type of which one field is asked for as `need` says. */
-static struct sc_error *wrap(struct pruner *p, const struct sc_type *t, uint32_t field, const struct need *need, struct need *ret) {
-    *ret = presence;
-    SC_TRY_ALLOC(ret->child = SC_NEW_N(p->o->a, struct need, t->n_fields));
-    ret->child[field] = *need;
-    ret->child[field].asked = true;
-    return NULL;
-}
-
-static struct sc_error *use(struct pruner *p, const struct sc_expr *e, const struct need *need);
-
-/* A field of a struct, or the array of it from an array of structs. */
-static struct sc_error *use_field(struct pruner *p, const struct sc_expr *e, const struct need *need) {
-    const struct sc_type *t = e->args[0]->type;
-    struct need in, up;
-    if (t->id != SC_T_ARRAY) {
-        SC_TRY(wrap(p, t, e->col, need, &up));
-        return use(p, e->args[0], &up);
+/* The need of a type of which one field is asked for. The keys of a map always are. */
+static struct need of_field(struct pruner *p, const struct sc_type *t, uint32_t field, struct need need) {
+    struct need *child = SC_MAKE_N(p->o, struct need, t->n_fields);
+    if (child) {
+        child[0] = t->id == SC_T_MAP ? all : child[0];
+        child[field] = (struct need){true, need.is_whole, need.child};
     }
-    SC_TRY(wrap(p, t->fields[0].type, e->col, need->whole ? &all : need->child ? &need->child[0] : &presence, &in));
-    SC_TRY(wrap(p, t, 0, &in, &up));
-    return use(p, e->args[0], &up);
-}
-
-static struct sc_error *use_item(struct pruner *p, const struct sc_expr *e, const struct need *need) {
-    const struct sc_type *t = e->args[0]->type;
-    struct need up;
-    SC_TRY(wrap(p, t, t->n_fields - 1, need, &up));
-    if (t->id == SC_T_MAP) up.child[0] = all;
-    SC_TRY(use(p, e->args[0], &up));
-    return use(p, e->args[1], &all);
+    return (struct need){true, false, child};
 }
 
 /* The argument of `call` that is a lambda of the elements of its first, and of nothing else of it; 0: none is. */
 static uint32_t element_lambda(const struct sc_expr *call) {
-    if (call->kind != SC_X_CALL || call->n_args < 2 || call->args[0]->type->id != SC_T_ARRAY) return 0;
-    bool each = call->fn == SC_F_TRANSFORM || call->fn == SC_F_FILTER || call->fn == SC_F_EXISTS || call->fn == SC_F_FORALL;
-    uint32_t at = each ? 1 : call->fn == SC_F_AGGREGATE && call->n_args > 2 ? 2 : 0;
-    return at && call->args[at]->kind == SC_X_LAMBDA && call->args[at]->n_args > at ? at : 0; /* aggregate's has it second */
+    if (call->kind != SC_X_CALL || call->n_args < 2 || call->args[0]->type->id != SC_T_ARRAY)
+        return 0;
+    const bool is_each =
+        call->fn == SC_F_TRANSFORM || call->fn == SC_F_FILTER || call->fn == SC_F_EXISTS || call->fn == SC_F_FORALL;
+    const uint32_t at = is_each ? 1 : call->fn == SC_F_AGGREGATE && call->n_args > 2 ? 2 : 0;
+    return at && call->args[at]->kind == SC_X_LAMBDA && call->args[at]->n_args > at ? at : 0;
 }
 
-/* The scope whose element a variable is; NULL for other parameters. */
-static struct scope *element_of(const struct pruner *p, const struct sc_expr *var) {
-    for (struct scope *s = p->scope; s; s = s->up)
+/* The scope whose element e is; NULL for other expressions. */
+static struct scope *element_of(const struct pruner *p, const struct sc_expr *e) {
+    for (struct scope *s = e->kind == SC_X_VAR ? p->scope : NULL; s; s = s->up)
         for (uint32_t i = 1; i < s->lambda->n_args; i++)
-            if (s->lambda->args[i]->col == var->col) return i == s->element ? s : NULL;
+            if (s->lambda->args[i]->col == e->col)
+                return i == s->element ? s : NULL;
     return NULL;
 }
 
-static struct sc_error *use_body(struct pruner *p, struct scope *s) {
-    s->up = p->scope;
-    p->scope = s;
-    struct sc_error *e = use(p, s->lambda->args[0], &all);
-    p->scope = s->up;
+static bool is_item(const struct sc_expr *e) {
+    return (sc_expr_is_call(e, SC_F_ITEM) || sc_expr_is_call(e, SC_F_ELEMENT_AT)) &&
+           (e->args[0]->type->id == SC_T_ARRAY || e->args[0]->type->id == SC_T_MAP);
+}
+
+static void use(struct pruner *p, const struct sc_expr *e, struct need need);
+
+/* Returns what the lambda reads of its element. */
+static struct need use_lambda(struct pruner *p, const struct sc_expr *lambda, uint32_t element) {
+    struct scope s = {lambda, element, .up = p->scope};
+    p->scope = &s;
+    use(p, lambda->args[0], all);
+    p->scope = s.up;
+    return s.need;
+}
+
+/* What a call needs of its first argument. */
+static struct need of_first(struct pruner *p, const struct sc_expr *e, struct need need) {
+    const struct sc_type *t = e->args[0]->type;
+    const uint32_t at = element_lambda(e);
+    if (at) { /* the elements are read as far as the lambda does, and whoever gets those that filter keeps */
+        struct need list = of_field(p, t, 0, use_lambda(p, e->args[at], at));
+        merge(p, &list, e->fn == SC_F_FILTER ? need : presence, t);
+        return list;
+    }
+    if (sc_expr_is_call(e, SC_F_FIELD) && t->id == SC_T_ARRAY) {
+        const struct need each = need.is_whole ? all : need.child ? need.child[0] : presence;
+        return of_field(p, t, 0, of_field(p, t->fields[0].type, e->col, each));
+    }
+    if (sc_expr_is_call(e, SC_F_FIELD) || is_item(e))
+        return of_field(p, t, e->fn == SC_F_FIELD ? e->col : t->n_fields - 1, need);
+    const bool counts = sc_expr_is_call(e, SC_F_SIZE) || (e->kind == SC_X_AGG && e->fn == SC_F_COUNT && !e->distinct);
+    return counts || sc_expr_is_call(e, SC_F_IS_NULL) || sc_expr_is_call(e, SC_F_IS_NOT_NULL) ? presence : all;
+}
+
+static void use(struct pruner *p, const struct sc_expr *e, struct need need) {
+    struct scope *s = element_of(p, e);
+    if (s || e->kind == SC_X_COLUMN)
+        merge(p, s ? &s->need : &p->needs[e->col], need, e->type);
+    if (e->kind == SC_X_LAMBDA)
+        use_lambda(p, e, 0);
+    for (uint32_t i = 0; e->kind != SC_X_LAMBDA && i < e->n_args; i++)
+        if (!i || i != element_lambda(e))
+            use(p, e->args[i], i ? all : of_first(p, e, need));
+    if (e->filter)
+        use(p, e->filter, all);
+}
+
+static const struct sc_expr *use_all(struct sc_opt *o, const struct sc_expr *e, void *pruner) {
+    (void)o;
+    use(pruner, e, all);
     return e;
 }
 
-/* The elements are read as far as the lambda does, and whoever gets those that filter keeps. */
-static struct sc_error *use_elements(struct pruner *p, const struct sc_expr *e, uint32_t at, const struct need *need) {
-    struct scope s = {.lambda = e->args[at], .element = at};
-    struct need up;
-    for (uint32_t i = 1; i < e->n_args; i++) SC_TRY(i == at ? use_body(p, &s) : use(p, e->args[i], &all));
-    SC_TRY(wrap(p, e->args[0]->type, 0, &s.need, &up));
-    if (e->fn == SC_F_FILTER) SC_TRY(merge(p, &up, need, e->args[0]->type));
-    return use(p, e->args[0], &up);
+static void use_output(struct pruner *p, const struct sc_logical *n) {
+    for (uint32_t i = 0; i < n->n_out; i++)
+        merge(p, &p->needs[n->out[i].id], all, n->out[i].type);
 }
 
-static struct sc_error *use(struct pruner *p, const struct sc_expr *e, const struct need *need) {
-    if (e->kind == SC_X_COLUMN) return merge(p, &p->needs[e->col], need, e->type);
-    if (e->kind == SC_X_VAR && element_of(p, e)) return merge(p, &element_of(p, e)->need, need, e->type);
-    if (e->kind == SC_X_LAMBDA) return use_body(p, &(struct scope){.lambda = e});
-    if (element_lambda(e)) return use_elements(p, e, element_lambda(e), need);
-    if (e->kind == SC_X_CALL) {
-        switch (e->fn) {
-        case SC_F_FIELD: return use_field(p, e, need);
-        case SC_F_ITEM:
-        case SC_F_ELEMENT_AT:
-            if (e->args[0]->type->id == SC_T_ARRAY || e->args[0]->type->id == SC_T_MAP) return use_item(p, e, need);
-            break;
-        case SC_F_SIZE:
-        case SC_F_IS_NULL:
-        case SC_F_IS_NOT_NULL: return use(p, e->args[0], &presence);
-        default: break;
-        }
+/* Parents first. The list of a generator is read for its elements, as far as these are. */
+static void collect(struct pruner *p, const struct sc_logical *n) {
+    for (uint32_t i = 0; n->op == SC_L_PROJECT && i < n->n_out; i++) {
+        const struct sc_expr *e = n->exprs.exprs[i];
+        if (e->kind != SC_X_COLUMN || e->col != n->out[i].id)
+            use(p, e, p->needs[n->out[i].id].is_asked ? p->needs[n->out[i].id] : presence);
     }
-    bool counts = e->kind == SC_X_AGG && e->fn == SC_F_COUNT && !e->distinct;
-    for (uint32_t i = 0; i < e->n_args; i++) SC_TRY(use(p, e->args[i], counts ? &presence : &all));
-    return e->filter ? use(p, e->filter, &all) : NULL;
-}
-
-static struct sc_error *use_all(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
-    (void)o;
-    *ret = e;
-    return use(ctx, e, &all);
-}
-
-static struct sc_error *use_out(struct pruner *p, const struct sc_logical *n) {
-    for (uint32_t i = 0; i < n->n_out; i++) SC_TRY(merge(p, &p->needs[n->out[i].id], &all, n->out[i].type));
-    return NULL;
-}
-
-/* A list is read for its elements, as far as these are. */
-static struct sc_error *use_list(struct pruner *p, const struct sc_logical *n) {
-    const struct sc_expr *list = n->generate.list;
-    struct need up = presence;
-    SC_TRY_ALLOC(up.child = SC_NEW_N(p->o->a, struct need, list->type->n_fields));
-    for (uint32_t i = 0; i < list->type->n_fields; i++) {
-        up.child[i] = list->type->id == SC_T_MAP && i == 0 ? all : p->needs[n->out[n->n_out - list->type->n_fields + i].id];
-        up.child[i].asked = true;
+    if (n->op == SC_L_GENERATE) {
+        const struct sc_type *t = n->generate.list->type;
+        use(p, n->generate.list, of_field(p, t, t->n_fields - 1, p->needs[n->out[n->n_out - 1].id]));
+    } else if (n->op != SC_L_PROJECT) {
+        sc_make_with_exprs(p->o, n, use_all, p);
     }
-    return use(p, list, &up);
-}
-
-/* Parents first. */
-static struct sc_error *collect(struct pruner *p, const struct sc_logical *n) {
-    const struct sc_logical *same;
-    switch (n->op) {
-    case SC_L_PROJECT:
-        for (uint32_t i = 0; i < n->n_out; i++) {
-            const struct sc_expr *e = n->exprs.exprs[i];
-            const struct need *need = &p->needs[n->out[i].id];
-            if (e->kind != SC_X_COLUMN || e->col != n->out[i].id) SC_TRY(use(p, e, need->asked ? need : &presence));
-        }
-        break;
-    case SC_L_GENERATE: SC_TRY(use_list(p, n)); break;
-    default:
-        SC_TRY(sc_opt_map_exprs(p->o, n, use_all, p, &same));
-        if (sc_logical_info(n)->input != SC_L_INPUT_BY_POSITION) break;
-        for (uint32_t i = 0; i < n->n_children; i++)
-            SC_TRY(use_out(p, n->children[i]));
-    }
-    for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(collect(p, n->children[i]));
-    return NULL;
+    for (uint32_t i = 0; sc_logical_info(n)->input == SC_L_INPUT_BY_POSITION && i < n->n_children; i++)
+        use_output(p, n->children[i]);
+    for (uint32_t i = 0; i < n->n_children; i++)
+        collect(p, n->children[i]);
 }
 
 /* ---- types ---- */
@@ -190,185 +168,171 @@ static uint32_t cheapest(const struct sc_type *t, uint32_t *ret_cost) {
     *ret_cost = UINT32_MAX;
     for (uint32_t i = 0; i < t->n_fields; i++) {
         const struct sc_type *f = t->fields[i].type;
-        uint32_t cost = f->id == SC_T_VOID ? 64 : sc_phys_size(sc_phys_of(f));
-        if (f->n_fields) cheapest(f, &cost);
-        if (f->id == SC_T_ARRAY || f->id == SC_T_MAP) cost += 64;
-        if (cost >= *ret_cost) continue;
-        best = i;
-        *ret_cost = cost;
+        uint32_t cost = f->id == SC_T_VOID ? LIST_COST : sc_phys_size(sc_phys_of(f));
+        if (f->n_fields)
+            cheapest(f, &cost);
+        cost += f->id == SC_T_ARRAY || f->id == SC_T_MAP ? LIST_COST : 0;
+        best = cost < *ret_cost ? i : best;
+        *ret_cost = SC_MIN(cost, *ret_cost);
     }
     return best;
 }
 
-/* *ret: t itself where all of it is needed. */
-static struct sc_error *cut_type(struct pruner *p, const struct sc_type *t, const struct need *need, const struct sc_type **ret) {
-    struct sc_arena *a = p->o->a;
-    *ret = t;
-    if (need->whole || !t->n_fields) return NULL;
-    bool is_struct = t->id == SC_T_STRUCT, any = false, same = true;
-    struct sc_type *x = SC_NEW(a, struct sc_type);
-    struct sc_field *fields = SC_NEW_N(a, struct sc_field, t->n_fields);
-    uint32_t *at = SC_NEW_N(a, uint32_t, t->n_fields);
-    if (!x || !fields || !at) return sc_error_no_memory();
+/* t itself if all of it is needed. */
+static const struct sc_type *cut_type(struct pruner *p, const struct sc_type *t, struct need need) {
+    if (need.is_whole || !t->n_fields)
+        return t;
+    struct sc_type *x = SC_MAKE_N(p->o, struct sc_type, 1);
+    struct sc_field *fields = SC_MAKE_N(p->o, struct sc_field, t->n_fields);
+    uint32_t *at = SC_MAKE_N(p->o, uint32_t, t->n_fields), n = 0, cost;
+    const uint32_t least = cheapest(t, &cost);
+    bool is_any_asked = false, is_same = true;
+    if (!x || !fields || !at)
+        return t;
+    for (uint32_t i = 0; need.child && i < t->n_fields; i++)
+        is_any_asked |= need.child[i].is_asked;
+    for (uint32_t i = 0; i < t->n_fields; i++) {
+        const struct need own = t->id == SC_T_MAP && !i ? all : need.child ? need.child[i] : presence;
+        at[i] = n;
+        if (t->id == SC_T_STRUCT && !(is_any_asked ? own.is_asked : i == least))
+            continue;
+        fields[n] = t->fields[i];
+        is_same &= (fields[n++].type = cut_type(p, t->fields[i].type, own)) == t->fields[i].type;
+    }
+    if (is_same && n == t->n_fields)
+        return t;
     *x = *t;
     x->fields = fields;
-    x->n_fields = 0;
-    for (uint32_t i = 0; need->child && i < t->n_fields; i++) any |= need->child[i].asked;
-    uint32_t cost, least = cheapest(t, &cost);
-    for (uint32_t i = 0; i < t->n_fields; i++) {
-        const struct need *c = need->child ? &need->child[i] : &presence;
-        at[i] = x->n_fields;
-        if (is_struct && !(any ? c->asked : i == least)) {
-            same = false;
-            continue;
-        }
-        if (t->id == SC_T_MAP && i == 0) c = &all;
-        fields[x->n_fields] = t->fields[i];
-        SC_TRY(cut_type(p, t->fields[i].type, c, &fields[x->n_fields].type));
-        same = same && fields[x->n_fields].type == t->fields[i].type;
-        x->n_fields++;
-    }
-    if (same) return NULL;
-    SC_TRY_ALLOC(sc_vec_push(a, &p->cuts, ((struct cut){x, is_struct ? at : NULL})));
-    *ret = x;
-    return NULL;
+    x->n_fields = n;
+    SC_APPEND(p->o, &p->cuts, ((struct cut){x, at}));
+    return x;
 }
 
 static const struct cut *cut_of(const struct pruner *p, const struct sc_type *t) {
     for (size_t i = 0; i < p->cuts.n; i++)
-        if (p->cuts.v[i].type == t) return &p->cuts.v[i];
+        if (p->cuts.v[i].type == t)
+            return &p->cuts.v[i];
     return NULL;
 }
 
 /* ---- the plan with types cut down ---- */
 
-/* A copy of `e` of another type. */
-static struct sc_expr *retyped(struct sc_arena *a, const struct sc_expr *e, const struct sc_type *t) {
-    struct sc_expr *x = SC_NEW(a, struct sc_expr);
-    if (!x) return NULL;
-    *x = *e;
-    x->type = t;
-    return x;
+/* Of one node whose arguments are done. */
+static const struct sc_expr *renumber(const struct pruner *p, const struct sc_expr *e) {
+    const struct sc_type *first = e->n_args ? e->args[0]->type : NULL;
+    const struct scope *s = element_of(p, e);
+    struct sc_expr x = *e;
+    if (first && sc_expr_is_call(e, SC_F_FIELD)) {
+        const struct cut *c = cut_of(p, first->id == SC_T_ARRAY ? first->fields[0].type : first);
+        if (!c)
+            return e;
+        x = *sc_made_expr(p->o, sc_expr_field(p->o->a, e->args[0], c->at[e->col]));
+        x.at = e->at;
+        x.name = e->name;
+        return sc_make_expr(p->o, &x);
+    }
+    if (e->kind == SC_X_COLUMN && p->types[e->col])
+        x.type = p->types[e->col];
+    else if (s && cut_of(p, s->type))
+        x.type = s->type;
+    else if (first && (is_item(e) || (element_lambda(e) && e->fn == SC_F_FILTER)) && cut_of(p, first))
+        x.type = is_item(e) ? first->fields[first->n_fields - 1].type : first;
+    return x.type == e->type ? e : sc_make_expr(p->o, &x);
 }
 
-static const struct sc_expr *renumber(struct sc_arena *a, const struct sc_expr *e, const struct pruner *p) {
-    const struct scope *s = e->kind == SC_X_VAR ? element_of(p, e) : NULL;
-    if (s) return cut_of(p, s->type) ? retyped(a, e, s->type) : e;
-    if (element_lambda(e) && e->fn == SC_F_FILTER && cut_of(p, e->args[0]->type)) return retyped(a, e, e->args[0]->type);
-    if (e->kind == SC_X_COLUMN) return p->types[e->col] ? retyped(a, e, p->types[e->col]) : e;
-    if (e->kind != SC_X_CALL || (e->fn != SC_F_FIELD && e->fn != SC_F_ITEM && e->fn != SC_F_ELEMENT_AT)) return e;
-    const struct sc_type *t = e->args[0]->type;
-    if (e->fn != SC_F_FIELD) return cut_of(p, t) ? retyped(a, e, t->fields[t->n_fields - 1].type) : e;
-    const struct cut *c = cut_of(p, t->id == SC_T_ARRAY ? t->fields[0].type : t);
-    if (!c) return e;
-    struct sc_expr *x = sc_expr_field(a, e->args[0], c->at[e->col]);
-    if (!x) return NULL;
-    x->at = e->at;
-    x->name = e->name;
-    return x;
-}
-
-/* As sc_expr_map, but a lambda learns the type of the elements from the array before it. `s`: how it gets them. */
+/* As sc_make_transformed, but a lambda learns the type of the elements from the array before it, in `s`. */
 static const struct sc_expr *renumber_tree(struct pruner *p, const struct sc_expr *e, struct scope s) {
-    struct sc_arena *a = p->o->a;
-    const struct sc_expr **args = NULL, *filter = e->filter;
     const uint32_t at = element_lambda(e);
-    bool ok = true;
+    struct sc_expr x = *e;
+    const struct sc_expr **args = SC_MAKE_N(p->o, const struct sc_expr *, e->n_args);
     s.lambda = e;
     s.up = p->scope;
-    if (e->kind == SC_X_LAMBDA) p->scope = &s;
-    for (uint32_t i = 0; i < e->n_args && ok; i++) {
-        struct scope inner = {0};
-        if (at && i == at) inner = (struct scope){.element = at, .type = (args ? args : e->args)[0]->type->fields[0].type};
-        const struct sc_expr *arg = renumber_tree(p, e->args[i], inner);
-        if (arg != e->args[i] && !args && (args = SC_NEW_N(a, const struct sc_expr *, e->n_args))) memcpy(args, e->args, e->n_args * sizeof *args);
-        ok = arg && (args || arg == e->args[i]);
-        if (args) args[i] = arg;
+    p->scope = e->kind == SC_X_LAMBDA ? &s : p->scope;
+    for (uint32_t i = 0; args && i < e->n_args && !p->o->error; i++) {
+        const bool takes_elements = at && i == at;
+        const struct scope inner = {.element = takes_elements ? at : 0,
+                                    .type = takes_elements ? args[0]->type->fields[0].type : NULL};
+        x.args = (args[i] = renumber_tree(p, e->args[i], inner)) == e->args[i] ? x.args : args;
     }
     p->scope = s.up;
-    if (!ok || (filter && !(filter = renumber_tree(p, filter, (struct scope){0})))) return NULL;
-    if (!args && filter == e->filter) return renumber(a, e, p);
-    struct sc_expr *copy = retyped(a, e, e->type);
-    if (!copy) return NULL;
-    if (args) copy->args = args;
-    copy->filter = filter;
-    return renumber(a, copy, p);
+    x.filter = e->filter ? renumber_tree(p, e->filter, (struct scope){0}) : NULL;
+    e = x.args == e->args && x.filter == e->filter ? e : sc_make_expr(p->o, &x);
+    return p->o->error ? e : renumber(p, e);
 }
 
-static struct sc_error *renumber_expr(struct sc_opt *o, const struct sc_expr *e, void *ctx, const struct sc_expr **ret) {
+static const struct sc_expr *renumber_expr(struct sc_opt *o, const struct sc_expr *e, void *pruner) {
     (void)o;
-    SC_TRY_ALLOC(*ret = renumber_tree(ctx, e, (struct scope){0}));
-    return NULL;
+    return renumber_tree(pruner, e, (struct scope){0});
 }
 
-/* Gives attribute i of a node that was copied before another type. */
-static void set_type(struct pruner *p, struct sc_logical *x, uint32_t i, const struct sc_type *t) {
-    if (!cut_of(p, t)) return;
-    x->out[i].type = p->types[x->out[i].id] = t;
-}
-
-/* Does the scan give the same values for some fields of a column of type t, whether or not it reads the others? JSON does unless a
- * mismatch in one field shows elsewhere, or a variant that cannot be built loses the record. */
+/* Does the scan give the same values for some fields of a column of type t, whether or not it reads the others? JSON
+ * does unless a mismatch in one field shows elsewhere, or a variant that cannot be built loses the record. */
 static bool reads_parts(const struct sc_logical *scan, const struct sc_type *t) {
     const struct sc_relation *r = scan->relation.rel;
-    if (sc_table_format_has(r->format, SC_TABLE_SELECTORS)) return true; /* a metadata table */
-    if (!sc_format_has(r->format, SC_FORMAT_PARTIAL_RECORDS)) return sc_format_has(r->format, SC_FORMAT_COLUMNAR);
+    if (sc_table_format_has(r->format, SC_TABLE_SELECTORS)) /* a metadata table */
+        return true;
+    if (!sc_format_has(r->format, SC_FORMAT_PARTIAL_RECORDS))
+        return sc_format_has(r->format, SC_FORMAT_COLUMNAR);
     const struct sc_option *mode = sc_option_find(r->options, r->n_options, "mode");
     const struct sc_option *partial = sc_option_find(r->options, r->n_options, SC_JSON_PARTIAL_RESULTS);
     const struct sc_option *corrupt = sc_option_find(r->options, r->n_options, "columnNameOfCorruptRecord");
-    if ((mode && !sc_str_ieqc(mode->value, "PERMISSIVE")) || (partial && !sc_str_ieqc(partial->value, "true"))) return false;
-    for (uint32_t i = 0; i < scan->n_out; i++)
-        if (sc_str_ieq(r->schema.fields[scan->relation.columns[i]].name, corrupt ? corrupt->value : SC_STR("_corrupt_record"))) return false;
-    return !sc_type_has(t, SC_T_VARIANT);
+    bool reads = (!mode || sc_str_ieqc(mode->value, "PERMISSIVE")) && (!partial || sc_str_ieqc(partial->value, "true"));
+    for (uint32_t i = 0; reads && i < scan->n_out; i++)
+        reads = !sc_str_ieq(r->schema.fields[scan->relation.columns[i]].name,
+                            corrupt ? corrupt->value : SC_STR("_corrupt_record"));
+    return reads && !sc_type_has(t, SC_T_VARIANT);
 }
 
-static struct sc_error *cut_node(struct sc_opt *o, const struct sc_logical *n, void *ctx, const struct sc_logical **ret) {
-    struct pruner *p = ctx;
-    SC_TRY(sc_opt_map_exprs(o, n, renumber_expr, ctx, &n));
-    *ret = n;
-    if (n->op != SC_L_RELATION && n->op != SC_L_PROJECT && n->op != SC_L_GENERATE) return NULL;
-    struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
-    SC_TRY_ALLOC(x);
-    *x = *n;
-    SC_TRY_ALLOC(x->out = SC_NEW_N(o->a, struct sc_attr, SC_MAX(n->n_out, 1u)));
-    if (n->n_out) memcpy(x->out, n->out, n->n_out * sizeof *n->out);
-    *ret = x;
-    if (n->op == SC_L_GENERATE) {
-        const struct sc_type *t = n->generate.list->type;
-        for (uint32_t i = 0; i < t->n_fields; i++) set_type(p, x, n->n_out - t->n_fields + i, t->fields[i].type);
+static const struct sc_type *output_type(struct pruner *p, const struct sc_logical *n, uint32_t i) {
+    const struct sc_type *t = n->out[i].type, *list = n->op == SC_L_GENERATE ? n->generate.list->type : NULL;
+    if (list)
+        return i + list->n_fields >= n->n_out ? list->fields[i + list->n_fields - n->n_out].type : t;
+    if (n->op == SC_L_PROJECT)
+        return n->exprs.exprs[i]->type;
+    return t->n_fields && reads_parts(n, t) ? cut_type(p, t, p->needs[n->out[i].id]) : t;
+}
+
+static const struct sc_logical *cut_plan(struct pruner *p, const struct sc_logical *n) {
+    const struct sc_logical **inputs = SC_MAKE_N(p->o, const struct sc_logical *, n->n_children);
+    for (uint32_t i = 0; inputs && i < n->n_children; i++)
+        inputs[i] = cut_plan(p, n->children[i]);
+    n = sc_make_with_exprs(p->o, sc_make_with_children(p->o, n, inputs), renumber_expr, p);
+    if (n->op != SC_L_RELATION && n->op != SC_L_PROJECT && n->op != SC_L_GENERATE)
+        return n;
+    struct sc_logical x = *n;
+    x.out = SC_MAKE_N(p->o, struct sc_attr, n->n_out);
+    for (uint32_t i = 0; x.out && i < n->n_out; i++) {
+        const struct sc_type *t = output_type(p, n, i);
+        x.out[i] = n->out[i];
+        if (cut_of(p, t))
+            x.out[i].type = p->types[x.out[i].id] = t;
     }
-    for (uint32_t i = 0; n->op == SC_L_PROJECT && i < n->n_out; i++) set_type(p, x, i, n->exprs.exprs[i]->type);
-    for (uint32_t i = 0; n->op == SC_L_RELATION && i < n->n_out; i++) {
-        const struct sc_type *t = n->out[i].type;
-        if (t->n_fields && reads_parts(n, t)) SC_TRY(cut_type(p, t, &p->needs[n->out[i].id], &t));
-        set_type(p, x, i, t);
-    }
-    return NULL;
+    return sc_make_node(p->o, &x);
 }
 
 static bool has_fields(const struct sc_type *t) {
-    if (t->id == SC_T_STRUCT && t->n_fields > 1) return true;
-    for (uint32_t i = 0; i < t->n_fields; i++)
-        if (has_fields(t->fields[i].type)) return true;
-    return false;
+    bool has = t->id == SC_T_STRUCT && t->n_fields > 1;
+    for (uint32_t i = 0; i < t->n_fields && !has; i++)
+        has = has_fields(t->fields[i].type);
+    return has;
 }
 
-/* Does a file of the query have a column of which a part could be left out? */
-static bool is_worth(const struct sc_logical *n) {
-    for (uint32_t i = 0; n->op == SC_L_RELATION && i < n->n_out; i++)
-        if (has_fields(n->out[i].type)) return true;
-    for (uint32_t i = 0; i < n->n_children; i++)
-        if (is_worth(n->children[i])) return true;
-    return false;
+static bool reads_fields(const struct sc_logical *n) {
+    bool reads = false;
+    for (uint32_t i = 0; n->op == SC_L_RELATION && i < n->n_out && !reads; i++)
+        reads = has_fields(n->out[i].type);
+    for (uint32_t i = 0; i < n->n_children && !reads; i++)
+        reads = reads_fields(n->children[i]);
+    return reads;
 }
 
-struct sc_error *sc_opt_prune_fields(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {
-    struct pruner p = {.o = o};
-    *ret = in;
-    if (!is_worth(in) || !sc_conf_bool(o->env->conf, SC_K_PRUNE_FIELDS)) return NULL;
-    SC_TRY_ALLOC(p.needs = SC_NEW_N(o->a, struct need, o->next_id));
-    SC_TRY_ALLOC(p.types = SC_NEW_N(o->a, const struct sc_type *, o->next_id));
-    SC_TRY(use_out(&p, in));
-    SC_TRY(collect(&p, in));
-    return sc_opt_map_plan(o, in, cut_node, &p, ret);
+const struct sc_logical *sc_opt_prune_fields(struct sc_opt *o, const struct sc_logical *n) {
+    if (!reads_fields(n) || !sc_conf_bool(o->env->conf, SC_K_PRUNE_FIELDS))
+        return n;
+    struct pruner p = {o, SC_MAKE_N(o, struct need, o->next_id), SC_MAKE_N(o, const struct sc_type *, o->next_id)};
+    if (!p.needs || !p.types)
+        return n;
+    use_output(&p, n);
+    collect(&p, n);
+    return cut_plan(&p, n);
 }

@@ -43,7 +43,7 @@ const struct sc_logical *sc_opt_materialize_late(struct sc_opt *o, const struct 
     const struct sc_logical *winners = sc_make_project(o, input, &key);
     winners = sc_make_above(o, winners, (struct sc_logical){SC_L_SORT, .sort = {sort->sort.keys, 1}});
     winners = sc_make_above(o, winners, (struct sc_logical){SC_L_LIMIT, .limit = {count}});
-    winners = sc_make_rewritten(o, sc_make_rewritten(o, winners, sc_opt_fresh), sc_opt_prune_columns);
+    winners = sc_opt_prune_columns(o, sc_make_fresh(o, winners));
     if (o->error)
         return n;
     const struct sc_expr *on = sc_make_test(o, SC_F_EQ, own, sc_make_column(o, winners->out));

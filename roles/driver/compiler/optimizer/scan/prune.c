@@ -1,213 +1,150 @@
 /* PruneColumns: nothing is read, computed or carried that nobody above asks for.
  *
- * A node may keep more than is asked for where that costs nothing; below joins and sorts, which store rows, a projection cuts
- * the rest off. */
-#include "roles/driver/compiler/optimizer/properties/properties.h"
+ *   SELECT a FROM (SELECT a, f(b) FROM t)
+ *
+ *   Project a over Project a, f(b) over t [a, b]   ->   t [a]
+ *
+ * A node may keep more than is asked for where that costs nothing. Below joins and sorts, which store rows, a
+ * projection cuts the rest off. */
 #include "roles/common/formats/options/options.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 
-static struct sc_error *prune(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret);
+static const struct sc_logical *prune(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need);
 
-static struct sc_error *need_all(struct sc_opt *o, const struct sc_expr *const *v, size_t n, struct sc_ids *need) {
-    for (size_t i = 0; i < n; i++) SC_TRY(sc_opt_refs(o, v[i], need, NULL));
-    return NULL;
+/* Like `of`, but with only those of its columns at whose places n has one that is asked for. */
+static struct sc_logical kept_of(struct sc_opt *o, const struct sc_logical *of, const struct sc_logical *n,
+                                 const struct sc_ids *need) {
+    struct sc_logical x = *of;
+    x.n_out = 0;
+    x.out = SC_MAKE_N(o, struct sc_attr, n->n_out);
+    for (uint32_t i = 0; x.out && i < n->n_out; i++)
+        if (sc_ids_has(need, n->out[i].id))
+            x.out[x.n_out++] = of->out[i];
+    return x;
 }
 
-/* Exactly the attributes asked for. */
-static struct sc_error *narrow(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
-    struct sc_logical like = {0};
-    *ret = n;
-    SC_TRY_ALLOC(like.out = SC_NEW_N(o->a, struct sc_attr, SC_MAX(n->n_out, 1u)));
-    for (uint32_t i = 0; i < n->n_out; i++)
-        if (sc_ids_has(need, n->out[i].id)) like.out[like.n_out++] = n->out[i];
-    if (like.n_out < n->n_out) SC_TRY_ALLOC(*ret = sc_opt_shape(o, n, &like));
-    return NULL;
+/* With exactly the attributes that are asked for. */
+static const struct sc_logical *narrow(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
+    n = prune(o, n, need);
+    const struct sc_logical like = kept_of(o, n, n, need);
+    return sc_make_shape(o, n, &like);
 }
 
-static struct sc_error *prune_relation(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
+static const struct sc_logical *prune_to(struct sc_opt *o, const struct sc_logical *n, const struct sc_logical *like) {
+    const struct sc_ids need = sc_output_ids(o, like);
+    return sc_make_shape(o, prune(o, n, &need), like);
+}
+
+static const struct sc_logical *prune_relation(struct sc_opt *o, const struct sc_logical *n,
+                                               const struct sc_ids *need) {
     const struct sc_relation *table = n->relation.rel;
-    *ret = n;
-    if (sc_options_forbid_pruning(table->format, table->options, table->n_options))
-        return NULL;
-    struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
-    SC_TRY_ALLOC(x);
-    *x = *n;
-    SC_TRY_ALLOC(x->out = SC_NEW_N(o->a, struct sc_attr, SC_MAX(n->n_out, 1u)));
-    SC_TRY_ALLOC(x->relation.columns = SC_NEW_N(o->a, uint32_t, SC_MAX(n->n_out, 1u)));
-    x->n_out = 0;
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        if (!sc_ids_has(need, n->out[i].id)) continue;
-        x->out[x->n_out] = n->out[i];
-        x->relation.columns[x->n_out++] = n->relation.columns[i];
-    }
-    *ret = x->n_out == n->n_out ? n : x;
-    return NULL;
+    struct sc_logical x = kept_of(o, n, n, need);
+    if (x.n_out == n->n_out || sc_options_forbid_pruning(table->format, table->options, table->n_options))
+        return n;
+    x.relation.columns = SC_MAKE_N(o, uint32_t, x.n_out);
+    for (uint32_t i = 0, at = 0; x.relation.columns && i < n->n_out; i++)
+        if (sc_ids_has(need, n->out[i].id))
+            x.relation.columns[at++] = n->relation.columns[i];
+    return sc_make_node(o, &x);
 }
 
-/* Projections and aggregates keep the expressions asked for, and all groups. */
-static struct sc_error *prune_exprs(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
-    const struct sc_expr **exprs = SC_NEW_N(o->a, const struct sc_expr *, SC_MAX(n->n_out, 1u));
-    struct sc_attr *out = SC_NEW_N(o->a, struct sc_attr, SC_MAX(n->n_out, 1u));
-    SC_TRY_ALLOC(exprs);
-    SC_TRY_ALLOC(out);
-    uint32_t kept = 0, groups = n->op == SC_L_AGGREGATE ? n->exprs.n_groups : 0;
-    bool same = true; /* a projection that passes attributes on as they are */
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        if (i >= groups && !sc_ids_has(need, n->out[i].id)) continue;
-        same = same && n->exprs.exprs[i]->kind == SC_X_COLUMN && n->exprs.exprs[i]->col == n->out[i].id;
-        exprs[kept] = n->exprs.exprs[i];
-        out[kept++] = n->out[i];
-    }
-    if (n->op == SC_L_AGGREGATE && kept == 0) { /* it still gives its one row */
-        exprs[kept] = n->exprs.exprs[0];
-        out[kept++] = n->out[0];
-    }
+/* An aggregate keeps all its groups, and one column at least for its one row. */
+static const struct sc_logical *prune_exprs(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
+    struct sc_column_list kept = {.n_groups = n->op == SC_L_AGGREGATE ? n->exprs.n_groups : 0};
     struct sc_ids below = {0};
-    const struct sc_logical *child;
-    SC_TRY(need_all(o, exprs, kept, &below));
-    SC_TRY(prune(o, n->children[0], &below, &child));
-    *ret = child;
-    if (n->op == SC_L_PROJECT && same) return NULL;
-    *ret = n->op == SC_L_PROJECT ? sc_opt_project(o, child, exprs, out, kept) : sc_opt_aggregate(o, child, exprs, out, kept, groups);
-    SC_TRY_ALLOC(*ret);
-    return NULL;
+    bool only_passes = n->op == SC_L_PROJECT;
+    for (uint32_t i = 0; i < n->n_out; i++) {
+        const struct sc_expr *e = n->exprs.exprs[i];
+        if (i >= kept.n_groups && !sc_ids_has(need, n->out[i].id))
+            continue;
+        only_passes &= e->kind == SC_X_COLUMN && e->col == n->out[i].id;
+        sc_list_keep(o, &kept, e, n->out[i]);
+    }
+    if (n->op == SC_L_AGGREGATE && !kept.out.n)
+        sc_list_keep(o, &kept, n->exprs.exprs[0], n->out[0]);
+    for (size_t i = 0; i < kept.exprs.n; i++)
+        sc_ids_insert_refs(o, &below, kept.exprs.v[i]);
+    const struct sc_logical *input = prune(o, n->children[0], &below);
+    return only_passes ? input : (n->op == SC_L_PROJECT ? sc_make_project : sc_make_aggregate)(o, input, &kept);
 }
 
 /* A left join of which only the left side is wanted, with at most one match for each row, changes nothing. */
 static bool is_idle(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
-    if (n->join.type != SC_JOIN_LEFT) return n->join.type == SC_JOIN_MARK && !sc_ids_has(need, n->out[n->n_out - 1].id);
+    if (n->op == SC_L_POSITION || (n->op == SC_L_JOIN && n->join.type == SC_JOIN_MARK))
+        return !sc_ids_has(need, n->out[n->n_out - 1].id);
+    if (n->op != SC_L_JOIN || n->join.type != SC_JOIN_LEFT)
+        return false;
     const struct sc_join_keys j = sc_join_keys_of(o, n);
     return !o->error && !sc_ids_meet(need, &j.sides[1]) && sc_is_unique(o, n->children[1], j.keys[1].v, j.keys[1].n);
 }
 
-static struct sc_error *prune_join(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
-    struct sc_ids all = {0};
-    const bool idle = is_idle(o, n, need);
-    SC_TRY(sc_opt_take_error(o));
-    if (idle) return prune(o, n->children[0], need, ret);
-    SC_TRY_ALLOC(sc_ids_add_all(o->a, &all, need) ? n : NULL);
-    if (n->join.condition) SC_TRY(sc_opt_refs(o, n->join.condition, &all, NULL));
-    const struct sc_logical *children[2];
-    for (int i = 0; i < 2; i++) {
-        SC_TRY(prune(o, n->children[i], &all, &children[i]));
-        SC_TRY(narrow(o, children[i], &all, &children[i]));
+static const struct sc_logical *prune_union(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
+    struct sc_logical x = kept_of(o, n, n, need);
+    x.children = SC_MAKE_N(o, const struct sc_logical *, n->n_children);
+    for (uint32_t c = 0; x.children && c < n->n_children; c++) {
+        const struct sc_logical like = kept_of(o, n->children[c], n, need);
+        x.children[c] = prune_to(o, n->children[c], &like);
     }
-    SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, children));
-    return NULL;
+    return sc_make_node(o, &x);
 }
 
-static struct sc_error *prune_union(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
-    struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
-    SC_TRY_ALLOC(x);
-    *x = *n;
-    SC_TRY_ALLOC(x->out = SC_NEW_N(o->a, struct sc_attr, SC_MAX(n->n_out, 1u)));
-    SC_TRY_ALLOC(x->children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children));
-    x->n_out = 0;
-    for (uint32_t i = 0; i < n->n_out; i++)
-        if (sc_ids_has(need, n->out[i].id)) x->out[x->n_out++] = n->out[i];
-    for (uint32_t c = 0; c < n->n_children; c++) {
-        struct sc_logical like = {0};
-        struct sc_ids below = {0};
-        SC_TRY_ALLOC(like.out = SC_NEW_N(o->a, struct sc_attr, SC_MAX(n->n_out, 1u)));
-        for (uint32_t i = 0; i < n->n_out; i++)
-            if (sc_ids_has(need, n->out[i].id)) like.out[like.n_out++] = n->children[c]->out[i];
-        SC_TRY_ALLOC(sc_ids_add_out(o->a, &below, &like) ? n : NULL);
-        SC_TRY(prune(o, n->children[c], &below, &x->children[c]));
-        SC_TRY_ALLOC(x->children[c] = sc_opt_shape(o, x->children[c], &like));
-    }
-    *ret = x;
-    return NULL;
-}
-
-/* An operator that keeps its own columns and expressions: only its input shrinks, as far as its row in logical_ops.def allows. */
-static struct sc_error *prune_input(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need,
-                                    const struct sc_logical **ret) {
-    bool by_position = sc_logical_info(n)->input == SC_L_INPUT_BY_POSITION;
-    const struct sc_logical **children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children);
-    SC_TRY_ALLOC(children);
-    for (uint32_t i = 0; i < n->n_children; i++) {
-        struct sc_ids below = {0};
-        if (by_position) {
-            SC_TRY_ALLOC(sc_ids_add_out(o->a, &below, n->children[i]) ? n : NULL);
-        } else {
-            SC_TRY_ALLOC(sc_ids_add_all(o->a, &below, need) ? n : NULL);
-            SC_TRY(sc_opt_node_refs(o, n, &below));
-        }
-        SC_TRY(prune(o, n->children[i], &below, &children[i]));
-        if (by_position)
-            SC_TRY_ALLOC(children[i] = sc_opt_shape(o, children[i], n->children[i]));
-        else if (sc_logical_is(n, SC_L_COPIES_ROWS))
-            SC_TRY(narrow(o, children[i], &below, &children[i]));
-    }
-    SC_TRY_ALLOC(*ret = sc_opt_with_children(o, n, children));
-    return NULL;
-}
-
-static struct sc_error *prune_expand(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
-    struct sc_attr *out = SC_NEW_N(o->a, struct sc_attr, SC_MAX(n->n_out, 1u));
+static const struct sc_logical *prune_expand(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
+    const struct sc_logical x = kept_of(o, n, n, need);
     struct sc_exprs exprs = {0};
     struct sc_ids below = {0};
-    uint32_t kept = 0;
-    const struct sc_logical *child;
-    SC_TRY_ALLOC(out);
-    for (uint32_t i = 0; i < n->n_out; i++)
-        if (sc_ids_has(need, n->out[i].id)) out[kept++] = n->out[i];
-    for (uint32_t s = 0; s < n->expand.n_sets; s++)
-        for (uint32_t i = 0; i < n->n_out; i++)
-            if (sc_ids_has(need, n->out[i].id)) SC_TRY_ALLOC(sc_vec_push(o->a, &exprs, n->expand.exprs[(size_t)s * n->n_out + i]));
-    SC_TRY(need_all(o, exprs.v, exprs.n, &below));
-    SC_TRY(prune(o, n->children[0], &below, &child));
-    SC_TRY_ALLOC(*ret = sc_opt_expand(o, child, exprs.v, n->expand.n_sets, out, kept));
-    return NULL;
+    for (size_t i = 0; i < (size_t)n->expand.n_sets * n->n_out; i++) {
+        if (!sc_ids_has(need, n->out[i % n->n_out].id))
+            continue;
+        sc_exprs_add(o, &exprs, n->expand.exprs[i]);
+        sc_ids_insert_refs(o, &below, n->expand.exprs[i]);
+    }
+    return sc_made_plan(o,
+                        sc_opt_expand(o, prune(o, n->children[0], &below), exprs.v, n->expand.n_sets, x.out, x.n_out));
 }
 
-/* Functions that nobody reads go; with the last one the whole node. */
-static struct sc_error *prune_window(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
-    const struct sc_expr **fns = SC_NEW_N(o->a, const struct sc_expr *, n->window.n);
-    struct sc_attr *own = SC_NEW_N(o->a, struct sc_attr, n->window.n);
-    struct sc_ids all = {0};
-    const struct sc_logical *child;
-    uint32_t kept = 0;
-    SC_TRY_ALLOC(fns);
-    SC_TRY_ALLOC(own);
-    SC_TRY_ALLOC(sc_ids_add_all(o->a, &all, need) ? n : NULL);
+/* Functions that nobody reads go, and with the last one the whole node. */
+static const struct sc_logical *prune_window(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
+    const struct sc_attr *own = n->out + n->n_out - n->window.n;
+    struct sc_column_list kept = {0};
+    struct sc_ids below = sc_ids_copy(o, need);
     for (uint32_t i = 0; i < n->window.n; i++) {
-        const struct sc_attr *t = &n->out[n->n_out - n->window.n + i];
-        if (!sc_ids_has(need, t->id)) continue;
-        fns[kept] = n->window.fns[i];
-        own[kept++] = *t;
+        if (!sc_ids_has(need, own[i].id))
+            continue;
+        sc_list_keep(o, &kept, n->window.fns[i], own[i]);
+        sc_ids_insert_refs(o, &below, n->window.fns[i]);
     }
-    SC_TRY(need_all(o, fns, kept, &all));
-    SC_TRY(prune(o, n->children[0], &all, &child));
-    *ret = child;
-    if (!kept) return NULL;
-    SC_TRY(narrow(o, child, &all, &child)); /* it stores rows */
-    const struct sc_logical *x = sc_opt_window(o, child, fns, own, kept);
-    SC_TRY_ALLOC(x);
-    if (fns[0] == n->window.fns[0]) ((struct sc_logical *)(uintptr_t)x)->window.most = n->window.most; /* made a moment ago */
-    *ret = x;
-    return NULL;
+    if (!kept.out.n)
+        return prune(o, n->children[0], need);
+    struct sc_logical x = *sc_make_window(o, narrow(o, n->children[0], &below), &kept);
+    x.window.most = kept.exprs.v[0] == n->window.fns[0] ? n->window.most : 0;
+    return sc_make_node(o, &x);
 }
 
-static struct sc_error *prune(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
-    *ret = n;
-    switch (n->op) {
-    case SC_L_RELATION: return prune_relation(o, n, need, ret);
-    case SC_L_PROJECT:
-    case SC_L_AGGREGATE: return prune_exprs(o, n, need, ret);
-    case SC_L_JOIN: return prune_join(o, n, need, ret);
-    case SC_L_UNION: return prune_union(o, n, need, ret);
-    case SC_L_EXPAND: return prune_expand(o, n, need, ret);
-    case SC_L_WINDOW: return prune_window(o, n, need, ret);
-    case SC_L_POSITION: return sc_ids_has(need, n->out[n->n_out - 1].id) ? prune_input(o, n, need, ret) : prune(o, n->children[0], need, ret);
-    default: return n->n_children ? prune_input(o, n, need, ret) : NULL;
-    }
+/* It keeps its own columns and expressions, and its input shrinks as far as its row in logical_ops.def allows. */
+static const struct sc_logical *prune_inputs(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
+    const struct sc_logical **inputs = SC_MAKE_N(o, const struct sc_logical *, n->n_children);
+    const bool stores_rows = n->op == SC_L_JOIN || sc_logical_is(n, SC_L_COPIES_ROWS);
+    struct sc_ids below = sc_ids_copy(o, need);
+    sc_opt_note(o, sc_opt_node_refs(o, n, &below));
+    for (uint32_t i = 0; inputs && i < n->n_children; i++)
+        inputs[i] = sc_logical_info(n)->input == SC_L_INPUT_BY_POSITION
+                        ? prune_to(o, n->children[i], n->children[i])
+                        : (stores_rows ? narrow : prune)(o, n->children[i], &below);
+    return sc_make_with_children(o, n, inputs);
 }
 
-struct sc_error *sc_opt_prune_columns(struct sc_opt *o, const struct sc_logical *in, const struct sc_logical **ret) {
-    struct sc_ids need = {0};
-    const struct sc_logical *x;
-    SC_TRY_ALLOC(sc_ids_add_out(o->a, &need, in) ? in : NULL);
-    SC_TRY(prune(o, in, &need, &x));
-    SC_TRY_ALLOC(*ret = sc_opt_shape(o, x, in));
-    return NULL;
+static const struct sc_logical *prune(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *need) {
+    if (!n->n_children)
+        return n->op == SC_L_RELATION ? prune_relation(o, n, need) : n;
+    if (is_idle(o, n, need))
+        return prune(o, n->children[0], need);
+    if (n->op == SC_L_PROJECT || n->op == SC_L_AGGREGATE)
+        return prune_exprs(o, n, need);
+    if (n->op == SC_L_UNION)
+        return prune_union(o, n, need);
+    return (n->op == SC_L_EXPAND ? prune_expand : n->op == SC_L_WINDOW ? prune_window : prune_inputs)(o, n, need);
+}
+
+const struct sc_logical *sc_opt_prune_columns(struct sc_opt *o, const struct sc_logical *n) {
+    return prune_to(o, n, n);
 }

@@ -90,8 +90,8 @@ static const struct sc_logical *scan_for_all(struct sc_opt *o, const struct sc_s
         sc_exprs_add(o, &conditions, branches[i].condition);
     }
     const struct sc_logical *x = sc_make_filter(o, branches->scan, sc_make_junction(o, SC_F_OR, &conditions));
-    x = sc_make_rewritten(o, sc_make_rewritten(o, x, sc_opt_simplify_expressions), sc_opt_extract_common_conjuncts);
-    return sc_make_rewritten(o, x, sc_opt_simplify_expressions);
+    x = sc_make_bottom_up(o, sc_make_bottom_up(o, x, sc_opt_simplify_expressions), sc_opt_extract_common_conjuncts);
+    return sc_make_bottom_up(o, x, sc_opt_simplify_expressions);
 }
 
 /* Do they compute the same, each for some whole groups? One set of calls then serves all. */

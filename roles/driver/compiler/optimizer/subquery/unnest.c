@@ -1,595 +1,470 @@
-/* Unnesting: a plan that refers to an outer row becomes one that does not, and conditions that tie its rows to outer rows.
+/* Unnesting: a plan that refers to an outer row becomes one that does not, and conditions that tie its rows to outer
+ * rows. After Neumann and Kemper, "Unnesting Arbitrary Queries" (BTW 2015).
  *
- * Conditions with outer columns are pulled up: through an aggregate only equalities can pass, their inner columns joining the
- * groups. Where an outer value is needed below (in a projection, in another comparison under an aggregate, in a union), an
- * equality often says which inner column has it; if none does, the plan is joined with the domain: the distinct outer values.
- * After Neumann and Kemper, "Unnesting Arbitrary Queries" (BTW 2015). */
+ *   SELECT sum(x) FROM b WHERE b.k = outer(a.k)
+ *
+ *   Aggregate sum(x) over Filter b.k = outer(a.k)   ->   Aggregate sum(x) by b.k, tied by b.k = outer(a.k)
+ *
+ * Conditions with outer columns are pulled up. Through an aggregate only equalities can pass, whose inner columns join
+ * its groups. Where an outer value is needed below, an equality often says which inner column has it. If none does,
+ * the plan is joined with the domain: the distinct outer values. */
 #include "unnest.h"
+
 #include "base/warn.h"
 #include "roles/common/functions/aggregate/aggregate.h"
 
-#define ALLOC(ok) SC_TRY_ALLOC((ok) ? (void *)u : NULL)
+struct place {          /* of a node in the subquery */
+    struct sc_ids need; /* outer attributes that must be columns of the result */
+    bool is_grouped;    /* only equalities with a plain inner column may be pulled out */
+    bool is_top;        /* of a value, with nothing but projections above */
+};
 
-/* `need`: outer attributes that must be columns of the result. `grouped`: only equalities with a plain inner column may be
- * pulled out. `top`: nothing but projections stands between here and the subquery's root. */
-static struct sc_error *pull(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool grouped, bool top, struct sc_unnested *r);
+static struct sc_unnested pull(const struct sc_unnest *u, const struct sc_logical *n, struct place at);
 
-static struct sc_error *unsupported(const char *reason) { return SC_ERR(UNSUPPORTED_SUBQUERY, {"reason", reason}); }
-
-static const struct sc_attr *outer_attr(const struct sc_unnest *u, uint32_t id) {
-    for (uint32_t i = 0; i < u->outer->n_out; i++)
-        if (u->outer->out[i].id == id) return &u->outer->out[i];
-    return NULL;
+static struct sc_unnested fail(const struct sc_unnest *u, struct sc_error *e) {
+    sc_opt_note(u->o, e);
+    return (struct sc_unnested){sc_made_plan(u->o, NULL)};
 }
 
-static const struct sc_expr *outer_column(struct sc_unnest *u, const struct sc_attr *t) {
-    struct sc_expr *e = sc_expr_column(u->o->a, t->id, t->type, t->nullable, t->name);
-    if (e) e->kind = SC_X_OUTER;
-    return e;
+static struct sc_unnested unsupported(const struct sc_unnest *u, const char *reason) {
+    return fail(u, SC_ERR(UNSUPPORTED_SUBQUERY, {"reason", reason}));
 }
 
-/* The outer attributes in e. */
-static struct sc_error *taken_by(struct sc_unnest *u, const struct sc_expr *e, struct sc_ids *ret) {
-    struct sc_ids columns = {0}, outer = {0};
-    SC_TRY(sc_opt_refs(u->o, e, &columns, &outer));
-    for (uint32_t i = 0; i < SC_MIN(outer.n, u->ids.n); i++) outer.w[i] &= u->ids.w[i];
-    outer.n = SC_MIN(outer.n, u->ids.n);
-    ALLOC(sc_ids_add_all(u->o->a, ret, &outer));
-    return NULL;
+const struct sc_expr *sc_unnest_bind(struct sc_opt *o, const struct sc_logical *outer, const struct sc_expr *e) {
+    const struct sc_exprs columns = sc_columns_of(o, outer);
+    return sc_make_replaced(o, e, (struct sc_subst){outer->out, columns.v, (uint32_t)columns.n, true});
 }
 
-static struct sc_error *taken_by_plan(struct sc_unnest *u, const struct sc_logical *n, struct sc_ids *ret) {
-    struct sc_ids outer = {0};
-    SC_TRY(sc_opt_plan_outer(u->o, n, &outer));
-    outer.n = SC_MIN(outer.n, u->ids.n);
-    for (uint32_t i = 0; i < outer.n; i++) outer.w[i] &= u->ids.w[i];
-    ALLOC(sc_ids_add_all(u->o->a, ret, &outer));
-    return NULL;
+static const struct sc_expr *outer_column(struct sc_opt *o, const struct sc_attr *t) {
+    struct sc_expr e = *sc_make_column(o, t);
+    e.kind = SC_X_OUTER;
+    return sc_make_expr(o, &e);
 }
 
-static struct sc_error *known(struct sc_unnest *u, struct sc_unnested *r, const struct sc_attr *from, const struct sc_expr *to) {
-    for (size_t i = 0; i < r->from.n; i++)
-        if (r->from.v[i].id == from->id) return NULL;
-    SC_TRY_ALLOC(sc_vec_push(u->o->a, &r->from, *from));
-    SC_TRY_ALLOC(sc_vec_push(u->o->a, &r->to, to));
-    return NULL;
+/* Those of `ids` that are of our outer row, not of one farther out. */
+static struct sc_ids ours(const struct sc_unnest *u, struct sc_ids ids) {
+    for (uint32_t i = 0; i < ids.n; i++)
+        ids.w[i] &= i < u->ids.n ? u->ids.w[i] : 0;
+    return ids;
 }
 
-static struct sc_subst inner_values(const struct sc_unnested *r) { return (struct sc_subst){r->from.v, r->to.v, (uint32_t)r->from.n, true}; }
+/* Adds the outer attributes in these expressions. */
+static void add_taken(const struct sc_unnest *u, const struct sc_expr *const *v, size_t n, struct sc_ids *ret) {
+    for (size_t i = 0; i < n; i++)
+        sc_ids_insert_all(u->o, ret, ours(u, sc_outer_refs_of(u->o, v[i])));
+}
+
+static bool takes_outer(const struct sc_unnest *u, const struct sc_expr *e) {
+    const struct sc_ids taken = ours(u, sc_outer_refs_of(u->o, e));
+    return !sc_ids_empty(&taken);
+}
+
+static bool is_correlated(const struct sc_unnest *u, const struct sc_logical *n) {
+    const struct sc_ids taken = ours(u, sc_plan_outer_of(u->o, n));
+    return !sc_ids_empty(&taken);
+}
+
+/* The place of the input of a node that has these expressions. */
+static struct place below(const struct sc_unnest *u, struct place at, const struct sc_expr *const *v, size_t n) {
+    at = (struct place){sc_ids_copy(u->o, &at.need), at.is_grouped};
+    add_taken(u, v, n, &at.need);
+    return at;
+}
+
+static void know(struct sc_opt *o, struct sc_column_list *known, const struct sc_expr *inner, struct sc_attr outer) {
+    for (size_t i = 0; i < known->out.n; i++)
+        if (known->out.v[i].id == outer.id)
+            return;
+    sc_list_keep(o, known, inner, outer);
+}
+
+static void know_all(struct sc_opt *o, struct sc_unnested *r, const struct sc_column_list *more) {
+    for (size_t i = 0; i < more->out.n; i++)
+        know(o, &r->known, more->exprs.v[i], more->out.v[i]);
+}
+
+/* e over the inner columns that have its outer values. */
+static const struct sc_expr *inside(struct sc_opt *o, const struct sc_expr *e, void *unnested) {
+    const struct sc_column_list *known = &((const struct sc_unnested *)unnested)->known;
+    return sc_make_replaced(o, e, (struct sc_subst){known->out.v, known->exprs.v, (uint32_t)known->out.n, true});
+}
+
+static void add_inside(struct sc_opt *o, struct sc_unnested *r, const struct sc_exprs *from, struct sc_exprs *to) {
+    for (size_t i = 0; i < from->n; i++)
+        sc_exprs_add(o, to, inside(o, from->v[i], r));
+}
+
+/* Says that the column `inner` has the outer attribute t. */
+static void tie(struct sc_opt *o, struct sc_unnested *r, const struct sc_attr *t, const struct sc_attr *inner) {
+    sc_exprs_add(o, &r->preds, sc_make_test(o, SC_F_EQ_NULL, outer_column(o, t), sc_make_column(o, inner)));
+    know(o, &r->known, sc_make_column(o, inner), *t);
+}
+
+/* Passes on the columns of r->plan that its conditions and known values need. */
+static void carry(struct sc_opt *o, const struct sc_unnested *r, struct sc_column_list *l) {
+    struct sc_ids used = sc_refs_of(o, sc_make_condition(o, &r->preds)), present = {0};
+    for (size_t i = 0; i < r->known.exprs.n; i++)
+        sc_ids_insert_refs(o, &used, r->known.exprs.v[i]);
+    for (size_t i = 0; i < l->out.n; i++)
+        sc_ids_insert(o, &present, l->out.v[i].id);
+    for (uint32_t i = 0; i < r->plan->n_out; i++)
+        if (sc_ids_has(&used, r->plan->out[i].id) && !sc_ids_has(&present, r->plan->out[i].id))
+            sc_list_pass(o, l, &r->plan->out[i]);
+}
 
 /* ---- the domain ---- */
 
-/* The distinct values of some outer attributes; each becomes a column and an equality with the outer row. */
-static struct sc_error *domain(struct sc_unnest *u, const struct sc_ids *need, struct sc_unnested *r) {
+static struct sc_unnested domain(const struct sc_unnest *u, const struct sc_ids *need) {
     struct sc_opt *o = u->o;
-    if (!sc_is_repeatable(u->outer)) return unsupported("it would evaluate the outer query twice, and the outer query is non-deterministic");
-    const struct sc_logical *copy;
-    SC_TRY(sc_opt_fresh(o, u->outer, &copy));
-    struct sc_exprs groups = {0};
-    SC_VEC(struct sc_attr) out = {0};
-    for (uint32_t i = 0; i < u->outer->n_out; i++) {
-        const struct sc_attr *t = &u->outer->out[i];
-        if (!sc_ids_has(need, t->id)) continue;
-        const struct sc_expr *x = sc_opt_attr(o->a, &copy->out[i]), *outside = outer_column(u, t);
-        struct sc_attr mine = copy->out[i];
-        mine.id = o->next_id++;
-        SC_TRY_ALLOC(x ? sc_vec_push(o->a, &groups, x) : NULL);
-        SC_TRY_ALLOC(sc_vec_push(o->a, &out, mine));
-        const struct sc_expr *inside = sc_opt_attr(o->a, &mine);
-        SC_TRY_ALLOC(outside);
-        SC_TRY_ALLOC(inside);
-        const struct sc_expr *same_value = sc_expr_call2(o->a, SC_F_EQ_NULL, sc_type_of(SC_T_BOOLEAN), outside, inside);
-        SC_TRY_ALLOC(same_value ? sc_vec_push(o->a, &r->preds, same_value) : NULL);
-        SC_TRY(known(u, r, t, inside));
+    struct sc_unnested r = {0};
+    struct sc_column_list groups = {0};
+    if (!sc_is_repeatable(u->outer))
+        return unsupported(u, "it would evaluate the outer query twice, and the outer query is non-deterministic");
+    const struct sc_logical *copy = sc_make_fresh(o, u->outer);
+    for (uint32_t i = 0; i < copy->n_out; i++) {
+        struct sc_attr t = copy->out[i];
+        if (!sc_ids_has(need, u->outer->out[i].id))
+            continue;
+        t.id = o->next_id++;
+        sc_list_keep(o, &groups, sc_make_column(o, &copy->out[i]), t);
+        tie(o, &r, &u->outer->out[i], &t);
+        groups.n_groups++;
     }
-    r->plan = sc_opt_aggregate(o, copy, groups.v, out.v, (uint32_t)out.n, (uint32_t)out.n);
-    SC_TRY_ALLOC(r->plan);
-    return NULL;
+    r.plan = sc_make_aggregate(o, copy, &groups);
+    return r;
 }
 
-static struct sc_error *pull_nothing(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, struct sc_unnested *r) {
-    if (sc_ids_empty(need)) {
-        r->plan = n;
-        return NULL;
-    }
-    SC_TRY(domain(u, need, r));
-    r->plan = sc_opt_join(u->o, SC_JOIN_INNER, r->plan, n, NULL);
-    SC_TRY_ALLOC(r->plan);
-    return NULL;
+/* Of a plan that does not refer to the outer row. */
+static struct sc_unnested with_domain(const struct sc_unnest *u, const struct sc_logical *n,
+                                      const struct sc_ids *need) {
+    struct sc_unnested r = sc_ids_empty(need) ? (struct sc_unnested){0} : domain(u, need);
+    r.plan = r.plan ? sc_make_join(u->o, SC_JOIN_INNER, r.plan, n, NULL) : n;
+    return r;
 }
 
 /* ---- filters ---- */
 
-struct tied { /* an equality between the outer row and a column */
-    const struct sc_expr *outer, *inner;
-    bool null_safe;
-};
-
-static struct sc_error *tie(struct sc_unnest *u, const struct sc_expr *e, const struct sc_ids *inner, struct tied *ret) {
-    struct sc_equi k;
-    SC_TRY(sc_opt_equi(u->o, e, &u->ids, inner, &k));
-    *ret = (struct tied){k.left, k.right, k.null_safe};
-    return NULL;
-}
-
-/* Equal values that can be told apart (0.0 and -0.0) do not stand for one another. */
-static bool stands_for(const struct tied *t) {
-    return t->outer->kind == SC_X_OUTER && t->inner->kind == SC_X_COLUMN && t->outer->phys != SC_P_F32 && t->outer->phys != SC_P_F64 &&
-           t->outer->type->collation == 0;
-}
-
 struct filter {
-    struct sc_exprs keep, pulled, inside; /* without outer columns; to pull out; to keep with inner values */
-    struct sc_exprs computed;             /* inner sides that must become columns */
-    SC_VEC(struct sc_attr) columns;
-    struct sc_unnested known;             /* from, to: what the equalities tell */
+    struct sc_exprs kept, pulled, inside; /* without outer columns; to pull out; to keep with inner values */
+    struct sc_column_list computed;       /* inner sides that must become columns */
+    struct sc_column_list known;          /* what the equalities tell */
 };
 
-static struct sc_error *sort_out(struct sc_unnest *u, const struct sc_expr *e, const struct sc_ids *inner, bool grouped, struct filter *f) {
-    struct sc_arena *a = u->o->a;
-    struct sc_ids taken = {0};
-    struct tied t;
-    SC_TRY(taken_by(u, e, &taken));
-    if (sc_ids_empty(&taken)) return sc_vec_push(a, &f->keep, e) ? NULL : sc_error_no_memory();
-    SC_TRY(tie(u, e, inner, &t));
-    if (!t.outer) return sc_vec_push(a, grouped ? &f->inside : &f->pulled, e) ? NULL : sc_error_no_memory();
-    if (grouped && t.inner->kind != SC_X_COLUMN) {
-        const struct sc_attr c = {u->o->next_id++, t.inner->name, t.inner->type, t.inner->nullable};
-        SC_TRY_ALLOC(sc_vec_push(a, &f->computed, t.inner));
-        SC_TRY_ALLOC(sc_vec_push(a, &f->columns, c));
-        SC_TRY_ALLOC(t.inner = sc_opt_attr(a, &c));
-        SC_TRY_ALLOC(e = sc_expr_call2(a, t.null_safe ? SC_F_EQ_NULL : SC_F_EQ, e->type, t.outer, t.inner));
-    }
-    if (stands_for(&t)) SC_TRY(known(u, &f->known, outer_attr(u, t.outer->col), t.inner));
-    SC_TRY_ALLOC(sc_vec_push(a, &f->pulled, e));
-    return NULL;
-}
-
-/* When outer values are needed that no equality has, the domain brings all that the filter compares, and is joined by it. */
-static struct sc_error *join_domain(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, const struct sc_exprs *preds,
-                                    struct sc_unnested *r) {
-    struct sc_ids all = {0};
-    ALLOC(sc_ids_add_all(u->o->a, &all, need));
-    for (size_t i = 0; i < preds->n; i++) SC_TRY(taken_by(u, preds->v[i], &all));
-    SC_TRY(pull_nothing(u, n->children[0], &all, r));
-    const struct sc_subst values = inner_values(r);
-    for (size_t i = 0; i < preds->n; i++) SC_TRY(sc_opt_subst(u->o, preds->v[i], &values, &preds->v[i]));
-    SC_TRY_ALLOC(r->plan = sc_opt_filter(u->o, r->plan, preds->v, preds->n));
-    return NULL;
-}
-
-static struct sc_error *pull_filter(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool grouped, struct sc_unnested *r) {
+static void sort_out(const struct sc_unnest *u, const struct sc_expr *e, const struct sc_ids *inner, bool is_grouped,
+                     struct filter *f) {
     struct sc_opt *o = u->o;
+    const bool is_tie = takes_outer(u, e);
+    struct sc_equi k = is_tie ? sc_equi_of(o, e, &u->ids, inner) : (struct sc_equi){0};
+    if (k.left && is_grouped && k.right->kind != SC_X_COLUMN) {
+        k.right = sc_list_put(o, &f->computed, k.right, (struct sc_attr){o->next_id++, k.right->name, k.right->type});
+        e = sc_make_test(o, k.null_safe ? SC_F_EQ_NULL : SC_F_EQ, k.left, k.right);
+    }
+    /* Equal values that can be told apart, as 0.0 and -0.0, do not stand for one another. */
+    if (k.left && k.left->kind == SC_X_OUTER && k.right->kind == SC_X_COLUMN && k.left->phys != SC_P_F32 &&
+        k.left->phys != SC_P_F64 && !k.left->type->collation)
+        know(o, &f->known, k.right, (struct sc_attr){k.left->col});
+    sc_exprs_add(o, !is_tie ? &f->kept : !k.left && is_grouped ? &f->inside : &f->pulled, e);
+}
+
+static struct sc_unnested pull_filter(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
+    struct sc_opt *o = u->o;
+    const struct sc_exprs all = sc_predicates_of(o, n);
+    const struct sc_ids inner = sc_output_ids(o, n->children[0]);
+    struct sc_ids known = {0};
+    struct sc_unnested r;
     struct filter f = {0};
-    struct sc_exprs all = {0};
-    struct sc_ids inner = {0}, below = {0}, deeper = {0};
-    ALLOC(sc_ids_add_out(o->a, &inner, n->children[0]));
-    for (uint32_t i = 0; i < n->filter.n_preds; i++) ALLOC(sc_opt_split(o->a, n->filter.preds[i], &all));
-    for (size_t i = 0; i < all.n; i++) SC_TRY(sort_out(u, all.v[i], &inner, grouped, &f));
-    ALLOC(sc_ids_add_all(o->a, &below, need));
-    for (size_t i = 0; i < f.inside.n; i++) SC_TRY(taken_by(u, f.inside.v[i], &below));
-    for (size_t i = 0; i < f.known.from.n; i++) {
-        struct sc_ids one = {0};
-        ALLOC(sc_ids_add(o->a, &one, f.known.from.v[i].id));
-        sc_ids_remove(&below, &one);
+    for (size_t i = 0; i < all.n; i++)
+        sort_out(u, all.v[i], &inner, at.is_grouped, &f);
+    for (size_t i = 0; i < f.known.out.n; i++)
+        sc_ids_insert(o, &known, f.known.out.v[i].id);
+    struct place input = below(u, at, f.inside.v, f.inside.n);
+    sc_ids_remove(&input.need, &known);
+    if (!sc_ids_empty(&input.need) && !is_correlated(u, n->children[0])) {
+        /* The domain is needed anyway, so it brings all that the filter compares, and is joined by that. */
+        input = below(u, at, all.v, all.n);
+        r = with_domain(u, n->children[0], &input.need);
+        f = (struct filter){.inside = all};
+    } else {
+        r = pull(u, n->children[0], input);
     }
-    SC_TRY(taken_by_plan(u, n->children[0], &deeper));
-    if (!sc_ids_empty(&below) && sc_ids_empty(&deeper)) return join_domain(u, n, need, &all, r);
-    SC_TRY(pull(u, n->children[0], &below, grouped, false, r));
-    SC_TRY(sc_opt_extend(o, r->plan, f.computed.v, f.columns.v, f.computed.n, &r->plan));
-    for (size_t i = 0; i < f.known.from.n; i++) SC_TRY(known(u, r, &f.known.from.v[i], f.known.to.v[i]));
-    const struct sc_subst values = inner_values(r);
-    for (size_t i = 0; i < f.inside.n; i++) {
-        const struct sc_expr *e;
-        SC_TRY(sc_opt_subst(o, f.inside.v[i], &values, &e));
-        SC_TRY_ALLOC(sc_vec_push(o->a, &f.keep, e));
-    }
-    SC_TRY_ALLOC(r->plan = sc_opt_filter(o, r->plan, f.keep.v, f.keep.n));
-    for (size_t i = 0; i < f.pulled.n; i++) SC_TRY_ALLOC(sc_vec_push(o->a, &r->preds, f.pulled.v[i]));
-    return NULL;
+    know_all(o, &r, &f.known);
+    add_inside(o, &r, &f.inside, &f.kept);
+    r.plan = sc_make_filter_all(o, sc_make_extended(o, r.plan, &f.computed), &f.kept);
+    sc_exprs_add_all(o, &r.preds, &f.pulled);
+    return r;
 }
 
 /* ---- projections and aggregates ---- */
 
-struct list {
-    struct sc_exprs exprs;
-    SC_VEC(struct sc_attr) out;
-};
-
-static struct sc_error *add(struct sc_unnest *u, struct list *l, const struct sc_expr *e, const struct sc_attr *t) {
-    SC_TRY_ALLOC(sc_vec_push(u->o->a, &l->exprs, e));
-    SC_TRY_ALLOC(sc_vec_push(u->o->a, &l->out, *t));
-    return NULL;
-}
-
-/* Passes on the columns of r->plan that its conditions and known values need. */
-static struct sc_error *carry(struct sc_unnest *u, const struct sc_unnested *r, struct list *l) {
-    struct sc_ids used = {0}, have = {0};
-    for (size_t i = 0; i < r->preds.n; i++) SC_TRY(sc_opt_refs(u->o, r->preds.v[i], &used, NULL));
-    for (size_t i = 0; i < r->to.n; i++) SC_TRY(sc_opt_refs(u->o, r->to.v[i], &used, NULL));
-    for (size_t i = 0; i < l->out.n; i++) ALLOC(sc_ids_add(u->o->a, &have, l->out.v[i].id));
-    for (uint32_t i = 0; i < r->plan->n_out; i++) {
-        const struct sc_attr *t = &r->plan->out[i];
-        if (!sc_ids_has(&used, t->id) || sc_ids_has(&have, t->id)) continue;
-        const struct sc_expr *x = sc_opt_attr(u->o->a, t);
-        SC_TRY_ALLOC(x);
-        SC_TRY(add(u, l, x, t));
-    }
-    return NULL;
-}
-
-static struct sc_error *need_exprs(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, struct sc_ids *ret) {
-    ALLOC(sc_ids_add_all(u->o->a, ret, need));
-    for (uint32_t i = 0; i < n->n_out; i++) SC_TRY(taken_by(u, n->exprs.exprs[i], ret));
-    return NULL;
-}
-
-static struct sc_error *pull_project(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool grouped, bool top,
-                                     struct sc_unnested *r) {
+static struct sc_unnested pull_project(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
     struct sc_opt *o = u->o;
-    struct sc_ids below = {0};
-    struct list l = {0};
-    SC_TRY(need_exprs(u, n, need, &below));
-    SC_TRY(pull(u, n->children[0], &below, grouped, top, r));
-    const struct sc_subst values = inner_values(r);
+    struct place input = below(u, at, n->exprs.exprs, n->n_out);
+    input.is_top = at.is_top;
+    struct sc_unnested r = pull(u, n->children[0], input);
+    struct sc_column_list columns = {0};
+    struct sc_exprs empty = {0};
     for (uint32_t i = 0; i < n->n_out; i++) {
-        const struct sc_expr *e;
-        SC_TRY(sc_opt_subst(o, n->exprs.exprs[i], &values, &e));
-        SC_TRY(add(u, &l, e, &n->out[i]));
+        sc_list_keep(o, &columns, inside(o, n->exprs.exprs[i], &r), n->out[i]);
+        if (r.empty.n)
+            sc_exprs_add(o, &empty, sc_make_subst(o, n->exprs.exprs[i], n->children[0], &r.empty));
     }
-    SC_TRY(carry(u, r, &l));
-    if (r->empty) {
-        const struct sc_subst empty = {n->children[0]->out, r->empty, n->children[0]->n_out, false};
-        r->empty = SC_NEW_N(o->a, const struct sc_expr *, n->n_out);
-        SC_TRY_ALLOC(r->empty);
-        for (uint32_t i = 0; i < n->n_out; i++) SC_TRY(sc_opt_subst(o, n->exprs.exprs[i], &empty, &r->empty[i]));
-    }
-    SC_TRY_ALLOC(r->plan = sc_opt_project(o, r->plan, l.exprs.v, l.out.v, (uint32_t)l.out.n));
-    return NULL;
+    carry(o, &r, &columns);
+    r.plan = sc_make_project(o, r.plan, &columns);
+    r.empty = empty;
+    return r;
 }
 
-/* An aggregate without groups gives a row for every outer row, also for those without input: the domain keeps them. */
-static struct sc_error *keep_empty(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, struct sc_unnested *r) {
-    struct sc_opt *o = u->o;
-    struct sc_unnested d = {0};
-    struct sc_ids outer = {0};
-    ALLOC(sc_ids_add_all(o->a, &outer, need));
-    for (size_t i = 0; i < r->preds.n; i++) SC_TRY(taken_by(u, r->preds.v[i], &outer));
-    SC_TRY(domain(u, &outer, &d));
-    const struct sc_subst values = inner_values(&d);
-    const struct sc_expr *condition = sc_opt_join_bool(o->a, SC_F_AND, r->preds.v, r->preds.n), *yes = sc_expr_bool(o->a, true);
-    SC_TRY_ALLOC(condition);
-    SC_TRY_ALLOC(yes);
-    SC_TRY(sc_opt_subst(o, condition, &values, &condition));
-    const struct sc_attr found = {o->next_id++, SC_STR("found"), yes->type, false};
-    SC_TRY(sc_opt_extend(o, r->plan, &yes, &found, 1, &r->plan));
-    SC_TRY_ALLOC(d.plan = sc_opt_join(o, SC_JOIN_LEFT, d.plan, r->plan, condition));
-    struct sc_attr maybe = found;
-    maybe.nullable = true;
-    const struct sc_expr *flag = sc_opt_attr(o->a, &maybe), *missing = flag ? sc_expr_call(o->a, SC_F_IS_NULL, yes->type, &flag, 1) : NULL;
-    SC_TRY_ALLOC(missing);
-    struct list l = {0};
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        const struct sc_expr *value = r->empty[i]; /* the aggregate's column until here: see pull_aggregate */
-        const struct sc_expr *nothing;
-        SC_TRY(sc_agg_fold_empty(o->a, n->exprs.exprs[i], &nothing));
-        if (!nothing->value->null) SC_TRY_ALLOC(value = sc_opt_case(o->a, missing, nothing, value));
-        SC_TRY(add(u, &l, value, &n->out[i]));
-    }
-    SC_TRY(carry(u, &d, &l));
-    SC_TRY_ALLOC(d.plan = sc_opt_project(o, d.plan, l.exprs.v, l.out.v, (uint32_t)l.out.n));
-    *r = d;
-    return NULL;
+static const struct sc_expr *of_no_rows(struct sc_opt *o, const struct sc_expr *call) {
+    if (!o->error)
+        sc_opt_note(o, sc_agg_fold_empty(o->a, call, &call));
+    return sc_made_expr(o, call);
 }
 
-static struct sc_error *pull_aggregate(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool top, struct sc_unnested *r) {
+/* An aggregate without groups gives a row for every outer row, also for those without input: the domain keeps them.
+ * `r` has the aggregate n by its ties, and in r.empty its columns. */
+static struct sc_unnested keep_empty(const struct sc_unnest *u, const struct sc_logical *n, struct place at,
+                                     struct sc_unnested r) {
     struct sc_opt *o = u->o;
-    struct sc_ids below = {0};
-    struct list l = {0};
-    bool global = n->exprs.n_groups == 0 ? !u->drops_empty : top && u->fills_groups;
-    SC_TRY(need_exprs(u, n, need, &below));
-    SC_TRY(pull(u, n->children[0], &below, true, false, r));
-    const struct sc_subst values = inner_values(r);
-    uint32_t n_groups = n->exprs.n_groups;
-    if (global) SC_TRY_ALLOC(r->empty = SC_NEW_N(o->a, const struct sc_expr *, SC_MAX(n->n_out, 1u)));
-    for (uint32_t i = 0; i <= n->n_out; i++) {
-        if (i == n->exprs.n_groups) {
-            SC_TRY(carry(u, r, &l));
-            n_groups = (uint32_t)l.out.n;
-        }
-        if (i == n->n_out) break;
-        const struct sc_expr *e;
+    const struct place tied = below(u, at, r.preds.v, r.preds.n);
+    struct sc_unnested d = domain(u, &tied.need);
+    struct sc_column_list columns = {0};
+    const struct sc_expr *missing = sc_make_missing(o, &r.plan);
+    d.plan = sc_make_join(o, SC_JOIN_LEFT, d.plan, r.plan, inside(o, sc_make_condition(o, &r.preds), &d));
+    for (size_t i = 0; i < r.empty.n; i++) {
+        const struct sc_expr *nothing = of_no_rows(o, n->exprs.exprs[i]), *value = r.empty.v[i];
+        sc_list_keep(o, &columns, nothing->value->null ? value : sc_make_if(o, missing, nothing, value), n->out[i]);
+    }
+    carry(o, &d, &columns);
+    d.plan = sc_make_project(o, d.plan, &columns);
+    return d;
+}
+
+static struct sc_unnested pull_aggregate(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
+    struct sc_opt *o = u->o;
+    const uint32_t n_groups = n->exprs.n_groups;
+    const bool is_total = n_groups ? at.is_top && u->fills_groups : !u->drops_empty; /* a row for each outer row */
+    struct sc_unnested r = pull(u, n->children[0], below(u, (struct place){at.need, true}, n->exprs.exprs, n->n_out));
+    struct sc_column_list columns = {0};
+    for (uint32_t i = 0; i < n_groups; i++) {
+        sc_list_keep(o, &columns, inside(o, n->exprs.exprs[i], &r), n->out[i]);
+        if (is_total)
+            sc_exprs_add(o, &r.empty, sc_make_null(o, n->out[i].type));
+    }
+    carry(o, &r, &columns);
+    columns.n_groups = (uint32_t)columns.out.n;
+    for (uint32_t i = n_groups; i < n->n_out; i++) {
+        const struct sc_expr *e = inside(o, n->exprs.exprs[i], &r);
         struct sc_attr t = n->out[i];
-        SC_TRY(sc_opt_subst(o, n->exprs.exprs[i], &values, &e));
-        if (global && !top) t.id = o->next_id++; /* the subquery's own attribute is made above, with the value for no rows */
-        SC_TRY(add(u, &l, e, &t));
+        t.id = is_total && !at.is_top ? o->next_id++ : t.id; /* keep_empty makes the subquery's own */
+        sc_list_keep(o, &columns, e, t);
         t.nullable = true; /* above the outer join */
-        if (global && i < n->exprs.n_groups) SC_TRY_ALLOC(r->empty[i] = sc_opt_null(o->a, t.type));
-        else if (global && top) SC_TRY(sc_agg_fold_empty(o->a, e, &r->empty[i]));
-        else if (global) SC_TRY_ALLOC(r->empty[i] = sc_opt_attr(o->a, &t));
+        if (is_total)
+            sc_exprs_add(o, &r.empty, at.is_top ? of_no_rows(o, e) : sc_make_column(o, &t));
     }
-    SC_TRY_ALLOC(r->plan = sc_opt_aggregate(o, r->plan, l.exprs.v, l.out.v, (uint32_t)l.out.n, n_groups));
-    return global && !top ? keep_empty(u, n, need, r) : NULL;
+    r.plan = sc_make_aggregate(o, r.plan, &columns);
+    return is_total && !at.is_top ? keep_empty(u, n, at, r) : r;
 }
 
-/* ---- LIMIT: of each outer row's rows ---- */
+/* ---- limits and windows: each outer row has its own ---- */
 
-static struct sc_error *pull_limit(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool top, struct sc_unnested *r) {
+/* The rows of r->plan are numbered within what ties them to an outer row, which makes a top-N by key. */
+static const struct sc_logical *limit_each(struct sc_opt *o, const struct sc_unnested *r, const struct sc_logical *n,
+                                           const struct sc_logical *sort, const struct sc_exprs *ties) {
+    const struct sc_type *t = sc_type_of(SC_T_INT);
+    const uint64_t offset = SC_MIN(n->limit.offset, (uint64_t)INT32_MAX);
+    const bool is_sorted = sort->op == SC_L_SORT;
+    struct sc_column_list fns = {0};
+    struct sc_exprs bounds = {0};
+    const struct sc_expr *number =
+        sc_make_running(o, sc_make_call(o, SC_F_ROW_NUMBER, t, NULL, NULL), ties, is_sorted ? sort->sort.keys : NULL,
+                        is_sorted ? sort->sort.n_keys : 0);
+    number = sc_list_add(o, &fns, number);
+    if (offset)
+        sc_exprs_add(o, &bounds, sc_make_test(o, SC_F_GT, number, sc_make_integer(o, t, (int64_t)offset)));
+    if (n->limit.limit < INT32_MAX - offset)
+        sc_exprs_add(o, &bounds,
+                     sc_make_test(o, SC_F_LE, number, sc_make_integer(o, t, (int64_t)(offset + n->limit.limit))));
+    return sc_make_filter_all(o, sc_make_window(o, r->plan, &fns), &bounds);
+}
+
+static struct sc_unnested pull_limit(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
     struct sc_opt *o = u->o;
-    if (n->limit.offset == 0 && n->limit.limit > 0 && sc_is_one_row(n->children[0])) return pull(u, n->children[0], need, false, top, r);
-    const struct sc_logical *from, *sort = n->children[0]->op == SC_L_SORT ? n->children[0] : NULL;
-    SC_TRY(sc_opt_fresh(o, n->children[0], &from)); /* the aggregate below makes the subquery's own attributes */
-    struct sc_ids below = {0};
-    ALLOC(sc_ids_add_all(o->a, &below, need));
-    if (sort) {
-        sort = from;
-        from = from->children[0];
-        for (uint32_t i = 0; i < sort->sort.n_keys; i++) SC_TRY(taken_by(u, sort->sort.keys[i].expr, &below));
+    if (!n->limit.offset && n->limit.limit && sc_is_one_row(n->children[0]))
+        return pull(u, n->children[0], (struct place){at.need, false, at.is_top});
+    const struct sc_logical *copy = sc_make_fresh(o, n->children[0]); /* the subquery's own attributes are made last */
+    const bool is_sorted = copy->op == SC_L_SORT, takes_any = !is_sorted && !n->limit.offset && n->limit.limit == 1;
+    struct place input = {sc_ids_copy(o, &at.need), true};
+    struct sc_column_list columns = {0};
+    for (uint32_t i = 0; is_sorted && i < copy->sort.n_keys; i++)
+        add_taken(u, &copy->sort.keys[i].expr, 1, &input.need);
+    struct sc_unnested r = pull(u, is_sorted ? copy->children[0] : copy, input);
+    carry(o, &r, &columns);
+    columns.n_groups = (uint32_t)columns.out.n;
+    if (!takes_any)
+        r.plan = limit_each(o, &r, n, is_sorted ? sc_make_with_exprs(o, copy, inside, &r) : copy, &columns.exprs);
+    for (uint32_t i = 0; i < copy->n_out; i++) {
+        const struct sc_expr *e = sc_make_column(o, &copy->out[i]);
+        sc_list_put(o, &columns, takes_any ? sc_make_call(o, SC_F_FIRST, e->type, e, NULL) : e, n->out[i]);
     }
-    SC_TRY(pull(u, from, &below, true, false, r));
-    if (sort || n->limit.offset || n->limit.limit != 1) {
-        const struct sc_subst values = inner_values(r);
-        uint32_t n_keys = sort ? sort->sort.n_keys : 0;
-        struct sc_sort_key *keys = SC_NEW_N(o->a, struct sc_sort_key, SC_MAX(n_keys, 1u));
-        struct list ties = {0};
-        SC_TRY_ALLOC(keys);
-        for (uint32_t i = 0; i < n_keys; i++) {
-            keys[i] = sort->sort.keys[i];
-            SC_TRY(sc_opt_subst(o, sort->sort.keys[i].expr, &values, &keys[i].expr));
-        }
-        SC_TRY(carry(u, r, &ties));
-        return sc_unnest_limit(o, r->plan, keys, n_keys, from, n, &ties.exprs, ties.out.v, &r->plan);
+    r.plan = (takes_any ? sc_make_aggregate : sc_make_project)(o, r.plan, &columns);
+    return r;
+}
+
+static const struct sc_expr *partition_by(struct sc_opt *o, const struct sc_expr *fn, void *keys) {
+    const struct sc_exprs *ties = keys;
+    const uint32_t head = fn->window->n_args + fn->window->n_partition;
+    struct sc_window_spec *spec = SC_MAKE_N(o, struct sc_window_spec, 1);
+    struct sc_exprs args = {0};
+    struct sc_expr x = *fn;
+    for (size_t i = 0; i < fn->n_args + ties->n; i++)
+        sc_exprs_add(o, &args, i < head ? fn->args[i] : i < head + ties->n ? ties->v[i - head] : fn->args[i - ties->n]);
+    if (spec) {
+        *spec = *fn->window;
+        spec->n_partition += (uint32_t)ties->n;
     }
-    struct list l = {0};
-    SC_TRY(carry(u, r, &l));
-    uint32_t n_groups = (uint32_t)l.out.n;
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        const struct sc_expr *x = sc_opt_attr(o->a, &from->out[i]);
-        SC_TRY_ALLOC(x);
-        SC_TRY_ALLOC(x = sc_expr_call(o->a, SC_F_FIRST, x->type, &x, 1));
-        SC_TRY(add(u, &l, x, &n->out[i]));
-    }
-    SC_TRY_ALLOC(r->plan = sc_opt_aggregate(o, r->plan, l.exprs.v, l.out.v, (uint32_t)l.out.n, n_groups));
-    return NULL;
+    x.window = spec;
+    return sc_make_with_arguments(o, &x, &args);
+}
+
+static struct sc_unnested pull_window(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
+    struct sc_unnested r = pull(u, n->children[0], (struct place){at.need, true});
+    struct sc_column_list ties = {0};
+    carry(u->o, &r, &ties);
+    r.plan = sc_make_with_children(u->o, sc_make_with_exprs(u->o, n, partition_by, &ties.exprs), &r.plan);
+    return r;
 }
 
 /* ---- joins ---- */
 
-/* Both sides are tied to the same outer value: so they are tied to each other. */
-static struct sc_error *tie_sides(struct sc_unnest *u, const struct sc_unnested *l, const struct sc_unnested *r, struct sc_exprs *on) {
-    struct sc_ids ids[2] = {{0}, {0}};
-    ALLOC(sc_ids_add_out(u->o->a, &ids[0], l->plan) && sc_ids_add_out(u->o->a, &ids[1], r->plan));
-    for (size_t i = 0; i < l->preds.n; i++) {
-        struct tied a, b;
-        SC_TRY(tie(u, l->preds.v[i], &ids[0], &a));
-        for (size_t k = 0; a.outer && k < r->preds.n; k++) {
-            SC_TRY(tie(u, r->preds.v[k], &ids[1], &b));
-            if (!b.outer || !sc_expr_eq(a.outer, b.outer)) continue;
-            const struct sc_expr *e = sc_expr_call2(u->o->a, a.null_safe && b.null_safe ? SC_F_EQ_NULL : SC_F_EQ, sc_type_of(SC_T_BOOLEAN), a.inner, b.inner);
-            SC_TRY_ALLOC(e ? sc_vec_push(u->o->a, on, e) : NULL);
+/* Where both sides are tied to the same outer value, they are tied to each other. */
+static struct sc_unnested pull_inner_join(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
+    struct sc_opt *o = u->o;
+    const struct place places[] = {{.is_grouped = at.is_grouped}, {at.need, at.is_grouped}};
+    const bool left_has_need = is_correlated(u, n->children[0]);
+    struct sc_unnested l = pull(u, n->children[0], places[left_has_need]);
+    const struct sc_unnested r = pull(u, n->children[1], places[!left_has_need]);
+    const struct sc_ids ids[] = {sc_output_ids(o, l.plan), sc_output_ids(o, r.plan)};
+    struct sc_exprs on = sc_conjuncts_of(o, n->join.condition);
+    for (size_t i = 0; i < l.preds.n; i++) {
+        const struct sc_equi a = sc_equi_of(o, l.preds.v[i], &u->ids, &ids[0]);
+        for (size_t k = 0; a.left && k < r.preds.n; k++) {
+            const struct sc_equi b = sc_equi_of(o, r.preds.v[k], &u->ids, &ids[1]);
+            if (b.left && sc_expr_eq(a.left, b.left))
+                sc_exprs_add(o, &on,
+                             sc_make_test(o, a.null_safe && b.null_safe ? SC_F_EQ_NULL : SC_F_EQ, a.right, b.right));
         }
     }
-    return NULL;
+    l.plan = sc_make_join(o, SC_JOIN_INNER, l.plan, r.plan, sc_make_condition(o, &on));
+    sc_exprs_add_all(o, &l.preds, &r.preds);
+    know_all(o, &l, &r.known);
+    return l;
 }
 
-static struct sc_error *pull_inner(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool grouped, struct sc_unnested *r) {
+/* Of a join that preserves its left side: what ties the right side to the outer row becomes part of its condition. */
+static struct sc_unnested pull_left_join(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
     struct sc_opt *o = u->o;
-    struct sc_ids taken = {0}, none = {0};
-    struct sc_unnested right = {0};
-    struct sc_exprs on = {0};
-    SC_TRY(taken_by_plan(u, n->children[0], &taken));
-    bool to_left = !sc_ids_empty(&taken);
-    SC_TRY(pull(u, n->children[0], to_left ? need : &none, grouped, false, r));
-    SC_TRY(pull(u, n->children[1], to_left ? &none : need, grouped, false, &right));
-    if (n->join.condition) ALLOC(sc_opt_split(o->a, n->join.condition, &on));
-    SC_TRY(tie_sides(u, r, &right, &on));
-    const struct sc_expr *condition = on.n ? sc_opt_join_bool(o->a, SC_F_AND, on.v, on.n) : NULL;
-    if (on.n) SC_TRY_ALLOC(condition);
-    SC_TRY_ALLOC(r->plan = sc_opt_join(o, SC_JOIN_INNER, r->plan, right.plan, condition));
-    for (size_t i = 0; i < right.preds.n; i++) SC_TRY_ALLOC(sc_vec_push(o->a, &r->preds, right.preds.v[i]));
-    for (size_t i = 0; i < right.from.n; i++) SC_TRY(known(u, r, &right.from.v[i], right.to.v[i]));
-    return NULL;
+    struct sc_exprs all = sc_conjuncts_of(o, n->join.condition), on = {0};
+    if (sc_opt_compares_nulls(n) && is_correlated(u, n->children[1])) /* it takes no further condition */
+        return unsupported(u, "a NOT IN inside it refers to two enclosing queries");
+    at = below(u, at, all.v, all.n);
+    sc_ids_insert_all(o, &at.need, ours(u, sc_plan_outer_of(o, n->children[1])));
+    struct sc_unnested l = pull(u, n->children[0], at);
+    const struct sc_unnested r = pull(u, n->children[1], (struct place){0});
+    sc_exprs_add_all(o, &all, &r.preds);
+    add_inside(o, &l, &all, &on);
+    l.plan = sc_make_rejoined(o, n, (const struct sc_logical *[]){l.plan, r.plan}, sc_make_condition(o, &on));
+    return l;
 }
 
-/* Joins that keep rows of the left side: what ties the right side to the outer row becomes part of their condition. */
-static struct sc_error *pull_left(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool grouped, struct sc_unnested *r) {
-    struct sc_opt *o = u->o;
-    struct sc_ids below = {0}, none = {0};
-    struct sc_unnested right = {0};
-    struct sc_exprs on = {0};
-    SC_TRY(taken_by_plan(u, n->children[1], &below));
-    /* A null-aware join takes no further condition; subquery.c only makes it over subqueries without correlation. */
-    if (!sc_ids_empty(&below) && (n->join.type == SC_JOIN_ANTI_NULL || n->join.null_aware)) return unsupported("a NOT IN inside it refers to two enclosing queries");
-    if (n->join.condition) SC_TRY(taken_by(u, n->join.condition, &below));
-    ALLOC(sc_ids_add_all(o->a, &below, need));
-    SC_TRY(pull(u, n->children[0], &below, grouped, false, r));
-    SC_TRY(pull(u, n->children[1], &none, false, false, &right));
-    if (n->join.condition) ALLOC(sc_opt_split(o->a, n->join.condition, &on));
-    for (size_t i = 0; i < right.preds.n; i++) SC_TRY_ALLOC(sc_vec_push(o->a, &on, right.preds.v[i]));
-    const struct sc_subst values = inner_values(r);
-    for (size_t i = 0; i < on.n; i++) SC_TRY(sc_opt_subst(o, on.v[i], &values, &on.v[i]));
-    struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
-    SC_TRY_ALLOC(x);
-    *x = *n;
-    x->join.condition = on.n ? sc_opt_join_bool(o->a, SC_F_AND, on.v, on.n) : NULL;
-    if (on.n) SC_TRY_ALLOC(x->join.condition);
-    const struct sc_logical *children[] = {r->plan, right.plan};
-    SC_TRY_ALLOC(r->plan = sc_opt_with_children(o, x, children));
-    return NULL;
-}
-
-static struct sc_error *pull_join(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool grouped, struct sc_unnested *r) {
-    struct sc_opt *o = u->o;
-    struct sc_ids taken = {0};
-    switch (n->join.type) {
-    case SC_JOIN_INNER:
-        if (n->join.condition) SC_TRY(taken_by(u, n->join.condition, &taken));
-        if (sc_ids_empty(&taken)) return pull_inner(u, n, need, grouped, r);
-        const struct sc_logical *cross = sc_opt_join(o, SC_JOIN_INNER, n->children[0], n->children[1], NULL);
-        SC_TRY_ALLOC(cross);
-        SC_TRY_ALLOC(cross = sc_opt_filter(o, cross, &n->join.condition, 1));
-        return pull(u, cross, need, grouped, false, r);
-    case SC_JOIN_RIGHT: {
-        const struct sc_logical *turned = sc_opt_join(o, SC_JOIN_LEFT, n->children[1], n->children[0], n->join.condition);
-        SC_TRY_ALLOC(turned);
-        return pull_left(u, turned, need, grouped, r);
-    }
-    case SC_JOIN_LEFT:
-    case SC_JOIN_SEMI:
-    case SC_JOIN_ANTI:
-    case SC_JOIN_ANTI_NULL:
-    case SC_JOIN_MARK:
-    case SC_JOIN_SINGLE: return pull_left(u, n, need, grouped, r);
-    default: return unsupported("a FULL JOIN inside it refers to the outer query");
-    }
-}
-
-/* ---- windows: each outer row has its own ---- */
-
-static struct sc_error *pull_window(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, struct sc_unnested *r) {
-    struct sc_arena *a = u->o->a;
-    struct list ties = {0};
-    SC_TRY(pull(u, n->children[0], need, true, false, r));
-    SC_TRY(carry(u, r, &ties));
-    struct sc_logical *x = SC_NEW(a, struct sc_logical);
-    SC_TRY_ALLOC(x);
-    *x = *n;
-    SC_TRY_ALLOC(x->window.fns = SC_NEW_N(a, const struct sc_expr *, n->window.n));
-    for (uint32_t i = 0; i < n->window.n; i++) {
-        const struct sc_expr *fn = n->window.fns[i];
-        uint32_t n_ties = (uint32_t)ties.exprs.n, head = fn->window->n_args + fn->window->n_partition;
-        struct sc_window_spec *spec = SC_NEW(a, struct sc_window_spec);
-        struct sc_expr *copy = SC_NEW(a, struct sc_expr);
-        const struct sc_expr **args = SC_NEW_N(a, const struct sc_expr *, (size_t)fn->n_args + n_ties);
-        SC_TRY_ALLOC(spec && copy && args ? u : NULL);
-        memcpy(args, fn->args, head * sizeof *args);
-        if (n_ties) memcpy(args + head, ties.exprs.v, n_ties * sizeof *args);
-        memcpy(args + head + n_ties, fn->args + head, (fn->n_args - head) * sizeof *args);
-        *spec = *fn->window;
-        spec->n_partition += n_ties;
-        *copy = *fn;
-        copy->args = args;
-        copy->n_args += n_ties;
-        copy->window = spec;
-        x->window.fns[i] = copy;
-    }
-    SC_TRY_ALLOC(r->plan = sc_opt_with_children(u->o, x, &r->plan));
-    return NULL;
-}
-
-/* ---- lists ---- */
-
-static struct sc_error *pull_generate(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool grouped, struct sc_unnested *r) {
-    struct sc_ids below = {0};
-    ALLOC(sc_ids_add_all(u->o->a, &below, need));
-    SC_TRY(taken_by(u, n->generate.list, &below));
-    SC_TRY(pull(u, n->children[0], &below, grouped, false, r));
-    const struct sc_subst values = inner_values(r);
-    struct sc_logical *x = SC_NEW(u->o->a, struct sc_logical);
-    SC_TRY_ALLOC(x);
-    *x = *n;
-    SC_TRY(sc_opt_subst(u->o, n->generate.list, &values, &x->generate.list));
-    SC_TRY_ALLOC(r->plan = sc_opt_with_children(u->o, x, &r->plan));
-    return NULL;
+static struct sc_unnested pull_join(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
+    const struct sc_logical *left = n->children[0], *right = n->children[1];
+    const struct sc_expr *on = n->join.condition;
+    if (n->join.type == SC_JOIN_INNER && takes_outer(u, on))
+        return pull(u, sc_make_filter(u->o, sc_make_join(u->o, SC_JOIN_INNER, left, right, NULL), on), at);
+    if (n->join.type == SC_JOIN_RIGHT)
+        return pull(u, sc_make_join(u->o, SC_JOIN_LEFT, right, left, on), at);
+    if (n->join.type == SC_JOIN_FULL || n->join.type == SC_JOIN_RIGHT_SEMI || n->join.type == SC_JOIN_RIGHT_ANTI)
+        return unsupported(u, "a FULL JOIN inside it refers to the outer query");
+    return n->join.type == SC_JOIN_INNER ? pull_inner_join(u, n, at) : pull_left_join(u, n, at);
 }
 
 /* ---- unions ---- */
 
-/* One branch: all ties to the outer row become columns, in the order of u->outer->out. */
-static struct sc_error *pull_branch(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, const struct sc_logical **ret) {
+/* One input, with the outer attributes of `need` as further columns. */
+static const struct sc_logical *pull_input(const struct sc_unnest *u, const struct sc_logical *n,
+                                           const struct sc_ids *need) {
     struct sc_opt *o = u->o;
-    struct sc_unnested r = {0};
-    SC_TRY(pull(u, n, need, true, false, &r));
-    const struct sc_subst values = inner_values(&r);
-    struct sc_exprs still = {0};
+    struct sc_unnested r = pull(u, n, (struct place){*need, true});
+    struct sc_column_list columns = {0};
+    struct sc_exprs kept = {0};
     for (size_t i = 0; i < r.preds.n; i++) {
-        const struct sc_expr *e;
-        SC_TRY(sc_opt_subst(o, r.preds.v[i], &values, &e));
-        if (e->fn != SC_F_EQ_NULL || !sc_expr_eq(e->args[0], e->args[1])) SC_TRY_ALLOC(sc_vec_push(o->a, &still, e));
+        const struct sc_expr *e = inside(o, r.preds.v[i], &r);
+        if (!sc_expr_is_call(e, SC_F_EQ_NULL) || !sc_expr_eq(e->args[0], e->args[1]))
+            sc_exprs_add(o, &kept, e);
     }
-    SC_TRY_ALLOC(r.plan = sc_opt_filter(o, r.plan, still.v, still.n));
-    struct list l = {0};
-    for (uint32_t i = 0; i < n->n_out; i++) {
-        const struct sc_expr *x = sc_opt_attr(o->a, &n->out[i]);
-        SC_TRY_ALLOC(x);
-        SC_TRY(add(u, &l, x, &n->out[i]));
-    }
-    for (uint32_t i = 0; i < u->outer->n_out; i++) {
-        if (!sc_ids_has(need, u->outer->out[i].id)) continue;
-        const struct sc_expr *x = outer_column(u, &u->outer->out[i]);
-        SC_TRY_ALLOC(x);
-        SC_TRY(sc_opt_subst(o, x, &values, &x));
-        struct sc_attr t = u->outer->out[i];
-        t.id = o->next_id++;
-        t.nullable = true;
-        SC_TRY(add(u, &l, x, &t));
-    }
-    SC_TRY_ALLOC(*ret = sc_opt_project(o, r.plan, l.exprs.v, l.out.v, (uint32_t)l.out.n));
-    return NULL;
+    for (uint32_t i = 0; i < n->n_out; i++)
+        sc_list_pass(o, &columns, &n->out[i]);
+    for (const struct sc_attr *t = u->outer->out; t < u->outer->out + u->outer->n_out; t++)
+        if (sc_ids_has(need, t->id))
+            sc_list_keep(o, &columns, inside(o, outer_column(o, t), &r),
+                         (struct sc_attr){o->next_id++, t->name, t->type, true});
+    return sc_make_project(o, sc_make_filter_all(o, r.plan, &kept), &columns);
 }
 
-static struct sc_error *pull_union(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, struct sc_unnested *r) {
+static struct sc_unnested pull_union(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
     struct sc_opt *o = u->o;
-    struct sc_ids all = {0};
-    ALLOC(sc_ids_add_all(o->a, &all, need));
-    SC_TRY(taken_by_plan(u, n, &all));
-    struct sc_logical *x = SC_NEW(o->a, struct sc_logical);
-    SC_TRY_ALLOC(x);
-    *x = *n;
-    SC_TRY_ALLOC(x->children = SC_NEW_N(o->a, const struct sc_logical *, n->n_children));
-    for (uint32_t i = 0; i < n->n_children; i++) SC_TRY(pull_branch(u, n->children[i], &all, &x->children[i]));
-    x->n_out = x->children[0]->n_out;
-    SC_TRY_ALLOC(x->out = SC_NEW_N(o->a, struct sc_attr, x->n_out));
-    memcpy(x->out, n->out, n->n_out * sizeof *x->out);
-    for (uint32_t i = 0, at = n->n_out; i < u->outer->n_out; i++) {
-        const struct sc_attr *t = &u->outer->out[i];
-        if (!sc_ids_has(&all, t->id)) continue;
-        x->out[at] = *t;
-        x->out[at].id = o->next_id++;
-        x->out[at].nullable = true;
-        const struct sc_expr *inside = sc_opt_attr(o->a, &x->out[at++]), *outside = outer_column(u, t);
-        SC_TRY_ALLOC(inside);
-        SC_TRY_ALLOC(outside);
-        const struct sc_expr *same = sc_expr_call2(o->a, SC_F_EQ_NULL, sc_type_of(SC_T_BOOLEAN), outside, inside);
-        SC_TRY_ALLOC(same ? sc_vec_push(o->a, &r->preds, same) : NULL);
-        SC_TRY(known(u, r, t, inside));
+    struct sc_ids need = ours(u, sc_plan_outer_of(o, n));
+    struct sc_column_list columns = {0};
+    struct sc_unnested r = {0};
+    struct sc_logical x = *n;
+    sc_ids_insert_all(o, &need, at.need);
+    x.children = SC_MAKE_N(o, const struct sc_logical *, n->n_children);
+    for (uint32_t i = 0; x.children && i < n->n_children; i++)
+        x.children[i] = pull_input(u, n->children[i], &need);
+    for (uint32_t i = 0; i < n->n_out; i++)
+        sc_list_pass(o, &columns, &n->out[i]);
+    for (const struct sc_attr *t = u->outer->out; t < u->outer->out + u->outer->n_out; t++) {
+        if (!sc_ids_has(&need, t->id))
+            continue;
+        const struct sc_attr inner = {o->next_id++, t->name, t->type, true};
+        sc_list_pass(o, &columns, &inner);
+        tie(o, &r, t, &inner);
     }
-    r->plan = x;
-    return NULL;
+    x.out = columns.out.v;
+    x.n_out = (uint32_t)columns.out.n;
+    r.plan = sc_make_node(o, &x);
+    return r;
 }
 
-static struct sc_error *pull(struct sc_unnest *u, const struct sc_logical *n, const struct sc_ids *need, bool grouped, bool top, struct sc_unnested *r) {
-    struct sc_ids taken = {0};
-    SC_TRY(taken_by_plan(u, n, &taken));
-    if (sc_ids_empty(&taken)) return pull_nothing(u, n, need, r);
-    switch (n->op) {
-    case SC_L_FILTER: return pull_filter(u, n, need, grouped, r);
-    case SC_L_PROJECT: return pull_project(u, n, need, grouped, top, r);
-    case SC_L_AGGREGATE: return pull_aggregate(u, n, need, top, r);
-    case SC_L_SORT: return pull(u, n->children[0], need, grouped, top, r);
-    case SC_L_REPARTITION:
-    case SC_L_HINT:
+static struct sc_unnested pull_generate(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
+    struct sc_unnested r = pull(u, n->children[0], below(u, at, &n->generate.list, 1));
+    r.plan = sc_make_with_children(u->o, sc_make_with_exprs(u->o, n, inside, &r), &r.plan);
+    return r;
+}
+
+static struct sc_unnested pull(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
+    static struct sc_unnested (*const by_operator[])(const struct sc_unnest *, const struct sc_logical *,
+                                                     struct place) = {
+        [SC_L_FILTER] = pull_filter, [SC_L_PROJECT] = pull_project,   [SC_L_AGGREGATE] = pull_aggregate,
+        [SC_L_LIMIT] = pull_limit,   [SC_L_WINDOW] = pull_window,     [SC_L_JOIN] = pull_join,
+        [SC_L_UNION] = pull_union,   [SC_L_GENERATE] = pull_generate,
+    };
+    if (!is_correlated(u, n) || u->o->error)
+        return with_domain(u, n, &at.need);
+    if (n->op < SC_COUNTOF(by_operator) && by_operator[n->op])
+        return by_operator[n->op](u, n, at);
+    if (n->op == SC_L_REPARTITION || n->op == SC_L_HINT)
         sc_warn(u->o->env->warner, "A correlated subquery ignores %s above its references to the outer query.",
                 n->op == SC_L_HINT ? SC_F("the hint %s", n->hint.text) : "repartitioning");
-        return pull(u, n->children[0], need, grouped, top, r);
-    case SC_L_LIMIT: return pull_limit(u, n, need, top, r);
-    case SC_L_JOIN: return pull_join(u, n, need, grouped, r);
-    case SC_L_UNION: return pull_union(u, n, need, r);
-    case SC_L_WINDOW: return pull_window(u, n, need, r);
-    case SC_L_GENERATE: return pull_generate(u, n, need, grouped, r);
-    default:
-        if (!n->n_children) return SC_ERR(INTERNAL_ERROR, {"message", "A plan leaf refers to an outer query."});
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in a correlated subquery", sc_logical_info(n)->sql)});
-    }
+    if (n->op == SC_L_REPARTITION || n->op == SC_L_HINT || n->op == SC_L_SORT)
+        return pull(u, n->children[0], at);
+    if (!n->n_children)
+        return fail(u, SC_ERR(INTERNAL_ERROR, {"message", "A plan leaf refers to an outer query."}));
+    return fail(u,
+                SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("%s in a correlated subquery", sc_logical_info(n)->sql)}));
 }
 
-struct sc_error *sc_unnest_init(struct sc_unnest *u, struct sc_opt *o, const struct sc_logical *outer) {
-    *u = (struct sc_unnest){.o = o, .outer = outer};
-    ALLOC(sc_ids_add_out(o->a, &u->ids, outer));
-    return NULL;
-}
-
-struct sc_error *sc_unnest(struct sc_unnest *u, const struct sc_logical *subquery, bool value, struct sc_unnested *ret) {
-    *ret = (struct sc_unnested){0};
-    return pull(u, subquery, &(struct sc_ids){0}, false, value, ret);
+struct sc_unnested sc_unnest(struct sc_unnest u, const struct sc_logical *subquery) {
+    u.ids = sc_output_ids(u.o, u.outer);
+    return pull(&u, subquery, (struct place){.is_top = u.is_value});
 }
