@@ -86,6 +86,25 @@ static void check_null_safe(const struct sc_plan *n, const struct sc_plan *was) 
     for (uint32_t i = 0; i < n->n_children; i++) check_null_safe(n->children[i], was->children[i]);
 }
 
+/* The first stage with each operator is a seed of tests/fuzz/fuzz_plan.c. One that the decoder refuses would lead that nowhere. */
+static void check_seed(const struct sc_buf *stage, int op) {
+    const char *root = getenv("SC_ROOT"), *mode = getenv("SC_GOLDEN");
+    const bool writes = mode && strcmp(mode, "write") == 0;
+    FILE *f = fopen(SC_F("%s/tests/fuzz/corpus/plan/operator-%d", root ? root : ".", op), writes ? "w+" : "r");
+    unsigned char body[1 << 14];
+    struct sc_buf b = {0};
+    struct sc_stage *s;
+    if (f && writes) fwrite(stage->p + SC_PLAN_HEAD, 1, stage->n - SC_PLAN_HEAD, f), rewind(f);
+    const size_t n = f ? fread(body, 1, sizeof body, f) : 0;
+    if (f) fclose(f);
+    sc_put_bytes(&b, stage->p, 8); /* magic and version */
+    sc_put_u32(&b, (uint32_t)n);
+    sc_put_u64(&b, XXH3_64bits(body, n));
+    sc_put_bytes(&b, body, n);
+    if (sc_stage_decode(&t.a, b.p, b.n, &s)) fail_msg("the seed of operator %d is out of date: run this test with SC_GOLDEN=write", op);
+    sc_buf_free(&b);
+}
+
 static void round_trip(const struct sc_query *q, bool *seen) {
     for (uint32_t i = 0; i < q->n_stages; i++) {
         struct sc_buf b = {0}, again = {0};
@@ -98,7 +117,12 @@ static void round_trip(const struct sc_query *q, bool *seen) {
         assert_null(sc_stage_encode(&again, s));
         assert_int_equal(b.n, again.n);
         assert_memory_equal(b.p, again.p, b.n);
+        bool was_seen[SC_OP_COUNT];
+        memcpy(was_seen, seen, sizeof was_seen);
         mark(s->root, seen);
+        int op = 0;
+        while (op < SC_OP_COUNT && seen[op] == was_seen[op]) op++;
+        if (op < SC_OP_COUNT) check_seed(&b, op);
         check_null_safe(s->root, q->stages[i].root);
         sc_buf_free(&b);
         sc_buf_free(&again);
