@@ -11,7 +11,7 @@ bool sc_window_is_value(const struct sc_expr *call);
 bool sc_window_is_within(const struct sc_frame_spec *frame, uint64_t rows);
 
 /* The best one for frames of any length, with or without the optimization SlidingStates. SC_ALGORITHM_NONE: the
- * function is no aggregate of its frame. */
+ * function is not an aggregate of its frame. */
 enum sc_algorithm sc_window_algorithm(const struct sc_window_fn *f, bool slides_states);
 /* Can f be computed by its own `algorithm`? */
 bool sc_window_algorithm_fits(const struct sc_window_fn *f);

@@ -38,6 +38,9 @@
 #define CACHED_GROUPS 5e4
 #define NEW_GROUP 15.0
 #define GROUP_BYTE 0.5
+#define GROUPED_ROW 12.0 /* where keys and functions are not looked at */
+#define SHUFFLE_ROW 20.0
+#define SHUFFLE_BYTE 2.5
 #define SORT_ROW 60.0
 #define SORT_BYTE 0.6
 #define GAIN_MIN 1e5
@@ -198,6 +201,18 @@ static double spill_cost(double bytes) {
     return fmax(bytes - IN_MEMORY_BYTES, 0) * SPILL_BYTE;
 }
 
+double sc_cost_of_grouping(double rows, struct sc_volume groups) {
+    return rows * GROUPED_ROW + groups.rows * (NEW_GROUP + groups.row_bytes * GROUP_BYTE);
+}
+
+double sc_cost_of_shuffling(struct sc_volume v) {
+    return v.rows * (SHUFFLE_ROW + v.row_bytes * SHUFFLE_BYTE);
+}
+
+double sc_cost_of_sorting(struct sc_volume v) {
+    return v.rows * (SORT_ROW + v.row_bytes * SORT_BYTE);
+}
+
 /* For an input row. Calls share equal filters, and one look-up for those that exclude each other. */
 static double grouping_cost(struct sc_opt *o, const struct sc_logical *n, double groups) {
     const struct sc_expr **filters = SC_MAKE_N(o, const struct sc_expr *, n->n_out);
@@ -238,7 +253,7 @@ static double filter_cost(struct sc_opt *o, const struct sc_logical *n) {
 /* Without that of its input. */
 static double operator_cost(struct sc_opt *o, const struct sc_logical *n, struct sc_volume in, struct sc_volume out) {
     if (n->op == SC_L_AGGREGATE)
-        return in.rows * grouping_cost(o, n, out.rows) + out.rows * (NEW_GROUP + out.row_bytes * GROUP_BYTE) +
+        return in.rows * grouping_cost(o, n, out.rows) + sc_cost_of_grouping(0, out) +
                spill_cost(out.rows * out.row_bytes * STATE_BYTES);
     struct sc_logical copy = *n;
     double per_row = 0;
@@ -246,7 +261,7 @@ static double operator_cost(struct sc_opt *o, const struct sc_logical *n, struct
         return in.rows * filter_cost(o, n);
     sc_opt_note(o, sc_logical_map_exprs(o->a, &copy, add_calls, &per_row));
     if (n->op == SC_L_SORT || n->op == SC_L_WINDOW || n->op == SC_L_REPARTITION || n->op == SC_L_RECURSE)
-        return in.rows * per_row + out.rows * (SORT_ROW + out.row_bytes * SORT_BYTE);
+        return in.rows * per_row + sc_cost_of_sorting(out);
     if (n->op == SC_L_SCRIPT || n->op == SC_L_NATIVE || n->op == SC_L_PYTHON_MAP)
         return in.rows * PYTHON_ROW;
     const bool copies = n->op == SC_L_EXPAND || n->op == SC_L_GENERATE || !n->n_children;

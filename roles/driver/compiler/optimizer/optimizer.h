@@ -20,6 +20,7 @@ struct sc_opt {
     uint32_t next_id;        /* the next free attribute id */
     struct sc_error *error;  /* make.h; NULL: none is noted */
     struct sc_map *stats;    /* properties/properties.h, by the address of the node; made on first use, and copies share it */
+    struct sc_map *contents; /* likewise */
     bool has_references;     /* to shared subplans, when sc_opt_init saw the plan */
     bool has_watermark;      /* likewise */
     bool has_window;         /* likewise */

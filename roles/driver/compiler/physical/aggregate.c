@@ -5,8 +5,6 @@
 
 #include <math.h>
 
-/* Grouping before the exchange is worth its work when it leaves at most so many of the rows. */
-#define PARTIAL_MOST 0.7
 #define TREE_SLOTS_MIN 8u
 #define TREE_ROWS_MIN 1e5
 
@@ -123,6 +121,12 @@ static bool merges_in_tree(const struct sc_planner *p, const struct sc_logical *
     return has_sketch && sc_physical_choose(p, SC_CHOICE_MERGE_TREE, sc_physical_slots(p) >= TREE_SLOTS_MIN && input_rows >= TREE_ROWS_MIN);
 }
 
+/* A partial aggregate is one more grouping, which leaves groups to shuffle instead of rows. */
+static bool pays_to_group_early(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f, double n_groups) {
+    const struct sc_volume groups = {n_groups, sc_stats_bytes(&p->o, n) / sc_stats_rows(&p->o, n)};
+    return sc_cost_of_grouping(n_groups, groups) + sc_cost_of_shuffling(groups) <= sc_cost_of_shuffling(sc_frag_volume(f));
+}
+
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {
     struct sc_frag *f = ret;
     uint32_t n_groups = n->exprs.n_groups;
@@ -136,7 +140,7 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
     if (!from_states) SC_TRY(sc_frag_keep_together(p, f, n->exprs.exprs, n_groups, &together));
     p->groups_positions = false;
     rows = SC_MIN(rows * SC_MAX(sc_frag_correction(f), 1), p->gang ? rows : f->rows);
-    if (!together && !from_states && n_groups && sc_physical_choose(p, SC_CHOICE_NO_PARTIAL, rows > PARTIAL_MOST * f->rows)) { /* hardly two rows a group */
+    if (!together && !from_states && n_groups && sc_physical_choose(p, SC_CHOICE_NO_PARTIAL, !pays_to_group_early(p, n, f, rows))) {
         enum sc_sharing sharing;
         SC_TRY(sc_physical_share_shuffle(p, p->aggregate, n, groups, f, &sharing));
         together = sharing == SC_SHARING_TOGETHER;
@@ -166,7 +170,7 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
         groups = keys;
     } else {
         if (merges_in_tree(p, n, input_rows)) {
-            SC_TRY(sc_exchange_even(p, f, (uint32_t)ceil(sqrt(2.0 * (double)sc_physical_slots(p)))));
+            SC_TRY(sc_exchange_even(p, f, (uint32_t)ceil(sqrt(sc_physical_tasks(p)))));
             SC_TRY(aggregate(p, n, SC_AGG_MERGE, groups, aggs, out, n_partial, rows, f));
         }
         SC_TRY(sc_exchange_single(p, f));

@@ -5,9 +5,6 @@
 #include "roles/common/plan/optimizations.h"
 #include "roles/driver/compiler/optimizer/grouping/sets.h"
 
-/* Where no set has all keys, grouping by all of them must be expected to leave at most this share of the rows. */
-#define GROUPS_SHARE_MAX 0.5
-
 static const struct sc_expr *column_of(struct sc_arena *a, const struct sc_schema *in, uint32_t i) {
     return sc_expr_column(a, i, in->fields[i].type, in->fields[i].nullable, in->fields[i].name);
 }
@@ -53,7 +50,10 @@ struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc
             return NULL;
     const double rows = sc_stats_rows(&p->o, s.finest->children[0]);
     const double groups = sc_stats_rows(&p->o, s.finest);
-    if (!s.has_finest && groups > GROUPS_SHARE_MAX * rows)
+    const double n_sets = s.expand->expand.n_sets;
+    const struct sc_volume finest = {groups, sc_stats_bytes(&p->o, s.finest) / groups}, same = {0};
+    if (!s.has_finest && sc_cost_of_grouping(rows, finest) + sc_cost_of_grouping(groups * n_sets, same) >
+                             sc_cost_of_grouping(rows * n_sets, same))
         return NULL;
     SC_TRY(sc_physical_partial(p, s.finest, groups, f));
     *ret_calls = f->root->agg.aggs;

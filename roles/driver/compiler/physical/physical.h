@@ -113,6 +113,7 @@ struct sc_error *sc_physical_keep_hashing(struct sc_planner *p, const struct sc_
 static inline uint64_t sc_physical_slots(const struct sc_planner *p) {
     return (uint64_t)SC_MAX(p->topology.executors, 1u) * SC_MAX(p->topology.slots_each, 1u);
 }
+static inline double sc_physical_tasks(const struct sc_planner *p) { return 2.0 * (double)sc_physical_slots(p); } /* of a stage: a guess */
 
 /* A choice at the node that is being lowered. */
 static inline bool sc_physical_choose(const struct sc_planner *p, enum sc_choice kind, bool by_size) {
@@ -226,6 +227,7 @@ static inline struct sc_draft *sc_exchange_draft(const struct sc_planner *p, con
 uint32_t sc_exchange_parts(const struct sc_planner *p, double bytes);
 /* Are rows with equal values of `by` in one task? */
 bool sc_frag_is_together(const struct sc_frag *f, const struct sc_expr *const *by, uint32_t n);
+static inline struct sc_volume sc_frag_volume(const struct sc_frag *f) { return (struct sc_volume){f->rows, f->bytes / SC_MAX(f->rows, 1)}; }
 static inline double sc_frag_correction(const struct sc_frag *f) { return f->correction > 0 ? f->correction : 1; }
 static inline bool sc_frag_is_one(const struct sc_frag *f) { return f->spread == SC_SPREAD_ONE || f->spread == SC_SPREAD_FIXED; }
 

@@ -1,8 +1,6 @@
 /* Window functions: all rows of a partition in one task; what functions take is computed below them. */
 #include "division.h"
 
-#define EARLY_CUT_SHARE_MAX 0.1 /* of the rows, by estimate: each task keeps as many */
-
 struct columns { /* f's own, then those that are added */
     struct sc_planner *p;
     struct sc_exprs exprs;
@@ -140,8 +138,8 @@ static struct sc_error *add_window(struct sc_planner *p, const struct sc_logical
     return NULL;
 }
 
-/* Are only the first rows of each partition wanted, and may they be a small part of what a task has? */
-static bool pays_to_cut_early(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f) {
+/* Are only the first rows of each partition wanted, and may they be a small part of what a task has? Each task keeps as many. */
+static bool pays_to_cut_early(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f, double *ret_rows) {
     const struct sc_expr *rank = n->window.fns[0];
     const struct sc_expr *const *partition = rank->args + rank->window->n_args;
     double kept = (double)n->window.most;
@@ -152,11 +150,13 @@ static bool pays_to_cut_early(struct sc_planner *p, const struct sc_logical *n, 
         if (s && s->known && s->distinct < s->of_rows) /* else the estimate is only the row count */
             kept *= s->distinct;
     }
-    return sc_physical_choose(p, SC_CHOICE_EARLY_CUT, kept <= EARLY_CUT_SHARE_MAX * f->rows);
+    const struct sc_volume all = sc_frag_volume(f), cut = {SC_MIN(kept * sc_physical_tasks(p), all.rows), all.row_bytes};
+    *ret_rows = cut.rows;
+    return sc_physical_choose(p, SC_CHOICE_EARLY_CUT, sc_cost_of_shuffling(cut) + sc_cost_of_sorting(cut) < sc_cost_of_shuffling(all));
 }
 
 /* Drops rows before the exchange: a row's rank within its task is not greater than its rank among all. */
-static struct sc_error *cut_early(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f) {
+static struct sc_error *cut_early(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *f) {
     struct sc_arena *a = p->o.a;
     const struct sc_logical *child = n->children[0];
     const struct sc_expr *rank = n->window.fns[0];
@@ -169,7 +169,7 @@ static struct sc_error *cut_early(struct sc_planner *p, const struct sc_logical 
     SC_TRY(sc_physical_bind(p, *test, f, NULL, test));
     struct columns c = {.p = p};
     SC_TRY(own_columns(&c, f));
-    SC_TRY(sc_physical_node(p, SC_OP_FILTER, c.out.v, (uint32_t)c.out.n, &f->root, 1, f->rows * EARLY_CUT_SHARE_MAX, f));
+    SC_TRY(sc_physical_node(p, SC_OP_FILTER, c.out.v, (uint32_t)c.out.n, &f->root, 1, rows, f));
     f->root->filter.preds = test;
     f->root->filter.n_preds = 1;
     return sc_physical_arrange(p, child->out, child->n_out, f);
@@ -180,8 +180,9 @@ struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logica
     const struct sc_window_spec *w = n->window.fns[0]->window;
     const struct sc_expr *const *partition = n->window.fns[0]->args + w->n_args;
     SC_TRY(sc_physical_lower(p, n->children[0], f));
-    if (pays_to_cut_early(p, n, f))
-        SC_TRY(cut_early(p, n, f));
+    double kept;
+    if (pays_to_cut_early(p, n, f, &kept))
+        SC_TRY(cut_early(p, n, kept, f));
     uint32_t n_out = f->root->out.n + n->window.n;
     if (!sc_frag_is_one(f))
         SC_TRY(evaluate_once(p, &partition, w->n_partition, f));

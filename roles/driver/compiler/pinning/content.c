@@ -1,135 +1,13 @@
-/* Rows without an order are hashed and sorted by their values. Some columns are unstable: they may differ between two
- * runs, as a sum of doubles or the current time does, or be there for some consumers only. These are never hashed, and
- * are sorted by last. */
+/* Rows without an order are hashed and sorted by their values. Unstable columns are never hashed, and sorted by last.
+ */
 #include <math.h>
 
 #include "private.h"
-#include "roles/common/formats/scan/origin.h"
-#include "roles/common/plan/dataset.h"
-#include "roles/common/plan/morsels.h"
-#include "roles/driver/compiler/analyzer/relation/origin.h"
+#include "roles/common/plan/specs.h"
 
-#define VALUE_BYTES 8.0
-#define LOOKUP_BYTES_MAX 10485760.0 /* the default of Spark's broadcast threshold */
 #define ADAPTIVE_BYTES_MIN 1048576.0
 #define ASSUMED_CORES 8.0 /* the actual number must not count */
 #define HASHED_KEYS_MAX 32u
-
-struct survey {
-    double bytes; /* of the sources. Not the optimizer's estimate, which changes with caches and statistics */
-    struct sc_ids unstable;
-};
-
-static struct sc_error *survey(struct sc_pinner *p, const struct sc_logical *n, struct survey *s);
-
-static bool is_stable_node(const struct sc_expr *e, void *arg) {
-    const struct survey *s = arg;
-    switch (e->kind) {
-    case SC_X_COLUMN:
-        return !sc_ids_has(&s->unstable, e->col);
-    case SC_X_LITERAL:
-        return !sc_node_is_current_time(e);
-    case SC_X_AGG:
-    case SC_X_WINDOW:
-    case SC_X_SUBQUERY:
-        return false;
-    default:
-        return sc_node_is_deterministic(e) || sc_node_is_positional(e);
-    }
-}
-
-static bool is_stable(struct survey *s, const struct sc_expr *e) {
-    return sc_expr_walk(e, is_stable_node, s);
-}
-
-static bool is_stable_output(struct survey *s, const struct sc_logical *n, uint32_t i) {
-    bool stable = true;
-    if (sc_str_eq(n->out[i].name, SC_ORIGIN_COLUMN)) /* it is there only if an operator above asks for it */
-        return false;
-    if (n->op == SC_L_RELATION &&
-        sc_relation_is_metadata_column(n->relation.rel, n->relation.columns[i])) /* likewise */
-        return false;
-    switch (n->op) {
-    case SC_L_PROJECT:
-    case SC_L_AGGREGATE:
-        return i + n->exprs.n_recovered < n->n_out && is_stable(s, n->exprs.exprs[i]);
-    case SC_L_GENERATE:
-        return is_stable(s, n->generate.list);
-    case SC_L_EXPAND:
-        for (uint32_t set = 0; set < n->expand.n_sets; set++)
-            stable &= is_stable(s, n->expand.exprs[(size_t)set * n->n_out + i]);
-        return stable;
-    case SC_L_UNION:
-        for (uint32_t c = 0; c < n->n_children; c++)
-            stable &= !sc_ids_has(&s->unstable, n->children[c]->out[i].id);
-        return stable;
-    default:
-        return !n->n_children;
-    }
-}
-
-static double source_bytes(const struct sc_logical *n) {
-    if (n->op == SC_L_RANGE)
-        return (double)sc_range_count(n->range.start, n->range.end, n->range.step) * VALUE_BYTES;
-    if (n->op != SC_L_RELATION)
-        return n->op == SC_L_VALUES ? (double)n->values.n_rows * n->n_out * VALUE_BYTES : 0;
-    const struct sc_relation *r = n->relation.rel;
-    if (sc_str_eqc(r->format, SC_DATASET_FORMAT))
-        return (double)(r->n_files ? r->files->rows : r->analyzed_rows) * r->schema.n * VALUE_BYTES;
-    double bytes = sc_relation_is_deferred(r) && !r->deferred_bytes ? (double)INFINITY : (double)r->deferred_bytes;
-    for (uint32_t i = 0; i < r->n_files; i++)
-        bytes += r->files[i].n_splits ? (double)r->files[i].splits->file_size : 0;
-    return bytes;
-}
-
-static struct sc_error *survey_stored(struct sc_pinner *p, const struct sc_logical *n, struct survey *s) {
-    const struct sc_logical *lineage = sc_lineage_of(n);
-    struct survey *known = sc_map_get(&p->surveys, SC_ADDRESS_KEY(lineage));
-    if (!known) {
-        SC_TRY_ALLOC(known = SC_NEW(p->o.a, struct survey));
-        SC_TRY(survey(p, lineage, known));
-        if (!sc_map_put(p->o.a, &p->surveys, SC_ADDRESS_KEY(lineage), known))
-            return sc_error_no_memory();
-    }
-    s->bytes += known->bytes;
-    for (uint32_t i = 0; i < n->n_out; i++)
-        if (sc_ids_has(&known->unstable, lineage->out[n->relation.columns[i]].id) &&
-            !sc_ids_add(p->o.a, &s->unstable, n->out[i].id))
-            return sc_error_no_memory();
-    return NULL;
-}
-
-static struct sc_error *survey(struct sc_pinner *p, const struct sc_logical *n, struct survey *s) {
-    if (sc_lineage_of(n))
-        return survey_stored(p, n, s);
-    s->bytes += source_bytes(n);
-    for (uint32_t i = 0; i < n->n_children; i++)
-        SC_TRY(survey(p, n->children[i], s));
-    for (uint32_t i = n->op == SC_L_JOIN ? n->n_out : sc_logical_first_own(n); i < n->n_out; i++)
-        if (!is_stable_output(s, n, i) && !sc_ids_add(p->o.a, &s->unstable, n->out[i].id))
-            return sc_error_no_memory();
-    return NULL;
-}
-
-static bool is_broadcast(const struct sc_logical *n) {
-    n = sc_logical_below_projections(n);
-    return n->op == SC_L_HINT && n->hint.strategy == SC_JOIN_HINT_BROADCAST;
-}
-
-struct sc_error *sc_pin_streamed_side(struct sc_pinner *p, const struct sc_logical *join, int *ret) {
-    struct survey sides[2] = {{0}};
-    struct sc_ids outer = {0};
-    SC_TRY(sc_opt_plan_outer(&p->o, join->children[1], &outer));
-    for (int i = 0; i < 2; i++)
-        if (!is_broadcast(join->children[i]))
-            SC_TRY(survey(p, join->children[i], &sides[i]));
-    const bool is_symmetric = join->join.type == SC_JOIN_INNER && sc_ids_empty(&outer);
-    const int side = is_symmetric ? sides[0].bytes < sides[1].bytes : join->join.type == SC_JOIN_RIGHT;
-    *ret = join->join.type != SC_JOIN_FULL && sides[!side].bytes <= LOOKUP_BYTES_MAX ? side : -1;
-    return NULL;
-}
-
-/* ---- keys ---- */
 
 static bool is_opaque(const struct sc_type *t) {
     return t->id == SC_T_VOID || sc_type_has(t, SC_T_GEOMETRY) || sc_type_has(t, SC_T_GEOGRAPHY);
@@ -143,7 +21,7 @@ static bool is_orderable(const struct sc_type *t) {
 /* Of unstable columns, those that rounding cannot change come first. */
 enum precedence { ATOMIC, NESTED, UNSTABLE_EXACT, UNSTABLE, PRECEDENCE_COUNT };
 
-static enum precedence precedence_of(const struct survey *s, const struct sc_attr *column) {
+static enum precedence precedence_of(const struct sc_content *s, const struct sc_attr *column) {
     if (sc_ids_has(&s->unstable, column->id))
         return sc_opt_is_plain_key(column->type) ? UNSTABLE_EXACT : UNSTABLE;
     return column->type->n_fields ? NESTED : ATOMIC;
@@ -151,9 +29,9 @@ static enum precedence precedence_of(const struct survey *s, const struct sc_att
 
 struct sc_error *sc_pin_content_keys(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *keys) {
     const uint32_t n_columns = n->op == SC_L_AGGREGATE ? n->exprs.n_groups : n->n_out;
-    struct survey s = {0};
+    const struct sc_content s = sc_content_of(&p->o, n);
     struct sc_ids present = {0};
-    SC_TRY(survey(p, n, &s));
+    SC_TRY(sc_opt_take_error(&p->o));
     for (size_t i = 0; i < keys->n; i++)
         if (keys->v[i].expr->kind == SC_X_COLUMN && !sc_ids_add(p->o.a, &present, keys->v[i].expr->col))
             return sc_error_no_memory();
@@ -177,27 +55,24 @@ static uint32_t count_for(const struct sc_pinner *p, double bytes) {
 }
 
 struct sc_error *sc_pin_partition_count(struct sc_pinner *p, const struct sc_logical *n, uint32_t *ret) {
-    struct survey s = {0};
-    SC_TRY(survey(p, n, &s));
-    *ret = count_for(p, s.bytes);
-    return NULL;
+    *ret = count_for(p, sc_content_of(&p->o, n).bytes);
+    return sc_opt_take_error(&p->o);
 }
 
 struct sc_error *sc_pin_adaptive_count(struct sc_pinner *p, const struct sc_logical *n, uint32_t *ret) {
-    struct survey s = {0};
-    SC_TRY(survey(p, n, &s));
-    *ret = (uint32_t)fmax(count_for(p, s.bytes), fmin(s.bytes / ADAPTIVE_BYTES_MIN, ASSUMED_CORES));
-    return NULL;
+    const double bytes = sc_content_of(&p->o, n).bytes;
+    *ret = (uint32_t)fmax(count_for(p, bytes), fmin(bytes / ADAPTIVE_BYTES_MIN, ASSUMED_CORES));
+    return sc_opt_take_error(&p->o);
 }
 
 struct sc_error *sc_pin_hashing(struct sc_pinner *p, const struct sc_logical *n, const struct sc_keys *keys,
                                 struct sc_logical_repartition *ret) {
-    struct survey s = {0};
+    struct sc_content s = sc_content_of(&p->o, n);
     struct sc_keys hashed = {0};
-    SC_TRY(survey(p, n, &s));
+    SC_TRY(sc_opt_take_error(&p->o));
     for (size_t i = 0; i < keys->n && hashed.n < HASHED_KEYS_MAX; i++) {
         const struct sc_expr *e = keys->v[i].expr;
-        if (is_orderable(e->type) && is_stable(&s, e) && !sc_opt_calls_python(e))
+        if (is_orderable(e->type) && sc_is_stable(&s, e) && !sc_opt_calls_python(e))
             SC_TRY(sc_pin_add_key(p, &hashed, e));
     }
     *ret = (struct sc_logical_repartition){.n = hashed.n ? count_for(p, s.bytes) : 1, .is_implicit = true};

@@ -131,9 +131,7 @@ static struct sc_error *by_content(struct sc_pinner *p, const struct sc_logical 
 }
 
 static struct sc_error *of_relation(struct sc_pinner *p, const struct sc_logical *n, struct sc_pinned *ret) {
-    const struct sc_logical *restated = NULL;
-    if (sc_is_loose(n))
-        SC_TRY(sc_pin_restate_order(p, n, &restated));
+    const struct sc_logical *restated = sc_is_loose(n) ? sc_restored_order(&p->o, n) : NULL;
     if (restated)
         return arrange(p, restated, ret);
     ret->count = sc_count_splits(n->relation.rel);
@@ -328,7 +326,7 @@ static struct sc_error *across_lookups(struct sc_pinner *p, const struct sc_logi
     if (sc_has_order(n))
         return number(p, n, position, ret);
     if (n->op == SC_L_JOIN)
-        SC_TRY(sc_pin_streamed_side(p, n, &side));
+        side = sc_streamed_side(&p->o, n);
     if (side >= 0)
         SC_TRY(across_lookups(p, n->children[side], position, ret));
     if (!ret->plan)
@@ -401,9 +399,7 @@ static struct sc_error *narrows_large_join(struct sc_pinner *p, const struct sc_
     if (n->op != SC_L_PROJECT)
         return NULL;
     while (side >= 0 && (n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_JOIN)) {
-        side = 0;
-        if (n->op == SC_L_JOIN)
-            SC_TRY(sc_pin_streamed_side(p, n, &side));
+        side = n->op == SC_L_JOIN ? sc_streamed_side(&p->o, n) : 0;
         if (side < 0)
             SC_TRY(sc_pin_partition_count(p, n, &count));
         n = n->children[side > 0];

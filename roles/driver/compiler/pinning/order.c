@@ -283,8 +283,7 @@ static struct sc_error *of_join(struct walk *w, const struct sc_logical *n, stru
     const bool is_outer[] = {type == SC_JOIN_RIGHT || type == SC_JOIN_FULL,
                              type == SC_JOIN_LEFT || type == SC_JOIN_FULL};
     struct rows sides[] = {{n->children[0]}, {n->children[1]}};
-    int streamed = 0;
-    SC_TRY(sc_pin_streamed_side(w->p, n, &streamed));
+    const int streamed = sc_streamed_side(&w->p->o, n);
     for (int i = 0; i < (type == SC_JOIN_INNER || is_outer[0] || is_outer[1] ? 2 : 1); i++) {
         SC_TRY(keys_of(w, n->children[i], false, &sides[i]));
         for (size_t k = 0; is_outer[i] && k < sides[i].keys.n; k++) {

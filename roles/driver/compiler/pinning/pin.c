@@ -240,7 +240,8 @@ struct sc_error *sc_pin_inputs(struct sc_arena *a, const struct sc_compile_env *
         return e;
     SC_TRY(init(&p, a, env, *plan));
     p.o.next_id = s.next_id;
-    SC_TRY(sc_rewrite(&p.rewriter, *plan, plan));
+    sc_opt_note(&p.o, sc_rewrite(&p.rewriter, *plan, plan));
+    SC_TRY(sc_opt_take_error(&p.o));
     return sc_opt_name_output(&p.o, original, plan);
 }
 
@@ -252,10 +253,10 @@ struct sc_error *sc_pin_result(struct sc_arena *a, const struct sc_compile_env *
     const struct sc_logical *reader = stored ? sc_subplan_reference(a, stored, lineage->out) : NULL;
     SC_TRY_ALLOC(reader);
     SC_TRY(init(&p, a, env, *plan));
-    SC_TRY(sc_pin_restate_order(&p, reader, &reader));
+    reader = sc_restored_order(&p.o, reader);
     if (!reader || sc_is_ordered_throughout(env->conf, *plan))
-        SC_TRY(sc_pin(&p, *plan, &rows));
+        sc_opt_note(&p.o, sc_pin(&p, *plan, &rows));
     *plan = rows.plan;
     *ret_partitions = rows.count;
-    return NULL;
+    return sc_opt_take_error(&p.o);
 }

@@ -9,7 +9,6 @@
 struct sc_pinner {
     struct sc_opt o;
     struct sc_rewriter rewriter;
-    struct sc_map surveys;            /* of lineages, by their address */
     struct sc_map numbered;           /* the order of each shared subplan that has been given one, by its address */
     const struct sc_logical *limited; /* the input of the last limit: if it is a sort, a top-N will replace it */
     double partition_bytes;           /* of source data, for each partition of rows that have none of their own */
@@ -56,19 +55,11 @@ struct sc_error *sc_pin_hashing(struct sc_pinner *p, const struct sc_logical *n,
 struct sc_error *sc_pin_partition_count(struct sc_pinner *p, const struct sc_logical *n, uint32_t *ret);
 /* The same for an adaptive repartitioning, which spreads small inputs too. */
 struct sc_error *sc_pin_adaptive_count(struct sc_pinner *p, const struct sc_logical *n, uint32_t *ret);
-/* The input of a join whose rows each look up a small table, or -1. */
-struct sc_error *sc_pin_streamed_side(struct sc_pinner *p, const struct sc_logical *join, int *ret);
 
 /* ---- stated.c ---- */
 
 /* Makes the partitions that a program has stated last through aggregates, windows and sorts. Needs only p->o.a. */
 struct sc_error *sc_pin_restate_partitions(struct sc_pinner *p, const struct sc_logical **plan);
-
-/* ---- stored.c ---- */
-
-/* The sorts and repartitionings that end the lineage of a loose node, again, over it. *ret is NULL if their keys are
- * not among its columns. */
-struct sc_error *sc_pin_restate_order(struct sc_pinner *p, const struct sc_logical *n, const struct sc_logical **ret);
 
 /* ---- nodes.c ---- */
 

@@ -103,6 +103,34 @@ const struct sc_logical *sc_lineage_of(const struct sc_logical *n);
 bool sc_is_loose(const struct sc_logical *n);     /* it is such a node, and they were stored in no fixed layout */
 bool sc_states_order(const struct sc_logical *n); /* of such a node: its lineage ends ordered */
 
+/* ---- partitioning.c ---- */
+
+struct sc_stated {
+    /* A Repartition or a total Sort, with keys over the node's columns, that has its partitions; NULL: none does. */
+    const struct sc_logical *by;
+    bool is_stored; /* in a cache, whose reader need not keep them */
+    int side;       /* the input of the last join that has them */
+};
+
+struct sc_stated sc_stated_of(struct sc_opt *o, const struct sc_logical *n);
+/* The input of a join whose rows each look up a small table, or -1. */
+int sc_streamed_side(struct sc_opt *o, const struct sc_logical *join);
+/* A loose node has its rows as threads and tasks left them. This is the node below the sorts and repartitionings that
+ * end its lineage; NULL if their keys are not among its columns. */
+const struct sc_logical *sc_restored_order(struct sc_opt *o, const struct sc_logical *n);
+
+/* ---- content.c ---- */
+
+struct sc_content {
+    double bytes; /* of the sources */
+    /* Columns that may differ between two runs, as a sum of doubles or the current time does, or that are there for
+     * some consumers only. */
+    struct sc_ids unstable;
+};
+
+struct sc_content sc_content_of(struct sc_opt *o, const struct sc_logical *n);
+bool sc_is_stable(struct sc_content *s, const struct sc_expr *e);
+
 /* ---- determinacy.c ---- */
 
 /* The same rows whenever it runs: no volatile function that is not pinned, and no limit that cuts an undefined order.
