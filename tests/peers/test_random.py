@@ -183,6 +183,7 @@ def report(round, seed, query, settings, why):
 
 
 MISTAKES = {"{0} < {1}": "{0} <= {1}", "{0} >= {1}": "{0} > {1}", "min(": "max("}
+UNNOTICED = "no query noticed the mistakes"  # as happens in a round whose few results are empty; the next one tries again
 
 
 def wrong_on_purpose(node):
@@ -196,7 +197,7 @@ def wrong_on_purpose(node):
 def finds_differences(round, queries):
     """Is this test able to fail? Returns why not."""
     _, differ = round.run([(wrong_on_purpose(q), s) for q, s in queries])
-    if not differ: return "no query noticed the mistakes"
+    if not differ: return UNNOTICED
     query, settings, why = min(differ, key=lambda d: size(d[0]))
     small, settings = shrink(round, query, settings, why, 150)
     if round.wrong(small, settings) is None or size(small) > size(query): return f"the query was not made small: {small.text(SPARK)}"
@@ -225,7 +226,8 @@ def main():
         asked, compared, failed, why = one_round(SEED, cluster if on_cluster(SEED) else None, True)
         for seed in itertools.count(SEED + 1) if SECONDS else sample(range(SEED + 1, SEED + ROUNDS), 4):
             if time.monotonic() > end: break
-            more = one_round(seed, cluster if on_cluster(seed) else None, False)
+            more = one_round(seed, cluster if on_cluster(seed) else None, why == UNNOTICED)
+            why = more[3] if why == UNNOTICED else why
             asked, compared, failed = asked + more[0], compared + more[1], failed + more[2]
     finally:
         cluster.stop()

@@ -5,7 +5,7 @@
 
 #include "properties/properties.h"
 
-#define SC_COST_JOB 3e5
+#define SC_COST_JOB 1e6
 
 struct sc_volume {
     double rows, row_bytes; /* of the columns that are read */

@@ -10,7 +10,7 @@
 #include "tests/support/tpch.h"
 
 #define ALIGNMENT ((size_t)16)
-#define PLENTY (4 * SC_ARENA_BLOCK_MAX)
+#define PLENTY SC_ARENA_BLOCK_MAX
 
 static struct sql_catalog c;
 static struct sc_arena limited; /* one block, and its bank refuses more */
@@ -24,7 +24,12 @@ static bool refuse(struct sc_arena_bank *bank, size_t bytes) {
 
 /* The optimized plan or the name of its error, in `to`; NULL if so many bytes are too few. */
 static const char *optimize_in(size_t bytes, const struct sc_logical *plan, struct sc_arena *to) {
-    sc_arena_reset(&limited);
+    static struct sc_arena_bank bank = {refuse};
+    limited.bank = NULL;
+    sc_arena_free(&limited);
+    assert_non_null(sc_arena_alloc(&limited, PLENTY));
+    sc_mark(SC_MARK_FREED, limited.head->data, PLENTY);
+    limited.bank = &bank;
     limited.head->used = limited.head->cap - bytes;
     struct sc_error *e = sc_optimize(&limited, plan, &c.env, &plan);
     const char *text = !e ? sc_logical_explain(to, plan) : e->cls == SC_E_OUT_OF_MEMORY ? NULL : sc_error_name(e);
@@ -95,13 +100,10 @@ static void tpch_and_nested_columns(void **state) {
 static int start(void **state) {
     static const char *const tables[] = {"region", "nation",   "supplier", "customer",
                                          "part",   "partsupp", "orders",   "lineitem"};
-    static struct sc_arena_bank bank = {refuse};
     (void)state;
     sql_catalog_init(&c);
     for (size_t i = 0; i < SC_COUNTOF(tables); i++)
         assert_null(sql_catalog_add(&c, sc_test_tpch(&c.a, tables[i])));
-    assert_non_null(sc_arena_alloc(&limited, PLENTY));
-    limited.bank = &bank;
     return 0;
 }
 
