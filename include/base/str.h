@@ -32,7 +32,9 @@ static inline bool sc_str_ieq(struct sc_str a, struct sc_str b) {
         if (sc_lower(a.p[i]) != sc_lower(b.p[i])) return false;
     return true;
 }
-static inline bool sc_str_ieqc(struct sc_str a, const char *c) { return sc_str_ieq(a, sc_str_c(c)); }
+static inline bool sc_str_ieqc(struct sc_str a, const char *c) { /* tables of names are searched with it, and most rows differ at once */
+    return (!a.n || sc_lower(a.p[0]) == sc_lower(c ? c[0] : 0)) && sc_str_ieq(a, sc_str_c(c));
+}
 
 static inline int sc_str_cmp(struct sc_str a, struct sc_str b) {
     size_t n = SC_MIN(a.n, b.n);

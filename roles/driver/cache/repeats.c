@@ -12,7 +12,8 @@
 
 #define EXAMINED_MAX 64u
 #define TRIALS_MAX 16u
-#define TRIAL_NODES_MAX 5000u /* that all trials together may optimize */
+#define TRIAL_NODES_MAX 5000u            /* that all trials together may optimize */
+#define TRIAL_COST_MIN (4 * SC_COST_JOB) /* half of less is not worth a job and the time of a trial */
 
 struct repeat { /* equal subplans */
     const struct sc_logical *first;
@@ -189,7 +190,7 @@ static struct sc_error *choose(struct search *s, const struct sc_cancel *cancel,
         SC_TRY(sc_cancel_check(cancel));
         if (best < 0)
             best = estimate(s);
-        if (best < SC_COST_JOB && !s->seed)
+        if (best < TRIAL_COST_MIN && !s->seed)
             break;
         n_trials--;
         r->is_shared = true;

@@ -10,6 +10,8 @@
 #include "roles/common/plan/dataset.h"
 #include "roles/driver/compiler/choices.h"
 
+#define SCAN_START 5e5     /* opening files, and their dictionaries */
+#define CALL_START 2e4     /* planning and compiling an aggregate function */
 #define COLUMNAR_VALUE 2.0 /* decoding */
 #define COLUMNAR_BYTE 0.75 /* decompressing */
 #define SKIPPED_ROWS 2e4   /* that a reader can skip only together */
@@ -141,7 +143,7 @@ static double scan_cost(struct sc_opt *o, const struct sc_logical *n, struct con
             row += COLUMNAR_VALUE + COLUMNAR_BYTE * sc_stats_attr(sc_stats_of(o, n), n->out[i].id)->stored_bytes;
     if (c.filters && c.filters->is_scattered)
         read = fmin(all.rows, passing * SKIPPED_ROWS);
-    return sc_opt_is_cheap_scan(n->relation.rel) ? read * row : all.rows * (TEXT_ROW + row);
+    return SCAN_START + (sc_opt_is_cheap_scan(n->relation.rel) ? read * row : all.rows * (TEXT_ROW + row));
 }
 
 double sc_cost_of_building(struct sc_volume built) {
@@ -253,8 +255,8 @@ static double filter_cost(struct sc_opt *o, const struct sc_logical *n) {
 /* Without that of its input. */
 static double operator_cost(struct sc_opt *o, const struct sc_logical *n, struct sc_volume in, struct sc_volume out) {
     if (n->op == SC_L_AGGREGATE)
-        return in.rows * grouping_cost(o, n, out.rows) + sc_cost_of_grouping(0, out) +
-               spill_cost(out.rows * out.row_bytes * STATE_BYTES);
+        return (n->n_out - n->exprs.n_groups) * CALL_START + in.rows * grouping_cost(o, n, out.rows) +
+               sc_cost_of_grouping(0, out) + spill_cost(out.rows * out.row_bytes * STATE_BYTES);
     struct sc_logical copy = *n;
     double per_row = 0;
     if (n->op == SC_L_FILTER)
