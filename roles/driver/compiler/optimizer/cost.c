@@ -40,7 +40,6 @@
 #define CACHED_GROUPS 5e4
 #define NEW_GROUP 15.0
 #define GROUP_BYTE 0.5
-#define GROUPED_ROW 12.0 /* where keys and functions are not looked at */
 #define SHUFFLE_ROW 20.0
 #define SHUFFLE_BYTE 2.5
 #define SORT_ROW 60.0
@@ -203,10 +202,6 @@ static double spill_cost(double bytes) {
     return fmax(bytes - IN_MEMORY_BYTES, 0) * SPILL_BYTE;
 }
 
-double sc_cost_of_grouping(double rows, struct sc_volume groups) {
-    return rows * GROUPED_ROW + groups.rows * (NEW_GROUP + groups.row_bytes * GROUP_BYTE);
-}
-
 double sc_cost_of_shuffling(struct sc_volume v) {
     return v.rows * (SHUFFLE_ROW + v.row_bytes * SHUFFLE_BYTE);
 }
@@ -239,6 +234,14 @@ static double grouping_cost(struct sc_opt *o, const struct sc_logical *n, double
     return total;
 }
 
+double sc_cost_of_grouping(struct sc_opt *o, const struct sc_logical *n, double rows, struct sc_volume groups) {
+    return rows * grouping_cost(o, n, groups.rows) + groups.rows * (NEW_GROUP + groups.row_bytes * GROUP_BYTE);
+}
+
+double sc_cost_of_copying(struct sc_volume v) {
+    return v.rows * v.row_bytes * COPY_BYTE;
+}
+
 /* For an input row. */
 static double filter_cost(struct sc_opt *o, const struct sc_logical *n) {
     double total = 0;
@@ -255,8 +258,8 @@ static double filter_cost(struct sc_opt *o, const struct sc_logical *n) {
 /* Without that of its input. */
 static double operator_cost(struct sc_opt *o, const struct sc_logical *n, struct sc_volume in, struct sc_volume out) {
     if (n->op == SC_L_AGGREGATE)
-        return (n->n_out - n->exprs.n_groups) * CALL_START + in.rows * grouping_cost(o, n, out.rows) +
-               sc_cost_of_grouping(0, out) + spill_cost(out.rows * out.row_bytes * STATE_BYTES);
+        return (n->n_out - n->exprs.n_groups) * CALL_START + sc_cost_of_grouping(o, n, in.rows, out) +
+               spill_cost(out.rows * out.row_bytes * STATE_BYTES);
     struct sc_logical copy = *n;
     double per_row = 0;
     if (n->op == SC_L_FILTER)
@@ -267,7 +270,7 @@ static double operator_cost(struct sc_opt *o, const struct sc_logical *n, struct
     if (n->op == SC_L_SCRIPT || n->op == SC_L_NATIVE || n->op == SC_L_PYTHON_MAP)
         return in.rows * PYTHON_ROW;
     const bool copies = n->op == SC_L_EXPAND || n->op == SC_L_GENERATE || !n->n_children;
-    return in.rows * per_row + (copies ? out.rows * out.row_bytes * COPY_BYTE : 0);
+    return in.rows * per_row + (copies ? sc_cost_of_copying(out) : 0);
 }
 
 static double cost(struct sc_opt *o, const struct sc_logical *n, struct context c) {

@@ -18,8 +18,9 @@ double sc_cost_of_sharing(struct sc_opt *o, const struct sc_logical *plan);
 /* Of a hash table, and of a hash join that builds the cheaper one, without its inputs. */
 double sc_cost_of_building(struct sc_volume built);
 double sc_cost_of_join(struct sc_volume left, struct sc_volume right, struct sc_volume out);
-/* Of one aggregate, shuffle and sort, likewise. */
-double sc_cost_of_grouping(double rows, struct sc_volume groups);
+/* Of the aggregate n if it had so many rows, and of one Expand, shuffle and sort, likewise. */
+double sc_cost_of_grouping(struct sc_opt *o, const struct sc_logical *n, double rows, struct sc_volume groups);
+double sc_cost_of_copying(struct sc_volume v);
 double sc_cost_of_shuffling(struct sc_volume v);
 double sc_cost_of_sorting(struct sc_volume v);
 

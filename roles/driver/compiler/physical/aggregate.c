@@ -124,7 +124,7 @@ static bool merges_in_tree(const struct sc_planner *p, const struct sc_logical *
 /* A partial aggregate is one more grouping, which leaves groups to shuffle instead of rows. */
 static bool pays_to_group_early(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f, double n_groups) {
     const struct sc_volume groups = {n_groups, sc_stats_bytes(&p->o, n) / sc_stats_rows(&p->o, n)};
-    return sc_cost_of_grouping(n_groups, groups) + sc_cost_of_shuffling(groups) <= sc_cost_of_shuffling(sc_frag_volume(f));
+    return sc_cost_of_grouping(&p->o, n, n_groups, groups) + sc_cost_of_shuffling(groups) <= sc_cost_of_shuffling(sc_frag_volume(f));
 }
 
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret) {

@@ -39,6 +39,16 @@ static struct sc_error *expand_states(struct sc_planner *p, const struct sc_grou
     return NULL;
 }
 
+/* It is one more grouping, which leaves groups to repeat for each set instead of rows. */
+static bool pays_to_group_first(struct sc_opt *o, const struct sc_grouping_sets *s) {
+    const double rows = sc_stats_rows(o, s->finest->children[0]), groups = sc_stats_rows(o, s->finest);
+    const struct sc_volume finest = {groups, sc_stats_bytes(o, s->finest) / groups};
+    const struct sc_volume spared = {(rows - groups) * s->expand->expand.n_sets, finest.row_bytes};
+    return sc_cost_of_grouping(o, s->finest, rows, finest) <=
+           sc_cost_of_copying(spared) + sc_cost_of_grouping(o, s->aggregate, spared.rows, finest) -
+               sc_cost_of_grouping(o, s->aggregate, 0, finest);
+}
+
 struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *f,
                                            const struct sc_expr ***ret_calls) {
     const struct sc_grouping_sets s = sc_grouping_sets_of(&p->o, n);
@@ -48,12 +58,8 @@ struct sc_error *sc_physical_grouping_sets(struct sc_planner *p, const struct sc
     for (uint32_t i = n->exprs.n_groups; i < n->n_out; i++)
         if (!sc_node_ignores_order(n->exprs.exprs[i], NULL))
             return NULL;
-    const double rows = sc_stats_rows(&p->o, s.finest->children[0]);
     const double groups = sc_stats_rows(&p->o, s.finest);
-    const double n_sets = s.expand->expand.n_sets;
-    const struct sc_volume finest = {groups, sc_stats_bytes(&p->o, s.finest) / groups}, same = {0};
-    if (!s.has_finest && sc_cost_of_grouping(rows, finest) + sc_cost_of_grouping(groups * n_sets, same) >
-                             sc_cost_of_grouping(rows * n_sets, same))
+    if (!s.has_finest && !pays_to_group_first(&p->o, &s))
         return NULL;
     SC_TRY(sc_physical_partial(p, s.finest, groups, f));
     *ret_calls = f->root->agg.aggs;
