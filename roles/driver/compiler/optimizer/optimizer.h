@@ -132,7 +132,7 @@ struct sc_error *sc_opt_put_above(struct sc_opt *o, struct sc_logical node, cons
 bool sc_opt_passes_on(const struct sc_logical *n); /* a projection that only leaves columns out */
 const struct sc_logical *sc_opt_below_passing(const struct sc_logical *n); /* the first node that is not such */
 bool sc_opt_has_join(const struct sc_logical *n);
-/* Is it a join whose comparison tells null from false? That is no condition to simplify or add to. */
+/* Is it a join whose comparison tells null from false? That must not be simplified or added to. */
 bool sc_opt_compares_nulls(const struct sc_logical *n);
 bool sc_opt_is_cheap_scan(const struct sc_relation *r); /* it skips the columns that nobody reads, and needs no parsing */
 bool sc_opt_same_out(const struct sc_logical *a, const struct sc_logical *b); /* same attributes in the same order */

@@ -81,7 +81,7 @@ static const struct sc_expr *below(struct sc_opt *o, const struct sc_logical *n,
     return may_move && sc_reads_only(o, e, &input) ? e : NULL;
 }
 
-/* Of rank <= 3, rank < 4, rank = 3 and their mirrors: the greatest rank that passes. 0: e is no such condition. */
+/* Of rank <= 3, rank < 4, rank = 3 and their mirrors: the greatest rank that passes; 0 for another condition. */
 static uint64_t greatest_rank(const struct sc_expr *e, uint32_t id) {
     if (e->kind != SC_X_CALL || e->n_args != 2)
         return 0;
