@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Benchmarks, printed as tables. A query that fails, or whose answers differ, fails the run; no time does.
 
-usage: bench.py --build DIR [--suite tpch] [--scale 1] [--runs 3] [--engines sparkc,cluster,duckdb,polars,sail,spark] [--queries 1,6] [--small]
+usage: bench.py --build DIR [--suite tpch] [--scale 1] [--runs 3] [--engines sparkc,cluster,duckdb,polars,clickhouse,datafusion,sail,spark] [--queries 1,6] [--small]
 
---suite: tpch, shuffled, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl, events, analyst. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
+--suite: tpch, shuffled, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl, events, analyst, clicks. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
 "cluster" is sparkc on EXECUTORS workers (2) of one core: --engines cluster,sparkc tells what that costs. --small: start-up, a cluster's first answer, latency, idle memory, size. Engines take turns, each in a process of its own, on the
 same files and cores (CORES=2 takes the first two); peak memory is that of the engine's largest process.
 """
@@ -90,11 +90,12 @@ def table(a):
     names, queries = [r["engine"] for r in results], list(results[0]["times"])
     show, width = lambda t: f"{t:9.3f}", max(7, *map(len, queries))
     print(f"\n{a.suite} at scale {a.scale}, {gigabytes(data):.2f} GB, best of {a.runs}, seconds, {len(os.sched_getaffinity(0))} cores"
-          f"{', memory limited to ' + os.environ['MEMORY'] if 'MEMORY' in os.environ else ''}\n\n" + "query".ljust(width) + "".join(f"{n:>10}" for n in names) + "   ratio to the best other")
+          f"{', memory limited to ' + os.environ['MEMORY'] if 'MEMORY' in os.environ else ''}\n\n" + "query".ljust(width) + "".join(f"{n[:9]:>10}" for n in names) + "   ratio to the best other")
     for q in queries:
         row = [r["times"][q] for r in results]
-        others = [t for t in row[1:] if t]
-        print(q.ljust(width) + "".join(" " + show(t) for t in row) + (f"   {row[0] / min(others):5.2f}" if others and row[0] else ""))
+        others = [(t, n) for t, n in zip(row[1:], names[1:]) if t]
+        fastest = f" {min(others)[1]}" if others[1:] else ""
+        print(q.ljust(width) + "".join(" " + show(t) for t in row) + (f"   {row[0] / min(others)[0]:5.2f}{fastest}" if others and row[0] else ""))
     totals = [sum(r["times"].values()) for r in results]
     print("total".ljust(width) + "".join(" " + show(t) for t in totals) + (f"   {totals[0] / min(totals[1:]):5.2f}" if totals[1:] else ""))
     if results[1:]:

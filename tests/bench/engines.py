@@ -1,6 +1,6 @@
 """One engine in one process: answers a suite's queries and prints seconds for each as JSON.
 
-usage: engines.py ENGINE SPARKC SUITE DATA SCRATCH RUNS QUERY…   (ENGINE: sparkc cluster duckdb polars sail spark)
+usage: engines.py ENGINE SPARKC SUITE DATA SCRATCH RUNS QUERY…   (ENGINE: sparkc cluster duckdb polars clickhouse datafusion sail spark)
 
 Each query runs RUNS times in one session, on the cores that this process may use; the best time counts. The clock stops when the last row has
 reached the client: as text from sparkc, as Arrow from the others. "WRITE format path: query" writes files. The answer to each query is left in
@@ -170,6 +170,36 @@ def polars(tables, runs, queries, answers):
             getattr(frame, "sink_" + write[0].replace("json", "ndjson"))(f"{write[1]}/rows.{write[0]}")
         elif frame is not None:
             return frame.collect().to_arrow(compat_level=pl.CompatLevel.newest())  # no copy
+    return measure(runs, queries, execute, answers)
+
+
+def clickhouse(tables, runs, queries, answers):
+    from chdb.session import Session
+    db = Session()
+    for setting in f"max_threads = {CORES}", "join_use_nulls = 1", "aggregate_functions_null_for_empty = 1":
+        db.query(f"SET {setting}")
+    for t, (f, path) in tables.items():
+        db.query(f"CREATE VIEW {t} AS SELECT * FROM file('{path}{'/*.parquet' if os.path.isdir(path) else ''}', {f})")
+
+    def execute(s, write):
+        s = (write[2] if write else s).replace("median(", "quantileExactInclusive(0.5)(")  # its median is a sample's
+        if write:
+            os.makedirs(write[1])
+            return db.query(f"INSERT INTO FUNCTION file('{write[1]}/rows.{write[0]}') {s}")
+        return db.query(s, "ArrowTable")
+    return measure(runs, queries, execute, answers)
+
+
+def datafusion(tables, runs, queries, answers):
+    import datafusion as engine
+    db = engine.SessionContext(engine.SessionConfig().with_target_partitions(CORES))
+    for t, (f, path) in tables.items():
+        getattr(db, f"register_{f}")(t, path)
+
+    def execute(s, write):
+        if write:
+            return db.sql(f"COPY ({write[2]}) TO '{write[1]}/rows.{write[0]}'").collect()
+        return db.sql(s).to_arrow_table()
     return measure(runs, queries, execute, answers)
 
 

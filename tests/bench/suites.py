@@ -8,6 +8,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "peers"))
 import analyst  # noqa: E402
+import clicks  # noqa: E402
 import etl  # noqa: E402
 import events  # noqa: E402
 import tpch  # noqa: E402
@@ -30,6 +31,8 @@ def tpch_query(n):
 def queries(suite, scratch):
     if suite == "tpcds":
         return tpcds.queries()
+    if suite == "clicks":
+        return clicks.queries(scratch)
     if suite in ("tpch", "shuffled"):
         return [tpch_query(n) for n in tpch.QUERIES]
     if suite in ("h2o", "clickbench"):
@@ -58,6 +61,8 @@ def tables(suite, data):
         return tpcds.tables(data)
     if suite == "events":
         return events.tables(data)
+    if suite == "clicks":
+        return clicks.tables(data)
     if suite in ("tpch", "shuffled", "analyst"):
         return {t: ("parquet", f"{data}/{t}.parquet") for t in tpch.TABLES}
     if suite == "etl":
@@ -145,6 +150,8 @@ def make(suite, out, scale, source):
         etl.make(db, out, source)
     elif suite == "events":
         events.make(db, out, float(scale))
+    elif suite == "clicks":
+        clicks.make(out, float(scale))
     elif suite == "shuffled":
         shuffled(db, out, source)
     else:
