@@ -3,8 +3,8 @@
  *     PINNED --unpin--> IDLE (in the LRU list) --evict--> WRITING --> ON_DISK --pin--> READING --> PINNED
  *
  * WRITING and READING belong to one thread that does the I/O without the lock; others wait on `changed`. Memory counts
- * in `used` from PINNED to the end of WRITING. Free pages of the usual size are recycled with their struct: `hot` ones
- * still have physical memory and are given back to the kernel before anything is evicted.
+ * in `used` from PINNED to the end of WRITING. Cached blocks (regions.h) are given back to the kernel before anything is evicted,
+ * and by a thread of the manager once they have not been needed for SC_MEM_IDLE_MS.
  *
  * All threads of the process share the lock, so it guards only lists and counters: no system call runs under it.
  * A function that is "called with the lock" may therefore release it in between. */
@@ -16,13 +16,12 @@
 #include <unistd.h>
 
 #include "base/condition.h"
+#include "regions.h"
 #include "spill.h"
 
-#define REGION_BYTES ((size_t)32 << 20)
-#define HUGE_BYTES ((size_t)2 << 20)
 #define WAIT_MS 20
 #define WAITS 500u /* ten seconds for other tasks to give back memory */
-#define SMALL_TABLE ((size_t)128 << 10) /* below: from malloc, a mapping of its own costs more */
+#define SMALL_TABLE SC_PAGE_BYTES /* smaller ones come from malloc */
 #define OVERHEAD_MIN ((size_t)24 << 20) /* what an executor with a few running tasks has besides pages and tables */
 #define SAMPLE_BYTES ((size_t)2 << 20)  /* taken between two looks at the resident size */
 #define MARGIN ((size_t)8 << 20)        /* for what grows between them, and huge pages that are not full */
@@ -30,31 +29,27 @@
 
 enum { PINNED, IDLE, WRITING, ON_DISK, READING };
 
-struct region {
-    struct region *next;
-    void *p; /* REGION_BYTES */
-    struct sc_page pages[REGION_BYTES / SC_PAGE_BYTES];
-};
-
 struct sc_memory {
     pthread_mutex_t lock;
     pthread_cond_t changed; /* a page left WRITING or READING, or a region was mapped */
     uint32_t waiters;       /* on `changed` */
-    size_t limit, used, idle, hot_bytes;
-    size_t trimming;      /* bytes of free pages on their way back to the kernel */
+    size_t limit, used, idle;
+    size_t trimming;      /* bytes of cached blocks on their way back to the kernel */
+    size_t least_cached;  /* bytes, since `releaser` last looked */
     atomic_size_t held;   /* used - idle. Operators ask for it at every batch, so it and `budget` are read without the lock */
     atomic_size_t budget; /* for pages and tables: the limit, less what else the process needs */
     size_t overhead;  /* that rest, as last measured */
     size_t unsampled; /* bytes taken since */
     int statm;        /* /proc/self/statm; -1: the rest is not measured */
-    bool huge;        /* some regions ask for huge pages */
     bool mapping;     /* a thread is adding a region */
     uint32_t writing;
     atomic_uint threads;  /* of all pools */
     atomic_uint next_dir; /* where the next pool begins to spill */
-    struct sc_page *hot, *cold;         /* free pages, linked by next */
     struct sc_page *lru_head, *lru_tail; /* IDLE pages whose pool can spill, oldest first */
-    struct region *regions;              /* newest first; the links never change */
+    struct sc_regions regions;
+    pthread_t releaser;
+    pthread_cond_t ending;
+    bool ends;
     bool encrypts;
     struct sc_cipher cipher;
 };
@@ -70,6 +65,8 @@ struct sc_pool {
     atomic_uint threads;
 };
 
+static void *release_idle_blocks(void *arg);
+
 struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret) {
     struct sc_memory *m = calloc(1, sizeof *m);
     SC_TRY_ALLOC(m);
@@ -78,6 +75,11 @@ struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret) {
     m->statm = -1;
     pthread_mutex_init(&m->lock, NULL);
     sc_cond_init(&m->changed);
+    sc_cond_init(&m->ending);
+    if (sc_thread_create_masked(&m->releaser, release_idle_blocks, m)) {
+        free(m);
+        return sc_error_no_memory();
+    }
     *ret = m;
     return NULL;
 }
@@ -100,7 +102,7 @@ static size_t resident_bytes(int statm) {
     return second ? strtoull(second, NULL, 10) * (size_t)sysconf(_SC_PAGESIZE) : 0;
 }
 
-static size_t counted_bytes(const struct sc_memory *m) { return m->used + m->hot_bytes + m->trimming; }
+static size_t counted_bytes(const struct sc_memory *m) { return m->used + m->regions.cached_bytes + m->trimming; }
 
 /* Memory that is counted but not yet touched hides as much of the rest, so the estimate falls only slowly. Called with the lock. */
 static void measure_overhead(struct sc_memory *m, size_t taken) {
@@ -117,14 +119,15 @@ static void measure_overhead(struct sc_memory *m, size_t taken) {
 
 void sc_memory_free(struct sc_memory *m) {
     if (!m) return;
-    for (struct region *r = m->regions, *next; r; r = next) {
-        next = r->next;
-        sc_mark(SC_MARK_ACCESSIBLE, r->p, REGION_BYTES);
-        munmap(r->p, REGION_BYTES);
-        free(r);
-    }
+    pthread_mutex_lock(&m->lock);
+    m->ends = true;
+    pthread_mutex_unlock(&m->lock);
+    pthread_cond_signal(&m->ending);
+    pthread_join(m->releaser, NULL);
+    sc_regions_unmap(&m->regions);
     if (m->statm >= 0) close(m->statm);
     pthread_cond_destroy(&m->changed);
+    pthread_cond_destroy(&m->ending);
     sc_cipher_wipe(&m->cipher);
     pthread_mutex_destroy(&m->lock);
     free(m);
@@ -270,11 +273,11 @@ static struct sc_error *page_write(const struct sc_memory *m, struct sc_page *p)
 
 /* Before pages go back to the kernel, which would fill the gaps again to make huge pages. Called with the lock. */
 static void stop_huge_pages(struct sc_memory *m) {
-    const struct region *r = m->regions;
-    if (!m->huge) return;
-    m->huge = false;
+    const struct sc_region *first = m->regions.first, *last = m->regions.last;
+    if (!m->regions.has_huge_pages) return;
+    m->regions.has_huge_pages = false;
     pthread_mutex_unlock(&m->lock);
-    for (; r; r = r->next) madvise(r->p, REGION_BYTES, MADV_NOHUGEPAGE);
+    sc_regions_stop_huge_pages(first, last);
     pthread_mutex_lock(&m->lock);
 }
 
@@ -303,20 +306,38 @@ static struct sc_error *evict(struct sc_memory *m, struct sc_page *p) {
     return e;
 }
 
-/* Gives free pages back to the kernel until `bytes` more fit under the limit. Called with the lock. */
-static void trim(struct sc_memory *m, size_t bytes) {
-    while (m->hot && m->used + m->hot_bytes + bytes > m->budget) {
-        struct sc_page *p = m->hot;
-        m->hot = p->next;
-        m->hot_bytes -= SC_PAGE_BYTES;
-        m->trimming += SC_PAGE_BYTES;
+/* Gives some cached blocks, of about `bytes` at most, back to the kernel. Called with the lock. */
+static void release_blocks(struct sc_memory *m, size_t bytes) {
+    const struct sc_span s = sc_regions_take_cached(&m->regions, bytes);
+    if (!s.region) return;
+    m->least_cached -= SC_MIN(m->least_cached, s.bytes);
+    m->trimming += s.bytes;
+    pthread_mutex_unlock(&m->lock);
+    madvise(s.mem, s.bytes, MADV_DONTNEED);
+    pthread_mutex_lock(&m->lock);
+    m->trimming -= s.bytes;
+    sc_regions_give(&m->regions, s.mem, s.bytes, false);
+}
+
+static void *release_idle_blocks(void *arg) {
+    struct sc_memory *m = arg;
+    pthread_setname_np(pthread_self(), "memory");
+    pthread_mutex_lock(&m->lock);
+    while (!m->ends) {
+        m->least_cached = m->regions.cached_bytes;
+        sc_cond_wait_for(&m->ending, &m->lock, SC_MEM_IDLE_MS);
+        while (!m->ends && m->least_cached) release_blocks(m, m->least_cached);
+    }
+    pthread_mutex_unlock(&m->lock);
+    return NULL;
+}
+
+/* Leaves no more cached than fits under the limit. Called with the lock. */
+static void trim(struct sc_memory *m) {
+    for (size_t all; m->regions.cached_bytes && (all = m->used + m->regions.cached_bytes) > m->budget;) {
+        const size_t excess = all - SC_MIN(all, m->budget);
         stop_huge_pages(m);
-        pthread_mutex_unlock(&m->lock);
-        madvise(p->mem, SC_PAGE_BYTES, MADV_DONTNEED);
-        pthread_mutex_lock(&m->lock);
-        m->trimming -= SC_PAGE_BYTES;
-        p->next = m->cold;
-        m->cold = p;
+        release_blocks(m, excess);
     }
 }
 
@@ -363,7 +384,6 @@ static struct sc_error *take(struct sc_pool *p, size_t bytes, bool must, bool *r
         if (*ret || !must) {
             sc_error_free(disk);
             if (*ret) use(p, bytes, true);
-            trim(m, 0);
             return NULL;
         }
         if (disk) return disk;
@@ -378,6 +398,7 @@ static bool bank_take(struct sc_arena_bank *b, size_t bytes) {
     bool ok = false;
     pthread_mutex_lock(&p->m->lock);
     struct sc_error *e = take(p, bytes, bytes <= SC_MEM_SLACK / 8, &ok);
+    trim(p->m);
     pthread_mutex_unlock(&p->m->lock);
     sc_error_free(e);
     return ok;
@@ -394,76 +415,37 @@ struct sc_error *sc_pool_limit_error(struct sc_pool *p, size_t bytes) {
     return e;
 }
 
-/* Address space of n bytes, aligned to `align`. */
-static void *map_aligned(size_t n, size_t align) {
-    size_t all;
-    if (!sc_size_add(n, align, &all)) return NULL;
-    unsigned char *p = mmap(NULL, all, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (p == MAP_FAILED) return NULL;
-    unsigned char *from = (unsigned char *)sc_round_up((uintptr_t)p, align);
-    if (from > p) munmap(p, (size_t)(from - p));
-    if (p + all > from + n) munmap(from + n, (size_t)(p + all - (from + n)));
-    return from;
-}
-
-/* Its pages are linked in the order of their addresses. NULL when memory is exhausted. */
-static struct region *region_new(bool huge) {
-    struct region *r = calloc(1, sizeof *r);
-    if (!r || !(r->p = map_aligned(REGION_BYTES, HUGE_BYTES))) {
-        free(r);
-        return NULL;
-    }
-    if (huge) madvise(r->p, REGION_BYTES, MADV_HUGEPAGE);
-    for (size_t i = 0; i < SC_COUNTOF(r->pages); i++) {
-        r->pages[i].mem = (unsigned char *)r->p + i * SC_PAGE_BYTES;
-        if (i) r->pages[i - 1].next = &r->pages[i];
-    }
-    return r;
-}
-
-/* Adds a region's pages to the cold ones. Called with the lock; false when memory is exhausted. */
-static bool add_region(struct sc_memory *m) {
-    const bool huge = m->regions != NULL; /* small queries stay small */
-    m->mapping = true;
-    pthread_mutex_unlock(&m->lock);
-    struct region *r = region_new(huge);
-    pthread_mutex_lock(&m->lock);
-    m->mapping = false;
-    if (r) {
-        m->huge |= huge;
-        r->next = m->regions;
-        m->regions = r;
-        r->pages[SC_COUNTOF(r->pages) - 1].next = m->cold;
-        m->cold = r->pages;
-    }
-    announce_change(m);
-    return r != NULL;
-}
-
-/* A free page of the usual size, preferably one that has been touched. Called with the lock; NULL when memory is exhausted. */
-static struct sc_page *page_get(struct sc_memory *m) {
-    while (!m->hot && !m->cold) {
-        if (m->mapping)
+/* Blocks for bytes that have been counted; none when the kernel has no address space. Called with the lock. */
+static struct sc_span place(struct sc_memory *m, size_t bytes) {
+    struct sc_span s;
+    while (!(s = sc_regions_take(&m->regions, bytes)).region) {
+        if (m->mapping) {
             await_change(m);
-        else if (!add_region(m))
-            return NULL;
+            continue;
+        }
+        const size_t mapped = m->regions.mapped_bytes;
+        m->mapping = true;
+        pthread_mutex_unlock(&m->lock);
+        struct sc_region *r = sc_region_map(bytes, mapped);
+        pthread_mutex_lock(&m->lock);
+        m->mapping = false;
+        if (r) sc_regions_add(&m->regions, r);
+        announce_change(m);
+        if (!r) break;
     }
-    struct sc_page **list = m->hot ? &m->hot : &m->cold, *p = *list;
-    if (m->hot) m->hot_bytes -= SC_PAGE_BYTES;
-    *list = p->next;
-    return p;
+    m->least_cached = SC_MIN(m->least_cached, m->regions.cached_bytes);
+    trim(m);
+    return s;
 }
 
-/* A mapping of its own. Called with the lock; NULL when memory is exhausted. */
-static struct sc_page *page_get_large(struct sc_memory *m, size_t bytes) {
-    pthread_mutex_unlock(&m->lock);
-    struct sc_page *p = calloc(1, sizeof *p);
-    if (p && !(p->mem = map_aligned(bytes, SC_PAGE_BYTES))) {
-        free(p);
-        p = NULL;
+/* Frees blocks, which count for the pool if they are resident. Called with the lock. */
+static void recycle(struct sc_pool *pool, void *mem, size_t bytes, bool resident) {
+    if (resident) {
+        use(pool, bytes, false);
+        sc_mark(SC_MARK_FREED, mem, bytes);
     }
-    pthread_mutex_lock(&m->lock);
-    return p;
+    sc_regions_give(&pool->m->regions, mem, bytes, resident);
+    trim(pool->m);
 }
 
 struct sc_error *sc_page_new(struct sc_account *a, size_t bytes, struct sc_page **ret) {
@@ -471,67 +453,45 @@ struct sc_error *sc_page_new(struct sc_account *a, size_t bytes, struct sc_page 
     SC_TRY(sc_cancel_check(a->pool->cancel));
     if (bytes > (size_t)1 << 40) return sc_error_no_memory();
     bytes = bytes ? sc_round_up(bytes, SC_PAGE_BYTES) : SC_PAGE_BYTES;
+    struct sc_page *p = malloc(sizeof *p);
+    SC_TRY_ALLOC(p);
     bool ok;
     pthread_mutex_lock(&m->lock);
     struct sc_error *e = take(a->pool, bytes, true, &ok);
-    struct sc_page *p = e ? NULL : bytes == SC_PAGE_BYTES ? page_get(m) : page_get_large(m, bytes);
-    if (p) {
+    unsigned char *mem = e ? NULL : place(m, bytes).mem;
+    if (mem) {
         struct sc_page *first = a->pool->pages;
-        *p = (struct sc_page){.mem = p->mem, .bytes = bytes, .account = a, .next = first, .pins = 1, .state = PINNED, .file = -1};
+        *p = (struct sc_page){.mem = mem, .bytes = bytes, .account = a, .next = first, .pins = 1, .state = PINNED, .file = -1};
         if (first) first->prev = p;
         a->pool->pages = p;
     } else if (!e) {
         use(a->pool, bytes, false);
-        e = sc_error_no_memory();
     }
     pthread_mutex_unlock(&m->lock);
-    if (e) return e;
+    if (!mem) {
+        free(p);
+        return e ? e : sc_error_no_memory();
+    }
     account_add(a, bytes);
     sc_mark(SC_MARK_ALLOCATED, p->mem, p->bytes);
     *ret = p;
     return NULL;
 }
 
-/* It counts until it is unmapped, or it would be measured as overhead meanwhile. */
-static void page_free_large(struct sc_pool *pool, struct sc_page *p, bool resident) {
-    sc_mark(SC_MARK_ACCESSIBLE, p->mem, p->bytes);
-    munmap(p->mem, p->bytes);
-    if (resident) give_back(pool, p->bytes);
-    free(p);
-}
-
-/* Called with the lock. */
-static void page_recycle(struct sc_pool *pool, struct sc_page *p, bool resident) {
-    struct sc_memory *m = pool->m;
-    struct sc_page **list = resident ? &m->hot : &m->cold;
-    if (resident) {
-        use(pool, SC_PAGE_BYTES, false);
-        sc_mark(SC_MARK_FREED, p->mem, SC_PAGE_BYTES);
-        m->hot_bytes += SC_PAGE_BYTES;
-    }
-    p->next = *list;
-    *list = p;
-    trim(m, 0);
-}
-
 void sc_page_free(struct sc_page *p) {
     if (!p) return;
     struct sc_pool *pool = p->account->pool;
     struct sc_memory *m = pool->m;
-    const size_t bytes = p->bytes;
-    account_sub(p->account, bytes);
+    account_sub(p->account, p->bytes);
     pthread_mutex_lock(&m->lock);
     while (p->state == WRITING || p->state == READING) await_change(m);
     if (p->state == IDLE && pool->spill.n) lru_remove(m, p);
-    const bool resident = p->state != ON_DISK;
-    const int file = p->file;
-    const uint64_t file_off = p->file_off;
     *(p->prev ? &p->prev->next : &pool->pages) = p->next;
     if (p->next) p->next->prev = p->prev;
-    if (bytes == SC_PAGE_BYTES) page_recycle(pool, p, resident);
+    recycle(pool, p->mem, p->bytes, p->state != ON_DISK);
     pthread_mutex_unlock(&m->lock);
-    if (bytes > SC_PAGE_BYTES) page_free_large(pool, p, resident);
-    if (file >= 0) sc_spill_give(&pool->spill, (uint32_t)file, file_off, bytes);
+    if (p->file >= 0) sc_spill_give(&pool->spill, (uint32_t)p->file, p->file_off, p->bytes);
+    free(p);
 }
 
 struct sc_error *sc_page_pin(struct sc_page *p) {
@@ -550,8 +510,10 @@ struct sc_error *sc_page_pin(struct sc_page *p) {
         p->state = READING;
         e = take(pool, p->bytes, true, &ok);
         if (!e) {
+            trim(m);
             pthread_mutex_unlock(&m->lock);
             e = read_back(m, &pool->spill, p);
+            if (e) madvise(p->mem, p->bytes, MADV_DONTNEED); /* the blocks of a page on disk are empty */
             pthread_mutex_lock(&m->lock);
             if (e) use(pool, p->bytes, false);
         }
@@ -584,35 +546,38 @@ struct sc_error *sc_page_evict(struct sc_page *p) {
     return e;
 }
 
-static struct sc_error *table_alloc(struct sc_account *a, size_t bytes, bool must, void **ret) {
+static size_t table_bytes(size_t bytes) { return bytes < SMALL_TABLE ? bytes : sc_round_up(bytes, SC_PAGE_BYTES); }
+
+static struct sc_error *table_alloc(struct sc_account *a, size_t wanted, bool must, bool clears, void **ret) {
     struct sc_memory *m = a->pool->m;
+    struct sc_span s = {0};
     bool ok;
     *ret = NULL;
-    if (bytes > (size_t)1 << 44) return must ? sc_error_no_memory() : NULL;
+    if (wanted > (size_t)1 << 44) return must ? sc_error_no_memory() : NULL;
+    const size_t bytes = table_bytes(wanted);
     pthread_mutex_lock(&m->lock);
-    trim(m, bytes);
     struct sc_error *e = take(a->pool, bytes, must, &ok);
+    if (ok && bytes >= SMALL_TABLE) s = place(m, bytes);
+    else trim(m);
+    const bool wants_huge_pages = s.bytes >= SC_HUGE_PAGE_BYTES && sc_span_has_empty_blocks(&s);
+    m->regions.has_huge_pages |= wants_huge_pages;
     pthread_mutex_unlock(&m->lock);
     if (!ok) return e;
-    void *p;
-    if (bytes < SMALL_TABLE) {
-        p = calloc(1, SC_MAX(bytes, 1));
-    } else {
-        p = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-        if (p == MAP_FAILED) p = NULL;
-        if (p && bytes >= HUGE_BYTES) madvise(p, bytes, MADV_HUGEPAGE);
-    }
-    if (!p) {
+    *ret = bytes >= SMALL_TABLE ? s.mem : clears ? calloc(1, SC_MAX(bytes, 1)) : malloc(SC_MAX(bytes, 1));
+    if (!*ret) {
         give_back(a->pool, bytes);
         return sc_error_no_memory();
     }
+    if (wants_huge_pages) madvise(s.mem, s.bytes, MADV_HUGEPAGE);
+    sc_mark(clears ? SC_MARK_ACCESSIBLE : SC_MARK_ALLOCATED, *ret, wanted);
+    if (clears && s.region) sc_span_clear(&s, wanted);
     account_add(a, bytes);
-    *ret = p;
     return NULL;
 }
 
-struct sc_error *sc_mem_try_alloc(struct sc_account *a, size_t bytes, void **ret) { return table_alloc(a, bytes, false, ret); }
-struct sc_error *sc_mem_alloc(struct sc_account *a, size_t bytes, void **ret) { return table_alloc(a, bytes, true, ret); }
+struct sc_error *sc_mem_try_alloc(struct sc_account *a, size_t bytes, void **ret) { return table_alloc(a, bytes, false, true, ret); }
+struct sc_error *sc_mem_alloc(struct sc_account *a, size_t bytes, void **ret) { return table_alloc(a, bytes, true, true, ret); }
+struct sc_error *sc_mem_alloc_uncleared(struct sc_account *a, size_t bytes, void **ret) { return table_alloc(a, bytes, true, false, ret); }
 
 struct sc_error *sc_mem_grow(struct sc_account *a, void *array, size_t bytes, size_t new_bytes) {
     void *old, *fresh;
@@ -626,12 +591,15 @@ struct sc_error *sc_mem_grow(struct sc_account *a, void *array, size_t bytes, si
 
 void sc_mem_free(struct sc_account *a, void *p, size_t bytes) {
     if (!p) return;
-    if (bytes < SMALL_TABLE)
+    account_sub(a, table_bytes(bytes));
+    if (bytes < SMALL_TABLE) {
         free(p);
-    else
-        munmap(p, bytes);
-    account_sub(a, bytes);
-    give_back(a->pool, bytes);
+        give_back(a->pool, bytes);
+        return;
+    }
+    pthread_mutex_lock(&a->pool->m->lock);
+    recycle(a->pool, p, table_bytes(bytes), true);
+    pthread_mutex_unlock(&a->pool->m->lock);
 }
 
 bool sc_mem_is_overdrawn(const struct sc_pool *p) { return p->m->held > p->m->budget + SC_MEM_SLACK / 2; }

@@ -1,6 +1,6 @@
 /* Bulk memory: one manager per process, one pool per running task, one account per operator.
  *
- * Pages are 256 KiB, aligned to their size, recycled. While a page is pinned it is in memory. Any thread that needs memory
+ * Pages are 256 KiB and aligned to their size. The memory of freed pages and tables is used again (regions.h). While a page is pinned it is in memory. Any thread that needs memory
  * beyond the limit evicts unpinned pages, oldest first, whoever owns them: they are written as they are to the owner's
  * spill file and read back by the next pin. A page keeps its address while it is on disk, so rows may hold plain pointers
  * into pages of the same collection; they are followed only while those pages are pinned.
@@ -21,6 +21,8 @@
 #include "roles/common/shuffle/cipher.h"
 
 #define SC_PAGE_BYTES ((size_t)256 << 10)
+#define SC_HUGE_PAGE_BYTES ((size_t)2 << 20)
+#define SC_MEM_IDLE_MS 2000 /* free memory that nobody took for so long goes back to the kernel */
 #define SC_MEM_SLACK ((size_t)32 << 20)
 
 struct sc_memory;
@@ -34,7 +36,7 @@ void sc_memory_bound_process(struct sc_memory *m);
 /* Spilled pages are encrypted with a copy of this key. Before the first page is spilled. */
 void sc_memory_encrypt_spills(struct sc_memory *m, const struct sc_cipher *cipher);
 void sc_memory_free(struct sc_memory *m); /* all pools are gone */
-size_t sc_memory_used(const struct sc_memory *m);   /* bytes in memory now, free recycled pages left out */
+size_t sc_memory_used(const struct sc_memory *m);   /* bytes in memory now, without what is cached for reuse */
 size_t sc_memory_limit(const struct sc_memory *m);
 
 /* dirs: folders for spill files, NULL-terminated, used in turn, a full one passed over; NULL or none: nothing can spill. Once `cancel`
@@ -84,6 +86,8 @@ struct sc_error *sc_page_evict(struct sc_page *p);
 struct sc_error *sc_mem_try_alloc(struct sc_account *a, size_t bytes, void **ret);
 /* As above for what cannot be left out: an error when there is no room. */
 struct sc_error *sc_mem_alloc(struct sc_account *a, size_t bytes, void **ret);
+/* As sc_mem_alloc, with undefined content. */
+struct sc_error *sc_mem_alloc_uncleared(struct sc_account *a, size_t bytes, void **ret);
 /* Moves the memory of the pointer at `array` (NULL: none yet) to a larger allocation. On error it stays where it was. */
 struct sc_error *sc_mem_grow(struct sc_account *a, void *array, size_t bytes, size_t new_bytes);
 void sc_mem_free(struct sc_account *a, void *p, size_t bytes); /* NULL is fine */
