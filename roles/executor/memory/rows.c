@@ -280,7 +280,7 @@ struct sc_error *sc_rows_put(struct sc_rows *r, uint32_t col, const struct sc_ve
 struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uint32_t n, unsigned char **ptrs) {
     const struct sc_layout *l = r->layout;
     SC_TRY(sc_rows_extend(r, n, ptrs));
-    for (uint32_t i = 0; i < n; i++) memcpy(ptrs[i], from[i], l->row_bytes);
+    for (uint32_t i = 0; i < n; i++) sc_row_copy(ptrs[i], from[i], l->row_bytes);
     for (uint32_t c = 0; c < l->n; c++) {
         const struct sc_rowcol *col = &l->cols[c];
         for (uint32_t i = 0; i < n; i++) {
@@ -381,6 +381,46 @@ struct sc_error *sc_row_cursor_next(struct sc_row_cursor *c, uint32_t max, unsig
     return NULL;
 }
 
+#define FETCH_ROWS 256u
+#define FETCH_BYTES 256u /* of a row; the processor notices that a longer one is read in order */
+#define LINE_BYTES 64u
+
+/* The strings' lines are listed first: the fewer instructions lie between two loads, the more of them overlap. */
+static void fetch_strings(const struct sc_rowcol c, unsigned char *const *rows, uint32_t n) {
+    const char *lines[3 * FETCH_ROWS];
+    uint32_t k = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct sc_strv *s = (const void *)(rows[i] + c.off);
+        const uintptr_t first = (uintptr_t)s->ptr, last = first + SC_MIN(s->n - 1, 2 * LINE_BYTES);
+        const uint32_t is_long = -(uint32_t)(!sc_row_null(&c, rows[i]) & (s->n > SC_STRV_INLINE));
+        lines[k] = (const char *)first;
+        lines[k + 1] = (const char *)((first | (LINE_BYTES - 1)) + 1);
+        lines[k + 2] = (const char *)last;
+        k += (uint32_t)(last / LINE_BYTES - first / LINE_BYTES + 1) & is_long;
+    }
+    for (uint32_t i = 0; i < k; i++) sc_touch(lines[i]);
+}
+
+void sc_rows_fetch(const struct sc_layout *l, uint32_t n_cols, unsigned char *const *rows, uint32_t n) {
+    const uint32_t last = SC_MIN(l->row_bytes, FETCH_BYTES) - 1;
+    unsigned char *some[FETCH_ROWS];
+    for (uint32_t from = 0; from < n; from += FETCH_ROWS) {
+        uint32_t k = 0;
+        for (uint32_t i = from; i < SC_MIN(n, from + FETCH_ROWS); i++) {
+            some[k] = rows[i];
+            k += rows[i] != NULL;
+        }
+        for (uint32_t i = 0; i < k; i++) {
+            sc_touch(some[i]);
+            sc_touch(some[i] + last);
+        }
+        for (uint32_t at = LINE_BYTES; at < last; at += LINE_BYTES)
+            for (uint32_t i = 0; i < k; i++) sc_touch(some[i] + at);
+        for (uint32_t c = 0; c < n_cols; c++)
+            if (l->cols[c].phys == SC_P_STR) fetch_strings(l->cols[c], some, k);
+    }
+}
+
 void sc_rows_get(const struct sc_rowcol *c, unsigned char *const *ptrs, uint32_t n, const uint32_t *at, struct sc_vec *out) {
     if (out->valid)
         for (uint32_t i = 0; i < n; i++) {
@@ -438,19 +478,6 @@ static inline bool same_string(const struct sc_strv *a, const struct sc_strv *b)
     const size_t n = a->n;
     if (n < 16 || n > 48 || b->n != n) return sc_strv_eq(a, b);
     return !(difference16(a->ptr, b->ptr, 0) | difference16(a->ptr, b->ptr, (n - 16) / 2) | difference16(a->ptr, b->ptr, n - 16));
-}
-
-/* The bytes of long keys lie apart from their rows. A few pairs tell whether the keys are long. */
-static void prefetch_strings(const struct sc_rowcol *c, unsigned char *const *ptrs, const uint32_t *idx, uint32_t n) {
-    enum { SAMPLE = 8 };
-    bool any = false;
-    for (uint32_t i = 0; i < n && (any || i < SAMPLE); i++) {
-        const struct sc_strv *s = (const void *)(ptrs[idx[i]] + c->off);
-        if (sc_row_null(c, ptrs[idx[i]]) || s->n <= SC_STRV_INLINE) continue;
-        __builtin_prefetch(s->ptr);
-        __builtin_prefetch(s->ptr + s->n - 1);
-        any = true;
-    }
 }
 
 /* The pairs of a vector without nulls. */
@@ -535,7 +562,6 @@ static inline __attribute__((always_inline)) uint32_t match_values(const struct 
 uint32_t sc_rows_match(const struct sc_rowcol *column, bool has_null, const struct sc_vec *vec, const uint32_t *rows,
                        unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
     const struct sc_rowcol c = *column;
-    if (c.phys == SC_P_STR) prefetch_strings(&c, ptrs, idx, n);
     if (sc_vec_all_null(vec) || sc_vec_some_null(vec)) return match_nulls(&c, vec, rows, ptrs, idx, n, miss, n_miss);
     return has_null ? match_values(&c, true, vec, rows, ptrs, idx, n, miss, n_miss) : match_values(&c, false, vec, rows, ptrs, idx, n, miss, n_miss);
 }

@@ -90,12 +90,30 @@ struct sc_error *sc_rows_pin_all(struct sc_rows *r); /* sealed ones; undone by s
 uint32_t sc_rows_page(const struct sc_rows *r, uint64_t row); /* that has this row */
 static inline unsigned char *sc_rows_first(const struct sc_rows *r, uint32_t page) { return r->pages[page].page->mem; }
 
+/* Brings a byte into the cache. For bursts of many addresses, of which the processor would drop prefetches. */
+static inline void sc_touch(const void *p) { (void)*(const volatile char *)p; }
+
+/* memcpy for a multiple of 8 bytes, without a call. */
+static inline unsigned char *sc_row_copy(unsigned char *to, const unsigned char *from, size_t bytes) {
+    size_t at = bytes % 16;
+    memcpy(to, from, 8);
+    for (; at < bytes; at += 16) memcpy(to + at, from + at, 16);
+    return to;
+}
+
 static inline bool sc_row_null(const struct sc_rowcol *c, const unsigned char *row) { return row[c->null_off] & c->null_mask; }
-/* Of a column of up to 64 bits. */
+static inline bool sc_rowcol_is_integer(const struct sc_rowcol *c) { return c->phys == SC_P_I8 || c->phys == SC_P_I16 || c->phys == SC_P_I32 || c->phys == SC_P_I64; }
+/* Of such a column. */
 static inline int64_t sc_row_integer(const struct sc_rowcol *c, const unsigned char *row) {
     const void *p = row + c->off;
     return c->phys == SC_P_I64 ? *(const int64_t *)p : c->phys == SC_P_I32 ? *(const int32_t *)p : c->phys == SC_P_I16 ? *(const int16_t *)p : *(const int8_t *)p;
 }
+
+/* Do the rows and their strings exceed the core's cache? */
+static inline bool sc_rows_are_many(const struct sc_rows *r) { return r->n_pages + r->n_heap > 8; }
+/* Brings rows that lie anywhere into the cache, with the strings of their first n_cols columns; NULL ones are passed over. Each
+ * miss of a later loop would wait for the one before it, while here they overlap. For up to about a thousand rows. */
+void sc_rows_fetch(const struct sc_layout *l, uint32_t n_cols, unsigned char *const *rows, uint32_t n);
 
 /* Reads rows [at, end) in order, a page at a time. Zeroed but for rows, at and end. */
 struct sc_row_cursor {
@@ -123,6 +141,22 @@ struct sc_error *sc_rows_unpack(const struct sc_rowcol *c, unsigned char *const 
  * physical type (sc_vec_fit). */
 uint32_t sc_rows_match(const struct sc_rowcol *c, bool has_null, const struct sc_vec *v, const uint32_t *rows,
                        unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss);
+
+/* Are two rows equal in their first n_cols columns? Null equals null. */
+static inline bool sc_rows_same(const struct sc_layout *l, uint32_t n_cols, const unsigned char *a, const unsigned char *b) {
+    for (const struct sc_rowcol *c = l->cols; c < l->cols + n_cols; c++) {
+        const unsigned char *x = a + c->off, *y = b + c->off;
+        const bool null = sc_row_null(c, a);
+        if (null != sc_row_null(c, b)) return false;
+        if (null) continue;
+        const bool same = c->phys == SC_P_STR   ? sc_strv_eq((const void *)x, (const void *)y)
+                          : c->phys == SC_P_I64 ? memcmp(x, y, 8) == 0
+                          : c->phys == SC_P_I32 ? memcmp(x, y, 4) == 0
+                                                : memcmp(x, y, sc_phys_size(c->phys)) == 0;
+        if (!same) return false;
+    }
+    return true;
+}
 
 /* v as a vector of the physical type that rows hold; `buf` has room for v's rows, 16 bytes each, and is used only when a conversion
  * is due; n rows sel count. With `key`, floating-point zeros and NaNs become one value each, so that equal keys have equal bits.

@@ -1,9 +1,8 @@
 /* Building the operator, and its first half: rows (or saved states) into each thread's table. */
 #include "aggregate.h"
+#include "buffer.h"
 #include "cells.h"
 #include "codes.h"
-#include "loose.h"
-#include "numbers.h"
 #include "pairs.h"
 #include "roles/executor/memory/each.h"
 
@@ -20,11 +19,10 @@ struct agg_state {
     struct sc_groups *table;
     struct sc_agg_mover mover;
     struct sc_codes codes;
-    struct sc_numbers numbers;
-    struct sc_loose loose;
     uint32_t *heads, *run;   /* of equal keys; or rows without a group yet, and combinations of codes */
     unsigned char **found;
     uint32_t no_runs;        /* batches for which it is not worth while to look for runs */
+    bool has_runs;           /* the last batch had */
     /* Streaming. */
     void *result;            /* a state of sc_aggregate_source */
     bool saved;              /* groups of this morsel were saved: none in the table is known to be complete */
@@ -62,7 +60,6 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     for (size_t i = 0; i < op->cells.selectors.n; i++) SC_TRY(sc_cell_rows_init(&s->cells[i], &s->mem, op->cells.selectors.v[i], w->exec->cap_rows));
     SC_TRY(sc_run_new(op->program, &s->run_exprs));
     sc_run_follow(s->run_exprs, &w->partition);
-    sc_loose_new(&s->loose, s->table);
     if (op->owned) SC_TRY(sc_aggregate_source.open(node, w, &s->result));
     return s->table->rows.layout ? NULL : sc_agg_table_init(op, s->table);
 }
@@ -77,7 +74,6 @@ static void close(void *state) {
     sc_run_free(s->run_exprs);
     sc_error_free(s->mover.heap_error);
     free(s->codes.groups);
-    sc_numbers_clear(&s->numbers, &s->op->node.mem);
     sc_arena_free(&s->mem);
     free(s);
 }
@@ -121,10 +117,8 @@ static bool meets_nulls(const struct sc_agg_call *c, const struct sc_vec *arg) {
 }
 
 /* Only the rows with a value reach the function: sum(CASE WHEN … END) has few. `rows` NULL: the first n. */
-static struct sc_error *update_present(struct agg_state *s, const struct sc_agg_call *c, const uint32_t *rows, uint32_t n,
+static struct sc_error *update_present(struct sc_agg_mover *m, const struct sc_agg_call *c, struct sc_vec arg, const uint32_t *rows, uint32_t n,
                                        unsigned char *const *groups) {
-    struct sc_agg_mover *m = &s->mover;
-    struct sc_vec arg = s->vals[c->col];
     const size_t offset = c->state;
     uint32_t *present = m->sel, k = 0;
     void **states = m->states;
@@ -143,13 +137,28 @@ static struct sc_error *update_present(struct agg_state *s, const struct sc_agg_
     return k ? c->fn.update(&c->fn, states, &arg, 1, k == n ? rows : present, k, &m->heap) : NULL;
 }
 
+static struct sc_error *update_call(struct sc_agg_mover *m, const struct sc_agg_call *c, const struct sc_vec *values, const uint32_t *rows, uint32_t n,
+                                    unsigned char *const *groups) {
+    if (meets_nulls(c, &values[c->col])) return update_present(m, c, values[c->col], rows, n, groups);
+    return sc_agg_apply(m, c, false, values + c->col, rows, n, groups);
+}
+
+struct sc_error *sc_agg_update(struct sc_agg_mover *m, struct sc_groups *into, const struct sc_vec *values, uint32_t n, unsigned char *const *groups) {
+    const struct sc_aggregate *op = m->op;
+    struct sc_error *e = NULL;
+    if (op->from_states) return sc_agg_merge(m, into, values + op->n_groups, NULL, n, groups);
+    m->into = into;
+    for (uint32_t a = 0; a < op->n_aggs && !e; a++) e = update_call(m, &op->aggs[a], values, NULL, n, groups);
+    return sc_agg_heap_error(m, e);
+}
+
 static struct sc_error *update(struct agg_state *s, const struct sc_batch *in, const uint32_t *sel, uint32_t n,
                                unsigned char *const *groups) {
     struct sc_aggregate *op = s->op;
     struct sc_agg_mover *m = &s->mover;
     if (op->from_states) return sc_agg_merge(m, s->table, s->vals + op->n_groups, sel, n, groups);
     m->into = s->table;
-    const uint32_t *rows = in->sel || n < in->rows ? sel : NULL;
+    const uint32_t *rows = sel == m->ident ? NULL : sel;
     for (size_t i = 0, all = op->cells.selectors.n; i < all; i++) sc_cell_rows_sort(&s->cells[i], &s->vals[op->n_exprs - all + i], sel, n, groups);
     for (uint32_t a = 0; a < op->n_aggs; a++) {
         struct sc_agg_call *c = &op->aggs[a];
@@ -157,17 +166,9 @@ static struct sc_error *update(struct agg_state *s, const struct sc_batch *in, c
             SC_TRY(c->filter ? update_filtered(s, a, in, sel, n, groups) : update_cell(s, a, in));
             continue;
         }
-        if (meets_nulls(c, &s->vals[c->col])) {
-            SC_TRY(update_present(s, c, rows, n, groups));
-            continue;
-        }
-        SC_TRY(sc_agg_apply(m, c, false, s->vals + c->col, rows, n, groups));
+        SC_TRY(update_call(m, c, s->vals, rows, n, groups));
     }
     return NULL;
-}
-
-static void hash_keys(struct agg_state *s, const uint32_t *sel, uint32_t n) {
-    for (uint32_t c = 0; c < s->op->n_groups; c++) sc_vec_hash(&s->keys[c], sel, n, c > 0, s->mover.hash);
 }
 
 #define SORT_GROUPS 64u /* combinations of codes */
@@ -211,8 +212,7 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
     }
     if (missing) {
         for (uint32_t k = 0; k < missing; k++) s->heads[k] = sel[miss[k]];
-        hash_keys(s, s->heads, missing);
-        SC_TRY(sc_groups_find(s->table, &m->work, s->keys, m->hash, s->heads, missing, s->found, &done));
+        SC_TRY(sc_groups_find(s->table, s->keys, NULL, s->heads, missing, s->found, &done));
         if (done < missing) {
             *ret = false;
             c->n = 0;
@@ -222,53 +222,6 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
     }
     sc_node_uses(&s->op->node, SC_ALGORITHM_DICTIONARY_LOOKUP);
     if (s->op->n_aggs > 1 && !s->op->cells.selectors.n && c->n <= SORT_GROUPS && n >= c->n * SORT_ROWS) return update_sorted(s, in, sel, n);
-    return update(s, in, sel, n, m->rows);
-}
-
-#define NUMBERS_TRIAL 65536u
-
-/* Misses are due once for each value. More of them: the other keys differ; as many as rows: hardly any group has two. */
-static bool is_useless(const struct sc_numbers *c) {
-    bool differ = c->missed > SC_MAX(2 * c->n, (uint64_t)NUMBERS_TRIAL) && c->missed > c->seen / 2;
-    return differ || (c->seen > 8 * NUMBERS_TRIAL && c->missed > c->seen / 8 * 7);
-}
-
-/* Groups by an integer key's value: numbers.h. *ret as for push_codes. */
-static struct sc_error *push_numbers(struct agg_state *s, const struct sc_batch *in, const uint32_t *sel, uint32_t n, bool *ret) {
-    struct sc_agg_mover *m = &s->mover;
-    struct sc_numbers *c = &s->numbers;
-    struct sc_groups *g = s->table;
-    uint32_t *known = s->run, *miss = m->order, n_known = 0, n_miss = 0, done = 0;
-    *ret = false;
-    if (g->listed || !n) return NULL; /* keys that rise need no look-up */
-    while (c->key < g->n_keys && (!sc_type_is_integral(s->keys[c->key].type) || is_useless(c))) {
-        sc_numbers_clear(c, &s->op->node.mem);
-        *c = (struct sc_numbers){.key = c->key + 1};
-    }
-    if (c->key == g->n_keys || !sc_numbers_fit(c, &s->op->node.mem, &s->keys[c->key], in->sel, n)) return NULL;
-    sc_numbers_get(c, &s->keys[c->key], in->sel, n, m->rows);
-    for (uint32_t i = 0; i < n; i++) {
-        known[n_known] = miss[n_miss] = i;
-        n_known += m->rows[i] != NULL;
-        n_miss += m->rows[i] == NULL;
-    }
-    for (uint32_t k = 0; k < g->n_keys && n_known; k++) {
-        uint32_t more = 0;
-        if (k == c->key) continue;
-        n_known = sc_rows_match(&g->rows.layout->cols[k], g->rows.has_null[k], &s->keys[k], sel, m->rows, known, n_known, miss + n_miss, &more);
-        n_miss += more;
-    }
-    if (n_miss) {
-        for (uint32_t i = 0; i < n_miss; i++) s->heads[i] = sel[miss[i]];
-        hash_keys(s, s->heads, n_miss);
-        SC_TRY(sc_groups_find(g, &m->work, s->keys, m->hash, s->heads, n_miss, s->found, &done));
-        if (done < n_miss) return NULL;
-        for (uint32_t i = 0; i < n_miss; i++) m->rows[miss[i]] = s->found[i];
-        sc_numbers_set(c, &s->keys[c->key], s->heads, n_miss, s->found);
-        c->missed += n_miss;
-    }
-    *ret = true;
-    sc_node_uses(&s->op->node, SC_ALGORITHM_ARRAY_LOOKUP);
     return update(s, in, sel, n, m->rows);
 }
 
@@ -285,20 +238,13 @@ static bool continues(const struct agg_state *s, uint32_t row) {
 }
 
 /* Finds the groups of the rows look[0 … n), or appends them when their keys rise. Those that did not fit memory are left out. */
-static struct sc_error *find_groups(struct agg_state *s, const uint32_t *look, uint32_t n, const uint64_t *hash,
-                                    unsigned char **rows, uint32_t *ret_done) {
+static struct sc_error *find_groups(struct agg_state *s, const uint32_t *look, uint32_t n, unsigned char **rows, uint32_t *ret_done) {
     struct sc_groups *g = s->table;
-    struct sc_groups_work *w = &s->mover.work;
-    if (s->loose.state == SC_LOOSE_NOW) {
-        SC_TRY(sc_groups_append(g, w, s->keys, hash, look, n, rows, ret_done));
-        sc_loose_count(&s->loose, hash, *ret_done);
-        return NULL;
-    }
     uint32_t old = g->listed && continues(s, look[0]);
     if (!g->listed || (old < n && !sc_key_rises(&s->keys[0], look + old, n - old, &g->last)))
-        return sc_groups_find(g, w, s->keys, hash, look, n, rows, ret_done);
+        return sc_groups_find(g, s->keys, NULL, look, n, rows, ret_done);
     if (old) rows[0] = g->last_row;
-    SC_TRY(sc_groups_append(g, w, s->keys, hash + old, look + old, n - old, rows + old, ret_done));
+    SC_TRY(sc_groups_append(g, s->keys, look + old, n - old, rows + old, ret_done));
     *ret_done += old;
     if (*ret_done) g->last_row = rows[*ret_done - 1];
     return NULL;
@@ -307,8 +253,6 @@ static struct sc_error *find_groups(struct agg_state *s, const uint32_t *look, u
 /* The table has been emptied. */
 static void forget(struct agg_state *s) {
     s->codes.n = 0;
-    sc_numbers_clear(&s->numbers, &s->op->node.mem);
-    sc_loose_new(&s->loose, s->table);
 }
 
 static struct sc_error *save(struct agg_state *s) {
@@ -318,7 +262,12 @@ static struct sc_error *save(struct agg_state *s) {
     return NULL;
 }
 
-/* Groups by hash; one look-up for each run of equal keys where there are such. */
+static enum sc_algorithm algorithm_of(const struct agg_state *s) {
+    if (s->table->listed) return SC_ALGORITHM_SORTED_GROUPING;
+    return s->table->table.mode == SC_HASH_ARRAY ? SC_ALGORITHM_ARRAY_LOOKUP : SC_ALGORITHM_HASH_TABLE;
+}
+
+/* Groups by the table; one look-up for each run of equal keys where there are such. */
 static struct sc_error *push_hash(struct agg_state *s, const struct sc_batch *in, const uint32_t *sel, uint32_t n) {
     struct sc_aggregate *op = s->op;
     struct sc_agg_mover *m = &s->mover;
@@ -333,29 +282,36 @@ static struct sc_error *push_hash(struct agg_state *s, const struct sc_batch *in
         look = sel;
         n_look = n;
     }
-    hash_keys(s, look == sel ? in->sel : look, n_look);
+    s->has_runs = look != sel;
     for (uint32_t from = 0, done; from < n_look; from += done) {
+        const bool is_large = sc_rows_are_many(&s->table->rows) && !s->table->listed;
+        const uint32_t block = SC_MIN(n_look - from, is_large ? SC_HASH_BLOCK_ROWS : n_look);
         unsigned char **rows = look == sel ? m->rows : s->found;
         uint32_t end = at;
-        SC_TRY(find_groups(s, look + from, n_look - from, m->hash + from, rows, &done));
-        sc_node_uses(&op->node, s->loose.state == SC_LOOSE_NOW ? SC_ALGORITHM_NO_PREAGGREGATION : s->table->listed ? SC_ALGORITHM_SORTED_GROUPING : SC_ALGORITHM_HASH_TABLE);
+        SC_TRY(find_groups(s, look + from, block, rows, &done));
+        sc_node_uses(&op->node, algorithm_of(s));
         if (look == sel)
             end += done;
         else
             for (; end < n && s->run[end] < from + done; end++) m->rows[end - at] = rows[s->run[end] - from];
         if (end > at) SC_TRY(update(s, in, sel + at, end - at, m->rows));
         at = end;
-        if (from + done == n_look) break;
-        SC_TRY(save(s));
+        if (done < block) SC_TRY(save(s));
     }
     return NULL;
+}
+
+/* Rows that come in runs of equal keys miss the cache only once for each. */
+static bool waits(const struct agg_state *s) {
+    const struct sc_agg_buffer *buffers = s->op->buffers;
+    return buffers && (buffers[s->w->thread].is_on || (!s->has_runs && sc_agg_buffer_pays(s->table)));
 }
 
 static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum sc_flow *flow) {
     struct agg_state *s = state;
     struct sc_aggregate *op = s->op;
     struct sc_agg_mover *m = &s->mover;
-    const uint32_t *sel = in->sel ? in->sel : m->work.ident;
+    const uint32_t *sel = in->sel ? in->sel : m->ident;
     uint32_t n = sc_batch_count(in);
     bool done = false;
     *flow = SC_NEED_INPUT;
@@ -364,19 +320,17 @@ static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum 
     for (uint32_t c = 0; c < op->n_groups; c++) SC_TRY(sc_vec_fit(&s->vals[c], in->sel, n, true, s->key_buf[c], s->key_heap, &s->keys[c]));
     if (op->n_groups) {
         SC_TRY(sc_pairs_push(op, s->w->thread, m, s->keys, sel, n, &(struct sc_pairs_scratch){s->heads, s->run, s->found}, &done));
-        bool loose = !done && !op->owned && sc_loose_next(&s->loose, s->table, n);
-        if (loose) { /* they know the first group of a key, not the last: collect_list would mix up the order */
-            s->codes.n = 0;
-            sc_numbers_clear(&s->numbers, &op->node.mem);
-            s->numbers.missed = 0;
+        if (!done && waits(s)) {
+            sc_node_uses(&op->node, SC_ALGORITHM_NO_PREAGGREGATION);
+            return sc_agg_buffer_add(m, s->w->thread, s->keys, s->vals, in->sel, n);
         }
-        if (!done && !loose) SC_TRY(push_numbers(s, in, sel, n, &done));
-        if (!done && !loose) SC_TRY(push_codes(s, in, sel, n, &done));
+        const bool by_value = op->n_groups == 1 && s->table->table.mode == SC_HASH_ARRAY;
+        if (!done && !by_value) SC_TRY(push_codes(s, in, sel, n, &done));
         if (!done) SC_TRY(push_hash(s, in, sel, n));
         if (sc_agg_swells(s->table)) SC_TRY(save(s));
     } else { /* one group for all */
         uint32_t one = 1;
-        if (!s->table->n) SC_TRY(sc_groups_find(s->table, &m->work, NULL, m->hash, NULL, 1, m->rows, &one));
+        if (!s->table->n) SC_TRY(sc_groups_find(s->table, NULL, NULL, NULL, 1, m->rows, &one));
         unsigned char **rows = m->rows, *only = sc_rows_first(&s->table->rows, 0);
         for (uint32_t i = 0; i < n; i++) rows[i] = only;
         SC_TRY(update(s, in, sel, n, m->rows));
@@ -384,14 +338,8 @@ static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum 
     return sc_agg_compact(m, s->table);
 }
 
-/* A state that found no room only says that memory is exhausted: the heap knows more. */
 static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flow *flow) {
-    struct agg_state *s = state;
-    struct sc_error *e = push_batch(state, in, flow), *heap = s->mover.heap_error;
-    s->mover.heap_error = NULL;
-    if (!heap) return e;
-    sc_error_free(e);
-    return heap;
+    return sc_agg_heap_error(&((struct agg_state *)state)->mover, push_batch(state, in, flow));
 }
 
 static const struct sc_sink_fns sink = {
@@ -433,6 +381,7 @@ static struct sc_error *try_streaming(struct sc_exec *x, struct sc_aggregate *op
 static void release(struct sc_node *node) {
     struct sc_aggregate *op = (struct sc_aggregate *)node;
     sc_pairs_free(op);
+    sc_agg_buffers_free(op);
     free(op->dead);
     op->dead = NULL;
     op->n_dead = 0;
@@ -550,5 +499,6 @@ struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, co
         child_used[0][op->n_groups + i] = true;
     }
     for (uint32_t g = 0; g < op->n_groups; g++) sc_use_columns(exprs[g], child_used[0]);
+    SC_TRY(sc_agg_buffers_new(x, op, exprs));
     return sc_program_compile(&x->arena, exprs, op->n_exprs, &x->env, &op->program);
 }

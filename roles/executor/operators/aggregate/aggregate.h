@@ -1,12 +1,14 @@
 /* The hash aggregate. Private to aggregate/.
  *
- * Every thread groups what it reads in a table of its own (aggregate.c). When memory is tight a thread saves its groups as
+ * Every thread groups what it reads in a table of its own (aggregate.c). Once that exceeds the core's cache, rows wait
+ * in a buffer, sorted by hash, and are grouped part by part (buffer.h). When memory is tight a thread saves its groups as
  * rows of keys and state columns, spread over partitions by hash that the memory manager may write to disk, and begins anew
  * (spill.c). What comes out depends on what there is in the end (result.c):
  *
  *   FROM_TABLE   one thread had all the groups: they are the result, a morsel is a page of them.
- *   FROM_TABLES  several, or a loose one (loose.h): each sorts the addresses of its groups by partition; a morsel takes one partition of all tables, and
+ *   FROM_TABLES  several: each sorts the addresses of its groups by partition; a morsel takes one partition of all tables, and
  *                merges groups with the same key into the first one's row. No row is copied.
+ *   FROM_BUFFERS rows still wait: likewise, but a morsel groups the tables' groups and the waiting rows in a new table.
  *   FROM_LISTS   several whose single keys rose all the way, as in a table stored by its key that threads read by turns: hardly a
  *                group is in two of them (lists.c). Those few are merged, and a morsel is a page of any table.
  *   FROM_PAIRS   nobody made groups: pairs.h.
@@ -19,10 +21,10 @@
 #ifndef SC_EXECUTOR_AGGREGATE_H
 #define SC_EXECUTOR_AGGREGATE_H
 
-#include "groups.h"
 #include "roles/common/expr/eval/lookup.h"
 #include "roles/common/functions/aggregate/position.h"
 #include "roles/executor/operators/frame.h"
+#include "roles/executor/operators/hash/groups.h"
 #include "roles/executor/operators/operator.h"
 #include "roles/executor/operators/scan/owned.h"
 #include "store.h"
@@ -43,6 +45,7 @@ struct sc_agg_call {
 /* Groups on their way to disk. */
 struct sc_agg_spill {
     struct sc_rows part[SC_SPILL_WAYS]; /* layout NULL: nothing yet */
+    struct sc_rows waiting[SC_SPILL_WAYS]; /* rows of a buffer, which came after those groups */
     struct sc_account *mem;
     uint32_t level;
     bool used;
@@ -65,12 +68,21 @@ struct sc_aggregate {
     const struct sc_owned *owned;   /* streaming: by morsel, of key `owned_key`; else NULL */
     uint32_t owned_key;
     struct sc_page_store store;     /* of all states with blocks, wherever their groups are */
+    struct sc_agg_waiting {         /* rows of buffers */
+        const struct sc_layout *layout; /* perhaps the hash; keys, arguments */
+        const struct sc_type **types;
+        uint8_t *phys;
+        bool has_hash;
+        uint32_t *column_of;        /* by result of the program; UINT32_MAX: it is one of … */
+        struct sc_vec *literals;    /* … these */
+    } waiting;
     /* By thread number. */
+    struct sc_agg_buffer *buffers;  /* NULL: rows cannot wait */
     struct sc_groups *tables;
     struct sc_agg_spill *spills;
     struct sc_pairs_op *pairs;      /* NULL: none */
     /* The result: result.c. */
-    enum { SC_FROM_TABLE, SC_FROM_TABLES, SC_FROM_LISTS, SC_FROM_PAIRS, SC_FROM_SPILLS } how;
+    enum { SC_FROM_TABLE, SC_FROM_TABLES, SC_FROM_BUFFERS, SC_FROM_LISTS, SC_FROM_PAIRS, SC_FROM_SPILLS } how;
     uint32_t n_parts;
     uint32_t page_morsels; /* FROM_TABLE, FROM_LISTS: into how many a page is cut */
     struct sc_agg_sorted {
@@ -88,6 +100,8 @@ struct sc_agg_mover {
     struct sc_aggregate *op;
     struct sc_arena *mem;
     struct sc_frame saved;       /* keys, state columns */
+    struct sc_frame waiting;     /* columns of a buffer's rows, made when needed … */
+    struct sc_vec *values;       /* … and the same as results of the program */
     unsigned char **rows, **to;  /* cap_rows each */
     void **states;
     uint64_t *hash;
@@ -96,7 +110,7 @@ struct sc_agg_mover {
         uint32_t *sel, n;
         unsigned char **groups;
     } picked;
-    struct sc_groups_work work;
+    uint32_t cap, *ident;        /* 0, 1, … cap - 1 */
     struct sc_agg_heap heap;     /* of `into` */
     struct sc_arena *results;    /* what states and results loaded last refer to */
     struct sc_groups *into;
@@ -112,6 +126,11 @@ void sc_agg_states(const struct sc_agg_call *c, unsigned char *const *rows, uint
 /* Updates the groups' states of c from its arguments, or merges its state columns into them. For one batch, the calls must come in their order. */
 struct sc_error *sc_agg_apply(struct sc_agg_mover *m, const struct sc_agg_call *c, bool merges, const struct sc_vec *cols, const uint32_t *sel, uint32_t n,
                               unsigned char *const *groups);
+
+/* Updates the groups of `into` with the first n rows of the program's results. No aggregate has a FILTER clause. */
+struct sc_error *sc_agg_update(struct sc_agg_mover *m, struct sc_groups *into, const struct sc_vec *values, uint32_t n, unsigned char *const *groups);
+/* `e`, unless a state has found no room in the heap, which knows more about that. */
+struct sc_error *sc_agg_heap_error(struct sc_agg_mover *m, struct sc_error *e);
 
 /* Loads the state columns of n groups of a table into m->saved, and the keys unless has_null, which tells about those, is NULL. */
 struct sc_error *sc_agg_load(struct sc_agg_mover *m, unsigned char *const *rows, uint32_t n, const bool *has_null);

@@ -2,11 +2,11 @@
 
 #include "base/map.h"
 #include "codes.h"
-#include "numbers.h"
 #include "roles/executor/memory/each.h"
 
 #define HEADS_MAX ((uint64_t)1 << 20) /* of a thread */
 #define HEADS_FREE 32768u             /* always worth it */
+#define CLOSE_VALUES 32768u
 #define ROWS_A_HEAD 8u
 #define ROWS_MIN 64u /* in the first batch */
 #define CAP_MIN 64u
@@ -122,7 +122,7 @@ static struct sc_error *find_heads(struct sc_pairs_op *q, struct sc_pairs *p, st
         memset(m->hash, 0, n * sizeof *m->hash);
         memset(s->run, 0, n * sizeof *s->run);
         *ret = true;
-        return old ? NULL : sc_groups_find(&p->heads, &m->work, keys, m->hash, NULL, 1, s->found, &done);
+        return old ? NULL : sc_groups_find(&p->heads, keys, m->hash, NULL, 1, s->found, &done);
     }
     if (!p->no_runs) runs = sc_key_runs(keys, n_keys, sel, n, s->heads, s->run);
     if (runs > n / 4 * 3) {
@@ -131,7 +131,7 @@ static struct sc_error *find_heads(struct sc_pairs_op *q, struct sc_pairs *p, st
         look = sel;
     }
     for (uint32_t k = 0; k < n_keys; k++) sc_vec_hash(&keys[k], look, runs, k > 0, m->hash);
-    SC_TRY(sc_groups_find(&p->heads, &m->work, keys, m->hash, look, runs, s->found, &done));
+    SC_TRY(sc_groups_find(&p->heads, keys, m->hash, look, runs, s->found, &done));
     if (!(*ret = done == runs)) return NULL;
     for (; old < p->heads.n; old++) head_of(q, head_row(p, (uint32_t)old))->own = (uint32_t)old;
     if (runs == n && look == sel) {
@@ -181,14 +181,26 @@ static struct sc_error *add_pairs(struct sc_pairs *p, struct sc_account *mem, co
     return NULL;
 }
 
-/* Keys that rise are a list already, codes (codes.h) and numbers that lie close together (numbers.h) make little work, and a few rows are best left in the order they came. */
+static bool lie_close(const struct sc_vec *key, const uint32_t *sel, uint32_t n) {
+    sc_i128 min = INT64_MAX, max = INT64_MIN;
+    if (key->phys != SC_P_I16 && key->phys != SC_P_I32 && key->phys != SC_P_I64) return false;
+    for (uint32_t i = 0; i < n; i++) {
+        if (sc_vec_is_null(key, sel[i])) continue;
+        const sc_i128 value = sc_int_at(sc_vec_values(key), key->phys, sc_vec_index(key, sel[i]));
+        min = SC_MIN(min, value);
+        max = SC_MAX(max, value);
+    }
+    return min <= max && max - min < CLOSE_VALUES;
+}
+
+/* Keys that rise are a list already, codes (codes.h) and numbers that lie close together make little work, and a few rows are best left in the order they came. */
 static bool has_shorter_way(const struct sc_aggregate *op, const struct sc_vec *keys, const uint32_t *sel, uint32_t n, uint32_t *scratch) {
     if (n < ROWS_MIN) return true;
     struct sc_codes c = {0};
     int64_t last = INT64_MIN;
     bool codes = sc_codes_of(&c, keys, op->n_groups, sel, n, scratch);
     free(c.groups);
-    return codes || (n > 1 && sc_key_rises(&keys[0], sel, n, &last)) || (op->n_groups == 1 && sc_numbers_close(&keys[0], sel, n));
+    return codes || (n > 1 && sc_key_rises(&keys[0], sel, n, &last)) || (op->n_groups == 1 && lie_close(&keys[0], sel, n));
 }
 
 static bool is_useful(const struct sc_pairs_op *q, const struct sc_pairs *p) {
@@ -224,12 +236,11 @@ static struct sc_error *dump(struct sc_aggregate *op, uint32_t thread, struct sc
     for (uint32_t k = 0; k < SC_PAIR_LISTS; k++) {
         struct sc_pair_list *l = &p->lists[k];
         for (uint32_t from = 0, done; from < l->n; from += done) {
-            uint32_t n = SC_MIN(l->n - from, m->work.cap);
+            uint32_t n = SC_MIN(l->n - from, m->cap);
             SC_TRY(sc_cancel_check(&op->node.exec->cancel));
             for (uint32_t i = 0; i < n; i++) m->rows[i] = head_row(p, l->v[from + i].head & ~SC_PAIR_NULL);
             SC_TRY(load(op->pairs->layout, l->v + from, n, m->rows, p->heads.rows.has_null, p->null, &m->saved));
-            for (uint32_t c = 0; c < op->n_groups; c++) sc_vec_hash(&cols[c], NULL, n, c > 0, m->hash);
-            SC_TRY(sc_groups_find(g, &m->work, cols, m->hash, NULL, n, m->to, &done));
+            SC_TRY(sc_groups_find(g, cols, NULL, NULL, n, m->to, &done));
             if (done < n) SC_TRY(sc_agg_save(m, g, &op->spills[thread]));
         }
         list_free(&op->node.mem, l);
@@ -276,9 +287,9 @@ static struct sc_error *number_heads(struct sc_aggregate *op, struct sc_agg_move
         p->numbers = numbers;
         for (uint32_t n, at = 0; p->heads.n; at += n) {
             SC_TRY(sc_cancel_check(&op->node.exec->cancel));
-            SC_TRY(sc_row_cursor_next(&rows, m->work.cap, m->rows, &n));
+            SC_TRY(sc_row_cursor_next(&rows, m->cap, m->rows, &n));
             if (!n) break;
-            sc_groups_adopt(all, &m->work, m->rows, n, m->to);
+            sc_groups_adopt(all, m->rows, n, m->to);
             for (uint32_t i = 0; i < n; i++) {
                 struct sc_pair_head *h = head_of(q, m->to[i]);
                 if (m->to[i] == m->rows[i]) {
@@ -305,7 +316,7 @@ static struct sc_error *finish(struct sc_aggregate *op, struct sc_agg_mover *m, 
     q->heads = p;
     q->cap_heads = heads;
     SC_TRY(sc_groups_init(&all, q->layout, q->layout->n, NULL, 0, &op->node.mem));
-    struct sc_error *e = sc_groups_reserve(&all, heads, ret);
+    struct sc_error *e = sc_groups_begin_adopting(&all, heads);
     if (!e) e = number_heads(op, m, &all);
     sc_groups_free(&all);
     return e;

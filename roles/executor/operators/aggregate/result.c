@@ -1,5 +1,5 @@
-/* The second half: from the threads' tables to the result. See aggregate.h for the three ways. */
-#include "aggregate.h"
+/* The second half: from the threads' tables to the result. See aggregate.h for the ways. */
+#include "buffer.h"
 #include "roles/common/column/sizes.h"
 #include "pairs.h"
 
@@ -31,7 +31,7 @@ struct sc_error *sc_aggregate_finish(struct sc_node *node, uint32_t round, uint6
     struct sc_aggregate *op = (struct sc_aggregate *)node;
     uint32_t width = node->exec->width, full = 0;
     uint64_t groups = 0;
-    bool spilled = false, loose = false, pairs;
+    bool spilled = false, waits = false, pairs;
     *ret_jobs = 0;
     if (round) return NULL;
     SC_TRY(sc_pairs_finish(op, &pairs, &op->n_parts));
@@ -45,22 +45,26 @@ struct sc_error *sc_aggregate_finish(struct sc_node *node, uint32_t round, uint6
         full += g->n > 0;
         groups += g->n;
         spilled |= op->spills[i].used;
-        loose |= g->loose;
+        const struct sc_agg_buffer *b = op->buffers && op->buffers[i].rows.n ? &op->buffers[i] : NULL;
+        waits |= b != NULL;
+        groups += b ? (uint64_t)b->groups : 0;
+        for (uint32_t c = 0; b && c < op->n_groups; c++) op->has_null[c] |= b->rows.has_null[c];
         for (uint32_t c = 0; g->rows.layout && c < op->n_groups; c++) op->has_null[c] |= g->rows.has_null[c];
     }
     if (!op->n_groups && !groups) {
         full = 1;
         SC_TRY(make_only_group(op));
     }
-    op->how = spilled ? SC_FROM_SPILLS : full > 1 || loose ? SC_FROM_TABLES : SC_FROM_TABLE;
+    op->how = spilled ? SC_FROM_SPILLS : waits ? SC_FROM_BUFFERS : full > 1 ? SC_FROM_TABLES : SC_FROM_TABLE;
     if (op->how == SC_FROM_TABLES) {
         bool lists;
         SC_TRY(sc_agg_lists_join(op, &lists));
         if (lists) op->how = SC_FROM_LISTS;
     }
-    for (op->n_parts = 1; op->how == SC_FROM_TABLES && op->n_parts < SC_GROUP_PARTS; op->n_parts *= 2)
+    const bool has_parts = op->how == SC_FROM_TABLES || op->how == SC_FROM_BUFFERS;
+    for (op->n_parts = 1; has_parts && op->n_parts < SC_GROUP_PARTS; op->n_parts *= 2)
         if (groups / op->n_parts <= SC_SIZE(PARTITION_GROUPS, groups) && op->n_parts >= least_morsels(node)) break;
-    if (op->how == SC_FROM_TABLES || op->how == SC_FROM_SPILLS) *ret_jobs = width;
+    if (has_parts || op->how == SC_FROM_SPILLS) *ret_jobs = width;
     return NULL;
 }
 
@@ -70,7 +74,9 @@ static struct sc_error *sort_table(struct sc_aggregate *op, uint32_t t) {
     struct sc_agg_sorted *to = &op->sorted[t];
     uint32_t parts = op->n_parts, row_bytes = op->layout->row_bytes;
     void *p;
-    SC_TRY(sc_mem_alloc(&op->node.mem, r->n * sizeof(void *), &p));
+    sc_hash_table_free(&op->tables[t].table);
+    if (!r->n) return NULL;
+    SC_TRY(sc_mem_alloc_uncleared(&op->node.mem, r->n * sizeof(void *), &p));
     to->rows = p;
     to->n = r->n;
     SC_TRY_ALLOC(to->ends = calloc(parts, sizeof *to->ends));
@@ -89,18 +95,26 @@ static struct sc_error *sort_table(struct sc_aggregate *op, uint32_t t) {
     return NULL;
 }
 
+static struct sc_error *save_all(struct sc_agg_mover *m, uint32_t t) {
+    struct sc_aggregate *op = m->op;
+    SC_TRY(sc_agg_save(m, &op->tables[t], &op->spills[t]));
+    if (op->buffers) SC_TRY(sc_agg_buffer_spill(m, t));
+    sc_groups_free(&op->tables[t]);
+    sc_agg_spill_seal(&op->spills[t]);
+    return NULL;
+}
+
 struct sc_error *sc_aggregate_job(struct sc_node *node, struct sc_worker *w, uint32_t round, uint64_t i) {
     struct sc_aggregate *op = (struct sc_aggregate *)node;
     (void)round;
     (void)w;
-    if (!op->tables[i].n) return NULL;
+    if (!op->tables[i].rows.layout) return NULL;
     if (op->how == SC_FROM_TABLES) return sort_table(op, (uint32_t)i);
     struct sc_arena mem = {0};
     struct sc_agg_mover m;
     struct sc_error *e = sc_agg_mover_init(&m, op, &mem);
-    if (!e) e = sc_agg_save(&m, &op->tables[i], &op->spills[i]);
-    sc_groups_free(&op->tables[i]);
-    sc_agg_spill_seal(&op->spills[i]);
+    if (!e) e = op->how == SC_FROM_BUFFERS ? sc_agg_buffer_level(&m, (uint32_t)i) : save_all(&m, (uint32_t)i);
+    if (!e && op->how == SC_FROM_BUFFERS) e = sort_table(op, (uint32_t)i);
     sc_arena_free(&mem);
     return e;
 }
@@ -123,11 +137,11 @@ struct result_state {
     struct sc_agg_mover mover;
     /* What comes out next: rows of a table, or a list of them. */
     struct sc_row_cursor cursor;
-    unsigned char **list;
-    uint64_t list_n, list_at, list_cap;
+    unsigned char *const *list;
+    uint64_t list_n, list_at;
     uint32_t few;   /* that may come out at once */
     struct sc_groups table; /* slots over others' rows, or groups made anew */
-    uint64_t *slots, n_slots; /* of the last partition's table, for the next one: new memory costs more than zeros */
+    uint64_t last_groups;   /* of the partition before */
     struct later *later;
     struct sc_pairs_out pairs;
     const struct sc_owned *owned; /* streaming: only such groups of the cursor come out */
@@ -171,50 +185,19 @@ static void later_free(struct later *t) {
     free(t);
 }
 
-static void slots_free(struct result_state *s) {
-    sc_mem_free(&s->op->node.mem, s->slots, s->n_slots * sizeof *s->slots);
-    s->slots = NULL;
-    s->n_slots = 0;
-}
-
-static void slots_keep(struct result_state *s) {
-    if (!s->table.slots || s->op->how != SC_FROM_TABLES) return;
-    slots_free(s);
-    s->slots = s->table.slots;
-    s->n_slots = s->table.cap;
-    s->table.slots = NULL;
-    s->table.cap = 0;
-}
-
-/* An empty table with room for n groups. */
-static struct sc_error *slots_use(struct result_state *s, uint64_t n) {
-    bool ok;
-    if (s->n_slots >= 2 * n && s->n_slots <= 8 * n) {
-        memset(s->slots, 0, s->n_slots * sizeof *s->slots);
-        s->table.slots = s->slots;
-        s->table.cap = s->n_slots;
-        s->slots = NULL;
-        s->n_slots = 0;
-    }
-    return sc_groups_reserve(&s->table, n, &ok);
-}
-
 /* Forgets what came out of the last morsel or partition. */
 static void clear(struct result_state *s) {
     sc_row_cursor_end(&s->cursor);
     s->cursor = (struct sc_row_cursor){0};
-    if (s->list) sc_mem_free(&s->op->node.mem, s->list, s->list_cap * sizeof *s->list);
     s->list = NULL;
     s->list_n = s->list_at = 0;
     s->paged.n = s->paged.agg = s->paged.block = 0;
-    slots_keep(s);
     sc_groups_free(&s->table);
 }
 
 static void close(void *state) {
     struct result_state *s = state;
     clear(s);
-    slots_free(s);
     sc_pairs_out_free(s->op, &s->pairs);
     for (struct later *t = s->later, *next; t; t = next) {
         next = t->next;
@@ -225,19 +208,17 @@ static void close(void *state) {
     free(s);
 }
 
-/* Groups rows[0, n) of table t into the list, merging those whose key is there already. */
+/* Groups rows[0, n) of table t into s->table, merging those whose key is there already. */
 static struct sc_error *merge_rows(struct result_state *s, uint32_t t, unsigned char *const *rows, uint64_t n) {
     struct sc_aggregate *op = s->op;
     struct sc_agg_mover *m = &s->mover;
-    for (uint32_t k, few = sc_agg_few(&op->tables[t].rows, m->work.cap); n; rows += k, n -= k) {
+    for (uint32_t k, few = sc_agg_few(&op->tables[t].rows, m->cap); n; rows += k, n -= k) {
         k = (uint32_t)SC_MIN(n, few);
         SC_TRY(sc_cancel_check(&op->node.exec->cancel));
-        sc_groups_adopt(&s->table, &m->work, rows, k, m->to);
+        sc_groups_adopt(&s->table, rows, k, m->to);
         uint32_t met = 0;
         for (uint32_t i = 0; i < k; i++) {
             bool known = m->to[i] != rows[i];
-            s->list[s->list_n] = rows[i];
-            s->list_n += !known;
             m->to[met] = m->to[i];
             m->rows[met] = rows[i];
             met += known;
@@ -257,25 +238,56 @@ static struct sc_error *merge_tables(struct result_state *s, uint32_t part) {
         const struct sc_agg_sorted *in = &op->sorted[t];
         uint64_t k = in->n ? in->ends[part] - (part ? in->ends[part - 1] : 0) : 0;
         n += k;
-        full += k > 0 ? 1 + op->tables[t].loose : 0;
+        full += k > 0;
     }
     if (!n) return NULL;
-    void *p;
-    SC_TRY(sc_mem_alloc(&op->node.mem, n * sizeof *s->list, &p));
-    s->list = p;
-    s->list_cap = n;
     SC_TRY(sc_agg_table_init(op, &s->table));
-    if (full > 1) SC_TRY(slots_use(s, n));
+    if (full > 1) SC_TRY(sc_groups_begin_adopting(&s->table, n));
     for (uint32_t t = 0; t < op->node.exec->width; t++) {
         const struct sc_agg_sorted *in = &op->sorted[t];
         uint64_t from = in->n && part ? in->ends[part - 1] : 0, k = in->n ? in->ends[part] - from : 0;
-        if (full > 1) { /* or one that is loose */
+        if (full > 1) {
             SC_TRY(merge_rows(s, t, in->rows + from, k));
+            s->list = sc_groups_adopted(&s->table);
+            s->list_n = s->table.n;
         } else if (k) {
-            memcpy(s->list, in->rows + from, k * sizeof *s->list);
+            s->list = in->rows + from;
             s->list_n = k;
         }
     }
+    return NULL;
+}
+
+/* Merges copies of n groups of table t into s->table. */
+static struct sc_error *copy_groups(struct result_state *s, uint32_t t, unsigned char *const *rows, uint64_t n) {
+    struct sc_aggregate *op = s->op;
+    struct sc_agg_mover *m = &s->mover;
+    for (uint32_t k, done, few = sc_agg_few(&op->tables[t].rows, SC_MIN(m->cap, SC_HASH_BLOCK_ROWS)); n; rows += k, n -= k) {
+        k = (uint32_t)SC_MIN(n, few);
+        SC_TRY(sc_cancel_check(&op->node.exec->cancel));
+        sc_rows_fetch(op->layout, op->n_groups, rows, k);
+        for (uint32_t i = 0; i < k; i++) m->hash[i] = sc_group_hash(rows[i]);
+        SC_TRY(sc_agg_load(m, rows, k, op->has_null));
+        SC_TRY(sc_groups_find(&s->table, m->saved.b.cols, m->hash, NULL, k, m->to, &done));
+        SC_TRY(sc_agg_merge(m, &s->table, &m->saved.b.cols[op->n_groups], NULL, k, m->to));
+    }
+    return NULL;
+}
+
+static struct sc_error *merge_buffers(struct result_state *s, uint32_t part) {
+    struct sc_aggregate *op = s->op;
+    SC_TRY(sc_agg_table_init(op, &s->table));
+    s->table.must_grow = true;
+    SC_TRY(sc_groups_expect(&s->table, s->last_groups));
+    for (uint32_t t = 0; t < op->node.exec->width; t++) {
+        const struct sc_agg_sorted *in = &op->sorted[t];
+        const uint64_t from = in->n && part ? in->ends[part - 1] : 0;
+        if (in->n) SC_TRY(copy_groups(s, t, in->rows + from, in->ends[part] - from));
+        for (uint32_t p = part; p < SC_GROUP_PARTS; p += op->n_parts) SC_TRY(sc_agg_buffer_group(&s->mover, &op->buffers[t], p, &s->table, NULL));
+    }
+    s->last_groups = s->table.n;
+    s->cursor = (struct sc_row_cursor){.rows = &s->table.rows, .end = s->table.n};
+    s->few = sc_agg_few(&s->table.rows, s->out.cap);
     return NULL;
 }
 
@@ -302,14 +314,14 @@ static struct sc_error *group_saved(struct result_state *s, struct sc_rows *in, 
     struct sc_vec *cols = m->saved.b.cols;
     struct sc_error *e = NULL;
     for (uint32_t n; !e;) {
-        e = sc_row_cursor_next(&all, m->work.cap, m->rows, &n);
+        e = sc_row_cursor_next(&all, m->cap, m->rows, &n);
         if (e || !n) break;
         e = sc_cancel_check(&op->node.exec->cancel);
         for (uint32_t i = 0; i < n; i++) m->hash[i] = sc_group_hash(m->rows[i]);
         for (uint32_t from = 0, done = 0; !e && from < n; from += done) {
             for (uint32_t c = 0; !e && c < op->saved->n; c++)
                 e = sc_frame_get(&m->saved, c, &op->saved->cols[c], in->has_null[c], m->rows + from, n - from, NULL);
-            if (!e) e = sc_groups_find(&s->table, &m->work, cols, m->hash + from, NULL, n - from, m->to, &done);
+            if (!e) e = sc_groups_find(&s->table, cols, m->hash + from, NULL, n - from, m->to, &done);
             if (!e) e = sc_agg_merge(m, &s->table, cols + op->n_groups, NULL, done, m->to);
             if (!e && from + done < n) { /* saving uses the frame and m->rows */
                 all.at -= n - from - done;
@@ -333,7 +345,8 @@ static struct sc_error *next_saved(struct result_state *s) {
         clear(s);
         struct sc_error *e = sc_agg_table_init(s->op, &s->table);
         s->table.must_grow = t->level == SC_SPILL_LEVELS; /* no bits of the hash are left to divide the groups */
-        for (uint32_t i = 0; i < t->n && !e; i++) e = group_saved(s, &t->in[i], &finer);
+        for (uint32_t i = 0; i < t->n && !e; i++)
+            e = t->in[i].layout == s->op->saved ? group_saved(s, &t->in[i], &finer) : sc_agg_group_waiting(&s->mover, &t->in[i], &s->table, &finer);
         later_free(t);
         if (!e && !finer.used) {
             s->cursor = (struct sc_row_cursor){.rows = &s->table.rows, .end = s->table.rows.n};
@@ -361,6 +374,7 @@ static struct sc_error *morsel(void *state, uint64_t part) {
     uint32_t width = op->node.exec->width;
     clear(s);
     if (op->how == SC_FROM_PAIRS) return sc_pairs_merge(op, (uint32_t)part, &s->pairs);
+    if (op->how == SC_FROM_BUFFERS) return merge_buffers(s, (uint32_t)part);
     s->few = s->out.cap;
     for (uint32_t i = 0; i < width && op->how == SC_FROM_TABLES; i++) s->few = SC_MIN(s->few, sc_agg_few(&op->tables[i].rows, s->out.cap));
     if (op->how == SC_FROM_TABLES) return merge_tables(s, (uint32_t)part);
@@ -381,10 +395,13 @@ static struct sc_error *morsel(void *state, uint64_t part) {
         }
         return NULL;
     }
-    struct sc_rows **in = calloc(width, sizeof *in);
+    struct sc_rows **in = calloc(2 * (size_t)width, sizeof *in);
     SC_TRY_ALLOC(in);
-    for (uint32_t i = 0; i < width; i++) in[i] = &op->spills[i].part[part];
-    struct sc_error *e = later_add(s, in, width, 0);
+    for (uint32_t i = 0; i < width; i++) {
+        in[2 * i] = &op->spills[i].part[part];
+        in[2 * i + 1] = &op->spills[i].waiting[part];
+    }
+    struct sc_error *e = later_add(s, in, 2 * width, 0);
     free(in);
     return e ? e : next_saved(s);
 }
@@ -532,6 +549,13 @@ static struct sc_error *emit(struct result_state *s, unsigned char *const *rows,
     return NULL;
 }
 
+/* Up to the last one that anyone reads. */
+static uint32_t n_used_keys(const struct sc_aggregate *op) {
+    uint32_t n = op->n_groups;
+    while (n && op->node.used && !op->node.used[n - 1]) n--;
+    return n;
+}
+
 /* Puts out some of the next groups, all of which may be left out; *ret_n = 0: there are no more. */
 static struct sc_error *next_groups(struct result_state *s, uint32_t *ret_n) {
     uint32_t n = 0;
@@ -540,6 +564,7 @@ static struct sc_error *next_groups(struct result_state *s, uint32_t *ret_n) {
     if (s->op->how == SC_FROM_PAIRS) return sc_pairs_next(s->op, &s->mover, s->w, &s->pairs, &s->out, ret_n);
     if (s->list) {
         *ret_n = (uint32_t)SC_MIN(s->list_n - s->list_at, s->few);
+        sc_rows_fetch(s->op->layout, s->op->node.bound ? 0 : n_used_keys(s->op), s->list + s->list_at, *ret_n);
         s->list_at += *ret_n;
         return emit(s, s->list + s->list_at - *ret_n, *ret_n);
     }

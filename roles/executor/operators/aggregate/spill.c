@@ -2,7 +2,7 @@
 #include "aggregate.h"
 #include "roles/executor/memory/each.h"
 
-#define HASH_SHIFT 44 /* of level 0's four bits; slots use the lowest, tags the highest bits */
+#define HASH_SHIFT 44 /* of level 0's four bits, which are the highest of sc_group_part */
 
 #define SPARE_BYTES (64 * SC_PAGE_BYTES) /* what the next batches may add to states */
 #define COPY_BYTES ((size_t)8 << 20)
@@ -48,7 +48,9 @@ struct sc_error *sc_agg_mover_init(struct sc_agg_mover *m, struct sc_aggregate *
         SC_TRY_ALLOC(m->picked.sel = SC_NEW_N(mem, uint32_t, cap));
         SC_TRY_ALLOC(m->picked.groups = SC_NEW_N(mem, unsigned char *, cap));
     }
-    return sc_groups_work_init(&m->work, mem, cap);
+    SC_TRY_ALLOC(m->ident = SC_NEW_N(mem, uint32_t, cap));
+    for (; m->cap < cap; m->cap++) m->ident[m->cap] = m->cap;
+    return NULL;
 }
 
 struct sc_error *sc_agg_table_init(struct sc_aggregate *op, struct sc_groups *g) {
@@ -113,8 +115,12 @@ struct sc_error *sc_agg_merge(struct sc_agg_mover *m, struct sc_groups *into, co
         e = sc_agg_apply(m, c, true, cols, sel, n, groups);
         cols += c->fn.n_cols;
     }
+    return sc_agg_heap_error(m, e);
+}
+
+struct sc_error *sc_agg_heap_error(struct sc_agg_mover *m, struct sc_error *e) {
     if (!m->heap_error) return e;
-    sc_error_free(e); /* the heap knows more */
+    sc_error_free(e);
     e = m->heap_error;
     m->heap_error = NULL;
     return e;
@@ -192,11 +198,12 @@ struct sc_error *sc_agg_save(struct sc_agg_mover *m, struct sc_groups *g, struct
     sc_node_uses(&m->op->node, SC_ALGORITHM_PARTITIONING);
     struct sc_row_cursor all = {.rows = &g->rows, .end = g->rows.n};
     to->used = true;
-    for (uint32_t n, few = sc_agg_few(&g->rows, m->work.cap);;) {
+    for (uint32_t n, few = sc_agg_few(&g->rows, m->cap);;) {
         SC_TRY(sc_row_cursor_next(&all, few, m->rows, &n));
         if (!n) break;
         SC_TRY(sc_agg_save_some(m, g, m->rows, n, to));
     }
+    if (!g->n) return NULL;
     sc_groups_free(g);
     return sc_agg_table_init(m->op, g);
 }
@@ -207,5 +214,8 @@ void sc_agg_spill_seal(struct sc_agg_spill *s) {
 }
 
 void sc_agg_spill_free(struct sc_agg_spill *s) {
-    for (uint32_t w = 0; w < SC_SPILL_WAYS; w++) sc_rows_free(&s->part[w]);
+    for (uint32_t w = 0; w < SC_SPILL_WAYS; w++) {
+        sc_rows_free(&s->part[w]);
+        sc_rows_free(&s->waiting[w]);
+    }
 }

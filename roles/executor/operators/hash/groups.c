@@ -2,262 +2,410 @@
 
 #include "roles/common/column/sizes.h"
 
-#define PTR_BITS 48
-#define PTR_MASK (((uint64_t)1 << PTR_BITS) - 1)
-#define PREFETCH_BYTES ((size_t)512 << 10) /* larger tables are not in the core's cache */
-#define TIGHT_PAGES 16 /* left to others before a table gives up growing */
+#define BLOCK SC_HASH_BLOCK_ROWS
+#define TIGHT_PAGES 16           /* left to others before a table gives up growing */
+#define ARRAY_VALUES_FREE 32768u /* always worth an array */
+#define ARRAY_VALUES_A_GROUP 8u
+#define FAST_GROWTH_GROUPS 32768u /* up to which buckets grow fourfold */
+#define FAR ((int64_t)1 << 61)    /* differences of smaller numbers do not overflow */
 
-static unsigned char *slot_row(uint64_t slot) { return (unsigned char *)(uintptr_t)(slot & PTR_MASK); }
-static uint64_t slot_make(uint64_t hash, const unsigned char *row) { return (hash & ~PTR_MASK) | (uint64_t)(uintptr_t)row; }
-
-struct sc_error *sc_groups_work_init(struct sc_groups_work *w, struct sc_arena *mem, uint32_t cap) {
-    *w = (struct sc_groups_work){.cap = cap};
-    SC_TRY_ALLOC(w->ident = SC_NEW_N(mem, uint32_t, cap));
-    SC_TRY_ALLOC(w->open = SC_NEW_N(mem, uint32_t, cap));
-    SC_TRY_ALLOC(w->same = SC_NEW_N(mem, uint32_t, cap));
-    SC_TRY_ALLOC(w->miss = SC_NEW_N(mem, uint32_t, cap));
-    SC_TRY_ALLOC(w->fresh = SC_NEW_N(mem, uint32_t, cap));
-    SC_TRY_ALLOC(w->fresh_rows = SC_NEW_N(mem, unsigned char *, cap));
-    SC_TRY_ALLOC(w->at = SC_NEW_N(mem, uint64_t, cap));
-    for (uint32_t i = 0; i < cap; i++) w->ident[i] = i;
-    return NULL;
-}
+/* Keys that are looked up together. */
+struct block {
+    const struct sc_vec *keys;
+    const uint32_t *sel;
+    uint32_t n;
+    unsigned char **out;
+    const uint64_t *hash; /* of all n; NULL: not known */
+    uint64_t own_hash[BLOCK];
+    uint32_t open[BLOCK], n_open; /* those whose group is not known */
+    uint32_t met[BLOCK], n_met;   /* those whose row in `out` may have other keys */
+    uint32_t skip[BLOCK];         /* for sc_hash_table_claim */
+};
 
 struct sc_error *sc_groups_init(struct sc_groups *g, const struct sc_layout *l, uint32_t n_keys, const void *fresh,
                                 uint32_t fresh_bytes, struct sc_account *mem) {
-    *g = (struct sc_groups){.n_keys = n_keys, .fresh = fresh, .fresh_bytes = fresh_bytes, .listed = true, .last = INT64_MIN};
+    *g = (struct sc_groups){.n_keys = n_keys, .fresh = fresh, .fresh_bytes = fresh_bytes, .table.mem = mem};
+    g->listed = true;
+    g->last = INT64_MIN;
     return sc_rows_init(&g->rows, l, mem, true);
 }
 
 void sc_groups_free(struct sc_groups *g) {
-    if (g->slots) sc_mem_free(g->rows.mem, g->slots, g->cap * sizeof *g->slots);
+    sc_hash_table_free(&g->table);
     sc_rows_free(&g->rows);
     *g = (struct sc_groups){0};
 }
 
-/* Is this slot's row one with the same hash? */
-static bool is_twin(uint64_t slot, uint64_t hash) { return !((slot ^ hash) >> PTR_BITS) && sc_group_hash(slot_row(slot)) == hash; }
-
-/* The rows of a page into new slots. Their keys differ, unless the table is loose: then only the last one with a hash gets a slot, since
- * thousands of equal keys would make every look-up near them long; and it is the last so that what comes later is merged later. */
-static void reinsert(const struct sc_rows *r, bool loose, uint32_t page, uint64_t *slots, uint64_t mask) {
-    enum { AHEAD = 32 };
-    uint32_t row_bytes = r->layout->row_bytes, n = r->pages[page].n;
-    const unsigned char *row = sc_rows_first(r, page);
-    for (uint32_t i = 0; i < n; i++, row += row_bytes) {
-        if (i + AHEAD < n) __builtin_prefetch(&slots[sc_group_hash(row + (size_t)AHEAD * row_bytes) & mask], 1);
-        uint64_t hash = sc_group_hash(row), to = hash & mask;
-        while (slots[to] && !(loose && is_twin(slots[to], hash))) to = (to + 1) & mask;
-        slots[to] = slot_make(hash, row);
-    }
+struct sc_error *sc_groups_expect(struct sc_groups *g, uint64_t n) {
+    bool fits;
+    SC_TRY(sc_hash_table_reserve_pages(&g->table, 1));
+    return n ? sc_hash_table_use_buckets(&g->table, n + n / 4 + BLOCK, false, &fits) : NULL;
 }
 
-struct sc_error *sc_groups_reserve(struct sc_groups *g, uint64_t n, bool *ret) {
-    uint64_t cap = g->cap ? g->cap : SC_SIZE(GROUP_SLOTS, 0);
-    *ret = true;
-    while (cap < n * 2) cap *= 2;
-    if (cap == g->cap) return NULL;
-    if (g->cap && cap < g->cap * 4 && cap <= (uint64_t)1 << 16) cap = g->cap * 4; /* few steps on the way up */
-    void *p;
-    SC_TRY(g->n && !g->must_grow ? sc_mem_try_alloc(g->rows.mem, cap * sizeof *g->slots, &p)
-                                 : sc_mem_alloc(g->rows.mem, cap * sizeof *g->slots, &p));
-    if (!p) {
-        *ret = false;
-        return NULL;
-    }
-    uint64_t *slots = p;
-    struct sc_error *e = NULL;
-    for (uint32_t i = 0; i < g->rows.n_pages && g->n && !e; i++) {
-        reinsert(&g->rows, g->loose, i, slots, cap - 1);
-        e = sc_cancel_check(g->cancel);
-    }
-    if (e) {
-        sc_mem_free(g->rows.mem, slots, cap * sizeof *slots);
-        return e;
-    }
-    if (g->slots) sc_mem_free(g->rows.mem, g->slots, g->cap * sizeof *g->slots);
-    g->slots = slots;
-    g->cap = cap;
+/* ---- making slots ---- */
+
+static uint32_t id_of(uint32_t page, size_t offset) {
+    return (page + 1) << SC_HASH_OFFSET_BITS | (uint32_t)(offset / 8);
+}
+
+static struct sc_error *note_pages(struct sc_groups *g) {
+    struct sc_hash_table *t = &g->table;
+    SC_TRY(sc_hash_table_reserve_pages(t, g->rows.n_pages - t->n_pages));
+    while (t->n_pages < g->rows.n_pages)
+        sc_hash_table_add_page(t, sc_rows_first(&g->rows, (uint32_t)t->n_pages));
     return NULL;
 }
 
-void sc_groups_loosen(struct sc_groups *g) {
-    if (g->slots) sc_mem_free(g->rows.mem, g->slots, g->cap * sizeof *g->slots);
-    g->slots = NULL;
-    g->cap = 0;
-    g->loose = true;
+struct range {
+    int64_t min, max;
+};
+
+static bool widen(struct range *r, int64_t value, uint64_t most) {
+    r->min = SC_MIN(r->min, value);
+    r->max = SC_MAX(r->max, value);
+    return r->min > -FAR && r->max < FAR && (uint64_t)(r->max - r->min) < most;
 }
 
-/* For every i of open: its slot's row when the top of the hash fits (to w->same), or a claimed empty slot (to w->fresh) for the
- * row from[i], or for the next one from `room` on. */
-static void probe(struct sc_groups *g, struct sc_groups_work *w, const uint64_t *hash, uint32_t n_open, unsigned char *room,
-                  uint32_t row_bytes, unsigned char *const *from, unsigned char **out, uint32_t *n_same, uint32_t *n_fresh) {
-    uint64_t *slots = g->slots, mask = g->cap - 1;
-    uint32_t same = 0, fresh = *n_fresh;
-    if (g->cap * sizeof *slots > PREFETCH_BYTES)
-        for (uint32_t k = 0; k < n_open; k++) __builtin_prefetch(&slots[w->at[w->open[k]]]);
-    for (uint32_t k = 0; k < n_open; k++) {
-        uint32_t i = w->open[k];
-        uint64_t at = w->at[i], h = hash[i], slot;
-        while ((slot = slots[at]) && (slot ^ h) >> PTR_BITS) at = (at + 1) & mask;
-        w->at[i] = at;
-        if (slot) {
-            out[i] = slot_row(slot);
-            w->same[same++] = i;
-        } else {
-            out[i] = from ? from[i] : room + (size_t)fresh * row_bytes;
-            slots[at] = slot_make(h, out[i]);
-            w->fresh[fresh++] = i;
-        }
-    }
-    *n_same = same;
-    *n_fresh = fresh;
-}
-
-/* Compares keys; those that differ are open again, one slot further. */
-static uint32_t compare(const struct sc_groups *g, struct sc_groups_work *w, const struct sc_vec *keys, const bool *has_null,
-                        const uint32_t *rows, unsigned char *const *out, uint32_t n) {
-    const struct sc_layout *l = g->rows.layout;
-    uint32_t open = 0, missed;
-    if (g->cap * sizeof *g->slots > PREFETCH_BYTES)
-        for (uint32_t k = 0; k < n; k++) __builtin_prefetch(out[w->same[k]]);
-    for (uint32_t c = 0; c < g->n_keys && n; c++) {
-        n = sc_rows_match(&l->cols[c], has_null[c], &keys[c], rows, out, w->same, n, w->miss, &missed);
-        for (uint32_t k = 0; k < missed; k++) {
-            uint32_t i = w->miss[k];
-            w->at[i] = (w->at[i] + 1) & (g->cap - 1);
-            w->open[open++] = i;
-        }
-    }
-    return open;
-}
-
-/* Writes hash and keys of the rows claimed since `from`. */
-static struct sc_error *write_fresh(struct sc_groups *g, struct sc_groups_work *w, const struct sc_vec *keys, const uint64_t *hash,
-                                    const uint32_t *rows, unsigned char *const *out, uint32_t n) {
-    const struct sc_layout *l = g->rows.layout;
-    sc_rows_commit(&g->rows, n);
-    for (uint32_t k = 0; k < n; k++) {
-        uint32_t i = w->fresh[k];
-        w->fresh_rows[k] = out[i];
-        *(uint64_t *)(void *)out[i] = hash[i];
-        g->parts[sc_group_part(hash[i])]++;
-        memcpy(out[i] + l->tail, g->fresh, g->fresh_bytes);
-        w->fresh[k] = rows[i];
-    }
-    for (uint32_t c = 0; c < g->n_keys; c++) SC_TRY(sc_rows_put(&g->rows, c, &keys[c], w->fresh, n, w->fresh_rows));
-    g->n += n;
-    return NULL;
-}
-
-/* Would another page take what others need? A small table may always grow. */
-static bool is_tight(const struct sc_groups *g) {
-    const struct sc_rows *r = &g->rows;
-    bool full = !r->n_pages || r->pages[r->n_pages - 1].n == r->per_page;
-    return full && r->n_pages > 1 && !g->must_grow && sc_mem_available(r->mem->pool) < TIGHT_PAGES * SC_PAGE_BYTES;
-}
-
-struct sc_error *sc_groups_append(struct sc_groups *g, struct sc_groups_work *w, const struct sc_vec *keys, const uint64_t *hash,
-                                  const uint32_t *sel, uint32_t n, unsigned char **out, uint32_t *ret_done) {
-    uint32_t done = 0, fit;
-    for (; done < n && !is_tight(g); done += fit) {
-        unsigned char *room;
-        SC_TRY(sc_rows_room(&g->rows, &room, &fit));
-        fit = SC_MIN(fit, n - done);
-        for (uint32_t i = 0; i < fit; i++, room += g->rows.layout->row_bytes) {
-            out[done + i] = room;
-            w->fresh[i] = i;
-        }
-        SC_TRY(write_fresh(g, w, keys, hash + done, sel + done, out + done, fit));
-    }
-    *ret_done = done;
-    return NULL;
-}
-
-struct sc_error *sc_groups_find(struct sc_groups *g, struct sc_groups_work *w, const struct sc_vec *keys, const uint64_t *hash,
-                                const uint32_t *sel, uint32_t n, unsigned char **out, uint32_t *ret_done) {
-    if (!sel) sel = w->ident;
-    uint32_t done = 0;
-    g->listed = false;
-    while (done < n) { /* as many as the current page surely holds */
-        unsigned char *room;
-        uint32_t fit;
-        bool ok = !is_tight(g);
-        if (ok) SC_TRY(sc_groups_reserve(g, g->n + n - done, &ok));
-        if (!ok) break;
-        SC_TRY(sc_rows_room(&g->rows, &room, &fit));
-        fit = SC_MIN(fit, n - done);
-        const uint64_t *h = hash + done;
-        const uint32_t *rows = sel + done;
-        unsigned char **to = out + done;
-        for (uint32_t i = 0; i < fit; i++) {
-            w->open[i] = i;
-            w->at[i] = h[i] & (g->cap - 1);
-        }
-        for (uint32_t open = fit; open;) {
-            uint32_t same, fresh = 0;
-            probe(g, w, h, open, room, g->rows.layout->row_bytes, NULL, to, &same, &fresh);
-            if (fresh) SC_TRY(write_fresh(g, w, keys, h, rows, to, fresh));
-            room += (size_t)fresh * g->rows.layout->row_bytes;
-            open = compare(g, w, keys, g->rows.has_null, rows, to, same);
-        }
-        done += fit;
-    }
-    *ret_done = done;
-    return NULL;
-}
-
-/* Have two rows the same key? What a row has where it is null is undefined. */
-static bool is_same(const struct sc_layout *l, uint32_t n_keys, const unsigned char *a, const unsigned char *b) {
-    for (uint32_t c = 0; c < n_keys; c++) {
-        const struct sc_rowcol *col = &l->cols[c];
-        const unsigned char *x = a + col->off, *y = b + col->off;
-        bool null = sc_row_null(col, a);
-        if (null != sc_row_null(col, b)) return false;
-        if (null) continue;
-        bool same = false;
-        switch (col->phys == SC_P_STR ? 0 : sc_phys_size(col->phys)) {
-        case 0: same = sc_strv_eq((const void *)x, (const void *)y); break;
-        case 4: same = *(const uint32_t *)(const void *)x == *(const uint32_t *)(const void *)y; break;
-        case 8: same = *(const uint64_t *)(const void *)x == *(const uint64_t *)(const void *)y; break;
-        default: same = memcmp(x, y, sc_phys_size(col->phys)) == 0;
-        }
-        if (!same) return false;
+static bool widen_by_block(struct range *r, const struct block *b, uint32_t k, uint64_t most) {
+    const struct sc_vec *key = &b->keys[k];
+    for (uint32_t i = 0; i < b->n_open; i++) {
+        const uint32_t row = b->sel[b->open[i]];
+        if (!sc_vec_is_null(key, row) &&
+            !widen(r, (int64_t)sc_int_at(sc_vec_values(key), key->phys, sc_vec_index(key, row)), most))
+            return false;
     }
     return true;
 }
 
-#define ADOPT_AHEAD 12u
-
-/* A row's keys and states seldom lie in one cache line. */
-static inline void prefetch_row(const unsigned char *row, uint32_t last_byte) {
-    __builtin_prefetch(row);
-    __builtin_prefetch(row + SC_MIN(last_byte, 64u));
-    __builtin_prefetch(row + SC_MIN(last_byte, 128u));
+/* Do the values of key k, in all groups and the open rows, suit an array? */
+static bool is_dense(const struct sc_groups *g, const struct block *b, uint32_t k, struct range *ret) {
+    const struct sc_rowcol *c = &g->rows.layout->cols[k];
+    const uint64_t most = SC_MIN(SC_MAX(g->n * ARRAY_VALUES_A_GROUP, ARRAY_VALUES_FREE), SC_HASH_ARRAY_MAX / 2);
+    *ret = (struct range){INT64_MAX, INT64_MIN};
+    if (!sc_rowcol_is_integer(c) || !widen_by_block(ret, b, k, most))
+        return false;
+    for (uint32_t page = 0; page < g->rows.n_pages; page++) {
+        const unsigned char *row = sc_rows_first(&g->rows, page);
+        for (uint32_t left = g->rows.pages[page].n; left; left--, row += g->rows.layout->row_bytes)
+            if (!sc_row_null(c, row) && !widen(ret, sc_row_integer(c, row), most))
+                return false;
+    }
+    return ret->min <= ret->max;
 }
 
-void sc_groups_adopt(struct sc_groups *g, struct sc_groups_work *w, unsigned char *const *from, uint32_t n, unsigned char **out) {
-    uint64_t *hash = (uint64_t *)(void *)w->fresh_rows; /* free in this use, and as wide */
-    _Static_assert(sizeof *w->fresh_rows == sizeof *hash, "64 bits");
-    const uint32_t last = g->rows.layout->row_bytes - 1;
-    for (uint32_t i = 0; i < n; i++) {
-        if (i + ADOPT_AHEAD < n) prefetch_row(from[i + ADOPT_AHEAD], last);
-        w->open[i] = i;
-        hash[i] = sc_group_hash(from[i]);
-        w->at[i] = hash[i] & (g->cap - 1);
-    }
-    for (uint32_t open = n, same; open;) {
-        uint32_t fresh = 0;
-        probe(g, w, hash, open, NULL, 0, from, out, &same, &fresh);
-        g->n += fresh;
-        for (uint32_t k = 0; k < SC_MIN(same, ADOPT_AHEAD); k++) prefetch_row(out[w->same[k]], last);
-        open = 0;
-        for (uint32_t k = 0; k < same; k++) {
-            uint32_t i = w->same[k];
-            if (k + ADOPT_AHEAD < same) prefetch_row(out[w->same[k + ADOPT_AHEAD]], last);
-            if (is_same(g->rows.layout, g->n_keys, out[i], from[i])) continue;
-            w->at[i] = (w->at[i] + 1) & (g->cap - 1);
-            w->open[open++] = i;
+/* False: two groups share a value. */
+static bool fill_array(struct sc_groups *g) {
+    const struct sc_layout *l = g->rows.layout;
+    uint32_t shared = 0;
+    for (uint32_t page = 0; page < g->rows.n_pages && !shared; page++) {
+        for (size_t at = 0; at < (size_t)g->rows.pages[page].n * l->row_bytes; at += l->row_bytes) {
+            uint32_t *slot = sc_hash_table_slot(&g->table, &l->cols[g->array_key], sc_rows_first(&g->rows, page) + at);
+            shared |= *slot;
+            *slot = id_of(page, at);
         }
     }
+    return !shared;
+}
+
+static void fill_buckets(struct sc_groups *g, uint32_t page) {
+    struct sc_hash_table *t = &g->table;
+    const size_t row_bytes = g->rows.layout->row_bytes;
+    uint64_t hash[BLOCK];
+    for (uint32_t from = 0; from < g->rows.pages[page].n; from += BLOCK) {
+        const uint32_t n = SC_MIN(g->rows.pages[page].n - from, BLOCK);
+        for (uint32_t i = 0; i < n; i++)
+            hash[i] = sc_group_hash(sc_rows_first(&g->rows, page) + (from + i) * row_bytes);
+        sc_hash_table_fetch(t, hash, n);
+        for (uint32_t i = 0; i < n; i++) {
+            uint32_t skip = 0, *slot;
+            do
+                slot = sc_hash_table_claim(t, sc_hash_tag(hash[i]), &skip);
+            while (*slot);
+            *slot = id_of(page, (from + i) * row_bytes);
+        }
+    }
+}
+
+static struct sc_error *try_array(struct sc_groups *g, const struct block *b, bool *ret) {
+    struct range r;
+    *ret = false;
+    for (uint32_t k = g->shared_keys; k < g->n_keys && !*ret; k++) {
+        if (!is_dense(g, b, k, &r))
+            continue;
+        const int64_t span = r.max - r.min + 1; /* with room on both sides, more where keys usually go */
+        SC_TRY(sc_hash_table_use_array(&g->table, r.min - span / 8, (uint64_t)(span + span / 2), false, ret));
+        if (!*ret)
+            return NULL;
+        g->array_key = k;
+        *ret = fill_array(g);
+        g->shared_keys = *ret ? g->shared_keys : k + 1;
+    }
+    return NULL;
+}
+
+static bool has_room(const struct sc_groups *g, const struct block *b) {
+    const struct sc_hash_table *t = &g->table;
+    if (t->mode != SC_HASH_ARRAY)
+        return t->mode == SC_HASH_BUCKETS && g->n + b->n_open <= sc_hash_table_capacity(t);
+    struct range r = {t->min, t->min + (int64_t)t->n - 1};
+    return g->array_key >= g->shared_keys && widen_by_block(&r, b, g->array_key, t->n);
+}
+
+/* New slots for all groups and the open rows. *ret = false: the memory limit does not allow it. */
+static struct sc_error *grow(struct sc_groups *g, const struct block *b, bool *ret) {
+    struct sc_hash_table *t = &g->table;
+    const uint64_t n = g->n + b->n_open;
+    SC_TRY(note_pages(g));
+    SC_TRY(try_array(g, b, ret));
+    if (*ret)
+        return NULL;
+    const bool had_buckets = t->mode == SC_HASH_BUCKETS;
+    if (!had_buckets)
+        sc_hash_table_free_slots(t);
+    const uint64_t keys = SC_MAX(n * (n <= FAST_GROWTH_GROUPS ? 4 : 2), SC_SIZE(GROUP_KEYS, 0));
+    SC_TRY(sc_hash_table_use_buckets(t, keys, !g->n || g->must_grow, ret));
+    for (uint32_t page = 0; *ret && !had_buckets && page < g->rows.n_pages; page++) {
+        SC_TRY(sc_cancel_check(g->cancel));
+        fill_buckets(g, page);
+    }
+    return NULL;
+}
+
+/* ---- new groups ---- */
+
+/* Would the page that n more groups may need take what others need? A small table may always grow. */
+static bool is_tight(const struct sc_groups *g, uint32_t n) {
+    const struct sc_rows *r = &g->rows;
+    if (r->n_pages < 2 || r->pages[r->n_pages - 1].n + n <= r->per_page || g->must_grow)
+        return false;
+    return r->n_pages >= SC_HASH_PAGES_MAX || sc_mem_available(r->mem->pool) < TIGHT_PAGES * SC_PAGE_BYTES;
+}
+
+static void hash_keys(const struct sc_groups *g, const struct sc_vec *keys, const uint32_t *sel, uint32_t n,
+                      uint64_t *hash) {
+    if (!g->n_keys)
+        memset(hash, 0, n * sizeof *hash);
+    for (uint32_t c = 0; c < g->n_keys; c++)
+        sc_vec_hash(&keys[c], sel, n, c > 0, hash);
+}
+
+/* Makes groups of the next n rows of the page, which are `rows`, with the keys of the rows `sel`. */
+static struct sc_error *add_groups(struct sc_groups *g, const struct sc_vec *keys, const uint32_t *sel,
+                                   const uint64_t *hash, unsigned char *const *rows, uint32_t n) {
+    const uint32_t tail = g->rows.layout->tail, fresh_bytes = g->fresh_bytes;
+    const void *fresh = g->fresh;
+    for (uint32_t i = 0; i < n; i++) {
+        *(uint64_t *)(void *)rows[i] = hash[i];
+        g->parts[sc_group_part(hash[i])]++;
+        if (fresh_bytes)
+            memcpy(rows[i] + tail, fresh, fresh_bytes);
+    }
+    sc_rows_commit(&g->rows, n);
+    for (uint32_t c = 0; c < g->n_keys; c++)
+        SC_TRY(sc_rows_put(&g->rows, c, &keys[c], sel, n, rows));
+    g->n += n;
+    return NULL;
+}
+
+struct sc_error *sc_groups_append(struct sc_groups *g, const struct sc_vec *keys, const uint32_t *sel, uint32_t n,
+                                  unsigned char **out, uint32_t *ret_done) {
+    uint64_t hash[BLOCK];
+    uint32_t done = 0, fit;
+    for (; done < n && !is_tight(g, 1); done += fit) {
+        unsigned char *room;
+        SC_TRY(sc_rows_room(&g->rows, &room, &fit));
+        fit = SC_MIN(SC_MIN(fit, n - done), BLOCK);
+        for (uint32_t i = 0; i < fit; i++, room += g->rows.layout->row_bytes)
+            out[done + i] = room;
+        hash_keys(g, keys, sel + done, fit, hash);
+        SC_TRY(add_groups(g, keys, sel + done, hash, out + done, fit));
+    }
+    *ret_done = done;
+    return NULL;
+}
+
+/* ---- finding groups ---- */
+
+static void need_hashes(const struct sc_groups *g, struct block *b) {
+    if (b->hash)
+        return;
+    hash_keys(g, b->keys, b->sel, b->n, b->own_hash);
+    b->hash = b->own_hash;
+}
+
+/* Those that have met another key are open again. */
+static void compare(struct sc_groups *g, struct block *b) {
+    const struct sc_layout *l = g->rows.layout;
+    const bool is_array = g->table.mode == SC_HASH_ARRAY;
+    for (uint32_t c = 0, missed; c < g->n_keys && b->n_met; c++) {
+        if (is_array && c == g->array_key)
+            continue;
+        b->n_met = sc_rows_match(&l->cols[c], g->rows.has_null[c], &b->keys[c], b->sel, b->out, b->met, b->n_met,
+                                 b->open + b->n_open, &missed);
+        b->n_open += missed;
+        g->shared_keys = is_array && missed ? g->array_key + 1 : g->shared_keys;
+    }
+    b->n_met = 0;
+}
+
+static void look_up(struct sc_groups *g, struct block *b) {
+    const struct sc_hash_table *t = &g->table;
+    unsigned char *const *pages = t->pages, **out = b->out;
+    const uint32_t n = b->n;
+    uint32_t ids[BLOCK], n_met = 0;
+    bool any_new = false;
+    if (t->mode == SC_HASH_BUCKETS)
+        need_hashes(g, b);
+    if (t->mode == SC_HASH_NONE)
+        memset(ids, 0, n * sizeof *ids);
+    else
+        sc_hash_table_find(t, g->n_keys ? &b->keys[g->array_key] : NULL, b->sel, b->hash, n, ids);
+    for (uint32_t i = 0; i < n && t->mode != SC_HASH_NONE; i++)
+        out[i] = sc_hash_row(pages, ids[i]);
+    for (uint32_t i = 0; i < n; i++)
+        any_new |= !ids[i];
+    if (sc_rows_are_many(&g->rows))
+        sc_rows_fetch(g->rows.layout, g->n_keys, out, t->mode == SC_HASH_NONE ? 0 : n);
+    if (!any_new && t->mode == SC_HASH_ARRAY && g->n_keys == 1)
+        return;
+    for (uint32_t i = 0; i < n; i++) {
+        b->met[n_met] = b->open[i - n_met] = i;
+        n_met += ids[i] != 0;
+    }
+    b->n_met = n_met;
+    b->n_open = n - n_met;
+    compare(g, b);
+}
+
+static uint32_t *claim(struct sc_groups *g, struct block *b, uint32_t i) {
+    struct sc_hash_table *t = &g->table;
+    if (t->mode == SC_HASH_BUCKETS)
+        return sc_hash_table_claim(t, sc_hash_tag(b->hash[i]), &b->skip[i]);
+    const struct sc_vec *key = &b->keys[g->array_key];
+    if (sc_vec_is_null(key, b->sel[i]))
+        return &t->array[t->n + 1];
+    return &t->array[(int64_t)sc_int_at(sc_vec_values(key), key->phys, sc_vec_index(key, b->sel[i])) - t->min];
+}
+
+/* Gives each of the open rows a slot: an empty one, for a new group, or one that it has met. */
+static struct sc_error *claim_slots(struct sc_groups *g, struct block *b) {
+    const uint32_t row_bytes = g->rows.layout->row_bytes;
+    unsigned char *rows[BLOCK];
+    uint64_t hash[BLOCK];
+    uint32_t sel[BLOCK], fit;
+    for (uint32_t k = 0, n; k < b->n_open;) {
+        unsigned char *room;
+        SC_TRY(sc_rows_room(&g->rows, &room, &fit));
+        SC_TRY(note_pages(g));
+        uint32_t id = id_of(g->rows.open_page, (size_t)(room - sc_rows_first(&g->rows, g->rows.open_page)));
+        for (n = 0; k < b->n_open && n < fit; k++) {
+            const uint32_t i = b->open[k];
+            uint32_t *slot = claim(g, b, i);
+            if (*slot) {
+                b->out[i] = sc_hash_row(g->table.pages, *slot);
+                b->met[b->n_met++] = i;
+                continue;
+            }
+            *slot = id;
+            id += row_bytes / 8;
+            b->out[i] = rows[n] = room;
+            room += row_bytes;
+            hash[n] = b->hash ? b->hash[i] : 0;
+            sel[n++] = b->sel[i];
+        }
+        if (!b->hash)
+            hash_keys(g, b->keys, sel, n, hash);
+        SC_TRY(add_groups(g, b->keys, sel, hash, rows, n));
+    }
+    b->n_open = 0;
+    return NULL;
+}
+
+/* *ret = false: memory is tight. Some of the block's groups may have been made all the same. */
+static struct sc_error *find_block(struct sc_groups *g, struct block *b, bool *ret) {
+    look_up(g, b);
+    *ret = !b->n_open || !is_tight(g, b->n_open);
+    for (bool restarts = true; b->n_open && *ret; restarts = false) {
+        if (!has_room(g, b)) {
+            SC_TRY(grow(g, b, ret));
+            restarts = true;
+        }
+        if (!*ret)
+            break;
+        if (g->table.mode == SC_HASH_BUCKETS)
+            need_hashes(g, b);
+        if (restarts)
+            memset(b->skip, 0, b->n * sizeof *b->skip);
+        SC_TRY(claim_slots(g, b));
+        compare(g, b);
+    }
+    return NULL;
+}
+
+struct sc_error *sc_groups_find(struct sc_groups *g, const struct sc_vec *keys, const uint64_t *hash,
+                                const uint32_t *sel, uint32_t n, unsigned char **out, uint32_t *ret_done) {
+    struct block b;
+    uint32_t numbers[BLOCK];
+    bool fits = true;
+    g->listed = false;
+    for (*ret_done = 0; *ret_done < n && fits; *ret_done += fits ? b.n : 0) {
+        const uint32_t from = *ret_done;
+        b.n = SC_MIN(SC_MIN(n - from, BLOCK), g->rows.per_page);
+        for (uint32_t i = 0; !sel && i < b.n; i++)
+            numbers[i] = from + i;
+        b.keys = keys;
+        b.sel = sel ? sel + from : numbers;
+        b.hash = hash ? hash + from : NULL;
+        b.out = out + from;
+        b.n_open = b.n_met = 0;
+        SC_TRY(find_block(g, &b, &fits));
+    }
+    return NULL;
+}
+
+/* ---- adopting rows ---- */
+
+struct sc_error *sc_groups_begin_adopting(struct sc_groups *g, uint64_t n) {
+    bool fits;
+    g->table.is_of_rows = true;
+    SC_TRY(sc_hash_table_reserve_pages(&g->table, n));
+    return sc_hash_table_use_buckets(&g->table, n + n / 2, true, &fits);
+}
+
+/* The row itself if it gets an empty slot, or else one with its tag. */
+static inline unsigned char *adopt_row(struct sc_hash_table *t, unsigned char *row, uint32_t *skip) {
+    uint32_t *slot = sc_hash_table_claim(t, sc_hash_tag(sc_group_hash(row)), skip);
+    const bool is_new = !*slot;
+    t->pages[t->n_pages + 1] = row;
+    t->n_pages += is_new;
+    *slot |= (uint32_t)t->n_pages & -(uint32_t)is_new;
+    return t->pages[*slot];
+}
+
+static void adopt_block(struct sc_groups *g, unsigned char *const *from, uint32_t n, unsigned char **out) {
+    const struct sc_layout *l = g->rows.layout;
+    struct sc_hash_table table = g->table; /* in registers */
+    unsigned char *pairs[2 * BLOCK];
+    uint64_t hash[BLOCK];
+    uint32_t met[BLOCK], skip[BLOCK] = {0}, n_met = 0;
+    sc_rows_fetch(l, 0, from, n);
+    for (uint32_t i = 0; i < n; i++)
+        hash[i] = sc_group_hash(from[i]);
+    sc_hash_table_fetch(&table, hash, n);
+    for (uint32_t i = 0; i < n; i++) {
+        pairs[2 * (size_t)n_met] = from[i];
+        pairs[2 * (size_t)n_met + 1] = out[i] = adopt_row(&table, from[i], &skip[i]);
+        met[n_met] = i;
+        n_met += out[i] != from[i];
+    }
+    sc_rows_fetch(l, g->n_keys, pairs, 2 * n_met);
+    for (uint32_t k = 0; k < n_met; k++)
+        for (const uint32_t i = met[k]; out[i] != from[i] && !sc_rows_same(l, g->n_keys, out[i], from[i]);)
+            out[i] = adopt_row(&table, from[i], &skip[i]);
+    g->n = g->table.n_pages = table.n_pages;
+}
+
+void sc_groups_adopt(struct sc_groups *g, unsigned char *const *from, uint32_t n, unsigned char **out) {
+    for (uint32_t at = 0; at < n; at += BLOCK)
+        adopt_block(g, from + at, SC_MIN(n - at, BLOCK), out + at);
 }

@@ -138,7 +138,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
 static uint32_t choose_ways(const struct sc_join *op, size_t bytes) {
     const struct sc_pool *pool = op->node.exec->pool;
     size_t room = (op->must_fit ? sc_mem_available(pool) : sc_mem_share(pool)) / 2, need = bytes + sc_join_dir_bytes(op, op->rows);
-    if (need <= room || !sc_mem_can_spill(pool)) return 0;
+    if ((need <= room && bytes / SC_PAGE_BYTES <= SC_HASH_PAGES_MAX) || !sc_mem_can_spill(pool)) return 0;
     if (!op->n_keys) return 1; /* which is built in pieces */
     size_t share = SC_MAX(room / op->node.exec->width / 2, 4 * SC_PAGE_BYTES);
     uint32_t ways = 2;
@@ -148,13 +148,15 @@ static uint32_t choose_ways(const struct sc_join *op, size_t bytes) {
     return ways;
 }
 
-static struct sc_error *try_condition(struct sc_join *op) {
+/* min > max: the keys are no integers. */
+static struct sc_error *make_directory(struct sc_join *op, int64_t min, int64_t max) {
     struct sc_arena mem = {0};
     struct sc_join_pages pages = {0};
     struct sc_error *e = NULL;
     for (uint32_t t = 0; t < op->node.exec->width; t++)
         for (uint32_t p = 0; p < op->sides[t].rows.n_pages && !e; p++) e = sc_join_pages_add(&mem, &pages, &op->sides[t].rows, p);
     if (!e) e = sc_join_dir_of_condition(op, &pages, &op->dir);
+    if (!e && !op->dir.index) e = sc_join_dir_init(&op->dir, op, &pages, min, max);
     sc_arena_free(&mem);
     return e;
 }
@@ -210,10 +212,8 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         SC_TRY(sc_rows_pin_all(&op->sides[t].rows));
         *ret_jobs += (op->sides[t].rows.n_pages + JOB_PAGES - 1) / JOB_PAGES;
     }
-    if (op->n_searches) SC_TRY(try_condition(op));
-    if (op->dir.index) return NULL;
     bool direct = op->n_keys == 1 && op->integer[0] && !op->null_safe;
-    return sc_join_dir_init(&op->dir, &op->node, op->rows, direct ? min : 1, direct ? max : 0);
+    return make_directory(op, direct ? min : 1, direct ? max : 0);
 }
 
 static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *ret_jobs) {
@@ -257,7 +257,7 @@ static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t 
     (void)w;
     (void)round;
     if (op->ways) return op->dir.merge ? sc_merge_survey(op, (uint32_t)i) : sc_join_spread(op, (uint32_t)i);
-    for (uint32_t t = 0;; t++) {
+    for (uint32_t t = 0, before = 0;; before += op->sides[t++].rows.n_pages) {
         struct sc_rows *r = &op->sides[t].rows;
         uint64_t jobs = (r->n_pages + JOB_PAGES - 1) / JOB_PAGES;
         if (i >= jobs) {
@@ -266,7 +266,7 @@ static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t 
         }
         for (uint32_t p = (uint32_t)i * JOB_PAGES; p < r->n_pages && p < (i + 1) * JOB_PAGES; p++) {
             sc_join_filters_fill_page(op, r, p);
-            if (!op->dir.index) sc_join_dir_insert(&op->dir, op, sc_rows_first(r, p), r->pages[p].n, node->exec->width > 1);
+            if (!op->dir.index) sc_join_dir_insert(&op->dir, op, before + p, r->pages[p].n, node->exec->width > 1);
         }
         return NULL;
     }

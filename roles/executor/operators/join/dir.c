@@ -6,14 +6,10 @@
 #include "base/vec.h"
 #include "merge.h"
 #include "search.h"
-#include "roles/executor/memory/each.h"
 
-#define PTR_BITS 48
-#define PTR_MASK (((uint64_t)1 << PTR_BITS) - 1)
-#define FEW_SLOTS ((uint64_t)1 << 15) /* in the core's cache: no prefetching */
-#define DIRECT_SPREAD 8u              /* slots per row that a direct directory may have */
-
-static uint64_t tag(uint64_t hash) { return (uint64_t)1 << (PTR_BITS + (hash >> 20 & 15)); }
+#define DIRECT_VALUES_FREE ((uint64_t)1 << 16)
+#define DIRECT_SPREAD 8u /* values per row that an array may have */
+#define CACHED_ROW_BYTES ((size_t)1 << 20)
 
 struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page) {
     const struct sc_join_page p = {sc_rows_first(r, page), r->pages[page].n};
@@ -23,7 +19,7 @@ struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to,
 }
 
 size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows) {
-    return rows * (j->n_searches ? j->searches[0]->row_bytes : 2 * sizeof(uint64_t));
+    return j->n_searches ? rows * j->searches[0]->row_bytes : sc_hash_table_bytes(rows);
 }
 
 static int by_value(const void *a, const void *b) { return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b); }
@@ -59,28 +55,22 @@ struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_joi
     return NULL;
 }
 
-struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_node *join, uint64_t rows, int64_t min, int64_t max) {
-    uint64_t span = (uint64_t)max - (uint64_t)min;
-    *d = (struct sc_join_dir){.min = min, .n = 2, .shift = 63};
-    if (min <= max && span < rows * DIRECT_SPREAD + FEW_SLOTS) {
-        d->direct = true;
-        d->n = span + 1;
-    } else {
-        for (; d->n < rows; d->n *= 2) d->shift--;
-    }
-    void *p;
-    sc_node_uses(join, d->direct ? SC_ALGORITHM_ARRAY_LOOKUP : SC_ALGORITHM_HASH_TABLE);
-    SC_TRY(sc_mem_alloc(&join->mem, d->n * sizeof *d->slots, &p));
-    d->slots = p;
-    return NULL;
+struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_join *j, const struct sc_join_pages *pages, int64_t min, int64_t max) {
+    const uint64_t span = (uint64_t)max - (uint64_t)min;
+    const bool direct = min <= max && span < SC_MIN(pages->rows * DIRECT_SPREAD + DIRECT_VALUES_FREE, SC_HASH_ARRAY_MAX);
+    bool fits;
+    *d = (struct sc_join_dir){.table.mem = &j->node.mem, .is_large = pages->rows * j->layout->row_bytes > CACHED_ROW_BYTES};
+    sc_node_uses(&j->node, direct ? SC_ALGORITHM_ARRAY_LOOKUP : SC_ALGORITHM_HASH_TABLE);
+    SC_TRY(sc_hash_table_reserve_pages(&d->table, pages->n));
+    for (size_t i = 0; i < pages->n; i++) sc_hash_table_add_page(&d->table, pages->v[i].first);
+    return direct ? sc_hash_table_use_array(&d->table, min, span + 1, true, &fits) : sc_hash_table_use_buckets(&d->table, pages->rows + pages->rows / 4, true, &fits);
 }
 
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem) {
-    if (d->slots) sc_mem_free(mem, d->slots, d->n * sizeof *d->slots);
+    sc_hash_table_free(&d->table);
     if (d->index) sc_mem_free(mem, d->index, d->index->bytes);
     sc_merge_free(d->merge);
     d->merge = NULL;
-    d->slots = NULL;
     d->index = NULL;
 }
 
@@ -91,102 +81,119 @@ static bool never_found(const struct sc_join *j, const unsigned char *row) {
     return false;
 }
 
-void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, unsigned char *row, uint32_t n, bool shared) {
-    enum { BLOCK = 64 };
-    uint32_t row_bytes = j->layout->row_bytes;
-    uint64_t at[BLOCK], chained = 0;
+static inline uint32_t exchange(uint32_t *slot, uint32_t id, bool shared) {
+    if (shared) return __atomic_exchange_n(slot, id, __ATOMIC_RELAXED);
+    const uint32_t old = *slot;
+    *slot = id;
+    return old;
+}
+
+static inline uint32_t *claim(struct sc_hash_table *t, uint64_t hash, uint32_t *skip, bool shared) {
+    return shared ? sc_hash_table_claim_shared(t, sc_hash_tag(hash), skip) : sc_hash_table_claim(t, sc_hash_tag(hash), skip);
+}
+
+/* Gives an empty slot the ID. Returns what it had. */
+static inline uint32_t occupy(uint32_t *slot, uint32_t id, bool shared) {
+    uint32_t old = 0;
+    if (shared) __atomic_compare_exchange_n(slot, &old, id, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED);
+    else if (!(old = *slot)) *slot = id;
+    return old;
+}
+
+/* In both, ids[i] is that of rows[i], and becomes that of the next row of its chain. */
+static void insert_by_value(struct sc_hash_table *t, const struct sc_join *j, unsigned char *const *rows, uint32_t *ids, uint32_t n, bool shared) {
+    uint32_t *slots[SC_HASH_BLOCK_ROWS];
+    for (uint32_t i = 0; i < n; i++) slots[i] = sc_hash_table_slot(t, &j->layout->cols[0], rows[i]);
+    for (uint32_t i = 0; i < n; i++) (void)__atomic_load_n((volatile uint32_t *)slots[i], __ATOMIC_RELAXED);
+    for (uint32_t i = 0; i < n; i++) ids[i] = exchange(slots[i], ids[i], shared);
+}
+
+static void insert_by_hash(struct sc_hash_table *t, const struct sc_join *j, unsigned char *const *rows, uint32_t *ids, uint32_t n, bool shared) {
+    uint64_t hash[SC_HASH_BLOCK_ROWS];
+    uint32_t *slots[SC_HASH_BLOCK_ROWS], skip[SC_HASH_BLOCK_ROWS] = {0};
+    unsigned char *met[SC_HASH_BLOCK_ROWS];
+    if (!n) return;
+    for (uint32_t i = 0; i < n; i++) memcpy(&hash[i], rows[i], sizeof *hash);
+    sc_hash_table_fetch(t, hash, n);
+    for (uint32_t i = 0; i < n; i++) {
+        slots[i] = claim(t, hash[i], &skip[i], shared);
+        met[i] = sc_hash_row(t->pages, occupy(slots[i], ids[i], shared));
+    }
+    sc_rows_fetch(j->layout, j->n_keys, met, n);
+    for (uint32_t i = 0; i < n; i++) {
+        while (met[i] && !sc_rows_same(j->layout, j->n_keys, met[i], rows[i])) {
+            slots[i] = claim(t, hash[i], &skip[i], shared);
+            met[i] = sc_hash_row(t->pages, occupy(slots[i], ids[i], shared));
+        }
+        ids[i] = met[i] ? exchange(slots[i], ids[i], shared) : 0;
+    }
+}
+
+void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, uint64_t page, uint32_t n, bool shared) {
+    unsigned char *const *pages = d->table.pages, *rows[SC_HASH_BLOCK_ROWS];
+    uint32_t ids[SC_HASH_BLOCK_ROWS], id = (uint32_t)(page + 1) << SC_HASH_OFFSET_BITS, chained = 0;
     while (n) {
-        uint32_t k = SC_MIN(n, BLOCK);
+        uint32_t k = 0;
+        for (; n && k < SC_HASH_BLOCK_ROWS; n--, id += j->layout->row_bytes / 8) {
+            ids[k] = id;
+            rows[k] = sc_hash_row(pages, id);
+            k += !never_found(j, rows[k]);
+        }
+        (sc_join_dir_is_direct(d) ? insert_by_value : insert_by_hash)(&d->table, j, rows, ids, k, shared);
         for (uint32_t i = 0; i < k; i++) {
-            const unsigned char *r = row + (size_t)i * row_bytes;
-            at[i] = never_found(j, r) ? UINT64_MAX
-                    : d->direct       ? (uint64_t)sc_row_integer(&j->layout->cols[0], r) - (uint64_t)d->min
-                                      : *(const uint64_t *)(const void *)r >> d->shift;
-            if (at[i] != UINT64_MAX) __builtin_prefetch(&d->slots[at[i]], 1);
+            *(unsigned char **)(void *)rows[i] = sc_hash_row(pages, ids[i]);
+            chained |= ids[i];
         }
-        for (uint32_t i = 0; i < k; i++, row += row_bytes) {
-            if (at[i] == UINT64_MAX) continue;
-            uint64_t *next = (uint64_t *)(void *)row, *slot = &d->slots[at[i]], t = d->direct ? 0 : tag(*next);
-            uint64_t old = __atomic_load_n(slot, __ATOMIC_RELAXED);
-            if (!shared) {
-                *next = old & PTR_MASK;
-                chained |= old;
-                *slot = (old & ~PTR_MASK) | t | (uint64_t)(uintptr_t)row;
-                continue;
-            }
-            do
-                *next = old & PTR_MASK;
-            while (!__atomic_compare_exchange_n(slot, &old, (old & ~PTR_MASK) | t | (uint64_t)(uintptr_t)row, true,
-                                                __ATOMIC_RELEASE, __ATOMIC_RELAXED));
-            chained |= old;
-        }
-        n -= k;
     }
     if (chained) __atomic_store_n(&d->chained, true, __ATOMIC_RELAXED);
 }
 
-/* Slots by key: heads[] holds the slot's number between the two loops. */
-#define LOOK_DIRECT(T)                                                                  \
-    SC_EACH(T, key, n, sel[i], {                                                        \
-        uint64_t at = (uint64_t)(int64_t)*v - (uint64_t)d->min;                         \
-        rows[met] = sel[i];                                                             \
-        heads[met] = (unsigned char *)(uintptr_t)at;                                    \
-        met += at < d->n;                                                               \
-    })
-
-/* Slots that stay in the cache need no second loop. */
-#define LOOK_FEW(T)                                                                     \
-    SC_EACH(T, key, n, sel[i], {                                                        \
-        const uint64_t at = (uint64_t)(int64_t)*v - min;                                \
-        const uint64_t slot = slots[SC_MIN(at, last)];                                  \
-        rows[found] = sel[i];                                                           \
-        heads[found] = (unsigned char *)(uintptr_t)slot;                                \
-        found += (at <= last) & (slot != 0);                                            \
-    })
-
-static uint32_t look_few(const struct sc_join_dir *d, const struct sc_vec *key, const uint32_t *sel, uint32_t n, uint32_t *rows,
-                         unsigned char **heads) {
-    const uint64_t *slots = d->slots, min = (uint64_t)d->min, last = d->n - 1;
-    uint32_t found = 0;
-    if (key->phys == SC_P_I32)
-        LOOK_FEW(int32_t);
-    else
-        LOOK_FEW(int64_t);
-    return found;
+/* Keeps in idx those of its n pairs whose keys are equal. The others go to miss. */
+static uint32_t match(const struct sc_join *j, const struct sc_vec *keys, const uint32_t *rows, unsigned char *const *heads, uint32_t *idx, uint32_t n,
+                      uint32_t *miss) {
+    for (uint32_t k = 0, missed; k < j->n_keys && n; k++, miss += missed)
+        n = sc_rows_match(&j->layout->cols[k], j->has_null[k], &keys[k], rows, heads, idx, n, miss, &missed);
+    return n;
 }
 
-static uint32_t look_direct(const struct sc_join_dir *d, const struct sc_vec *key, const uint32_t *sel, uint32_t n, uint32_t *rows,
-                            unsigned char **heads) {
-    uint32_t met = 0, found = 0;
-    if (d->n && d->n <= FEW_SLOTS && (key->phys == SC_P_I32 || key->phys == SC_P_I64)) return look_few(d, key, sel, n, rows, heads);
-    switch (key->phys) {
-    case SC_P_I8: LOOK_DIRECT(int8_t); break;
-    case SC_P_I16: LOOK_DIRECT(int16_t); break;
-    case SC_P_I32: LOOK_DIRECT(int32_t); break;
-    default: LOOK_DIRECT(int64_t); break;
+/* The chain of a row whose tag several keys have, or NULL. */
+static unsigned char *look_further(const struct sc_join_dir *d, const struct sc_join *j, const struct sc_vec *keys, uint32_t row) {
+    uint64_t hash;
+    for (uint32_t k = 0; k < j->n_keys; k++) sc_vec_hash(&keys[k], &row, 1, k > 0, &hash);
+    for (uint32_t skip = 0, miss;;) {
+        const struct sc_hash_bucket *b = sc_hash_table_seek(&d->table, sc_hash_tag(hash), &skip);
+        unsigned char *head = sc_hash_row(d->table.pages, b->ids[(skip - 1) % SC_HASH_SLOTS]);
+        if (!head || match(j, keys, &row, &head, &(uint32_t){0}, 1, &miss)) return head;
     }
-    if (d->n > FEW_SLOTS)
-        for (uint32_t i = 0; i < met; i++) __builtin_prefetch(&d->slots[(uintptr_t)heads[i]]);
-    for (uint32_t i = 0; i < met; i++) {
-        uint64_t slot = d->slots[(uintptr_t)heads[i]];
-        rows[found] = rows[i];
-        heads[found] = (unsigned char *)(uintptr_t)slot;
-        found += slot != 0;
-    }
-    return found;
 }
 
-uint32_t sc_join_dir_look(const struct sc_join_dir *d, const struct sc_vec *key, const uint64_t *hash, const uint32_t *sel,
-                          uint32_t n, uint32_t *rows, unsigned char **heads) {
-    if (d->direct) return look_direct(d, key, sel, n, rows, heads);
-    uint32_t found = 0;
-    if (d->n > FEW_SLOTS)
-        for (uint32_t i = 0; i < n; i++) __builtin_prefetch(&d->slots[hash[i] >> d->shift]);
+static uint32_t compare_heads(const struct sc_join_dir *d, const struct sc_join *j, const struct sc_vec *keys, uint32_t *rows, unsigned char **heads, uint32_t n) {
+    uint32_t idx[SC_HASH_BLOCK_ROWS], miss[SC_HASH_BLOCK_ROWS], found = 0;
+    for (uint32_t i = 0; i < SC_HASH_BLOCK_ROWS; i++) idx[i] = i;
+    const uint32_t missed = n - match(j, keys, rows, heads, idx, n, miss);
+    if (!missed) return n;
+    for (uint32_t i = 0; i < missed; i++) heads[miss[i]] = look_further(d, j, keys, rows[miss[i]]);
     for (uint32_t i = 0; i < n; i++) {
-        uint64_t slot = d->slots[hash[i] >> d->shift];
-        rows[found] = sel[i];
-        heads[found] = (unsigned char *)(uintptr_t)(slot & PTR_MASK);
-        found += (slot & tag(hash[i])) != 0;
+        rows[found] = rows[i];
+        heads[found] = heads[i];
+        found += heads[i] != NULL;
     }
     return found;
+}
+
+uint32_t sc_join_dir_look(const struct sc_join_dir *d, const struct sc_join *j, const struct sc_vec *keys, const uint32_t *sel,
+                          uint32_t n, uint32_t *rows, unsigned char **heads) {
+    unsigned char *const *pages = d->table.pages;
+    const bool direct = sc_join_dir_is_direct(d);
+    uint64_t hash[SC_HASH_BLOCK_ROWS];
+    uint32_t ids[SC_HASH_BLOCK_ROWS], found = 0;
+    for (uint32_t k = 0; k < j->n_keys && !direct; k++) sc_vec_hash(&keys[k], sel, n, k > 0, hash);
+    sc_hash_table_find(&d->table, keys, sel, hash, n, ids);
+    for (uint32_t i = 0; i < n; i++) {
+        rows[found] = sel[i];
+        heads[found] = sc_hash_row(pages, ids[i]);
+        found += ids[i] != 0;
+    }
+    if (d->is_large && (!direct || j->out.n_right || j->early.n_right)) sc_rows_fetch(j->layout, j->layout->n, heads, found);
+    return direct ? found : compare_heads(d, j, keys, rows, heads, found);
 }

@@ -12,15 +12,16 @@ static uint64_t *bloom_word(const struct sc_key_filter *f, uint64_t hash) { retu
 static uint64_t bloom_bits(uint64_t h) { return (uint64_t)1 << (h >> 58) | (uint64_t)1 << (h >> 52 & 63) | (uint64_t)1 << (h >> 46 & 63) | (uint64_t)1 << (h >> 40 & 63); }
 
 static uint32_t pick_bloom(const struct sc_key_filter *f, const struct sc_vec *v, const uint32_t *sel, uint32_t n, uint32_t *out) {
-    uint64_t hash[SC_JOIN_FILTER_ROWS];
+    uint64_t hash[SC_JOIN_FILTER_ROWS], words[SC_JOIN_FILTER_ROWS];
     uint32_t rows[SC_JOIN_FILTER_ROWS], m = 0;
     for (uint32_t from = 0; from < n; from += SC_JOIN_FILTER_ROWS) {
         uint32_t k = SC_MIN(n - from, SC_JOIN_FILTER_ROWS);
         for (uint32_t i = 0; i < k; i++) rows[i] = sel ? sel[from + i] : from + i;
         sc_vec_hash(v, rows, k, false, hash);
+        for (uint32_t i = 0; i < k; i++) words[i] = *bloom_word(f, hash[i]); /* by itself, so that its misses overlap */
         for (uint32_t i = 0; i < k; i++) {
             out[m] = rows[i];
-            m += !(~*bloom_word(f, hash[i]) & bloom_bits(hash[i]));
+            m += !(~words[i] & bloom_bits(hash[i]));
         }
     }
     return m;
@@ -182,6 +183,7 @@ static void fill_bloom(struct sc_key_filter *f, const struct sc_rowcol *c, unsig
     if (!k) return;
     sc_rows_get(c, known, k, NULL, &v);
     sc_vec_hash(&v, NULL, k, false, hash);
+    for (uint32_t i = 0; i < k; i++) (void)__atomic_load_n((volatile uint64_t *)bloom_word(f, hash[i]), __ATOMIC_RELAXED); /* misses overlap */
     for (uint32_t i = 0; i < k; i++) set_bits(bloom_word(f, hash[i]), bloom_bits(hash[i]));
 }
 

@@ -5,7 +5,7 @@
  *  1. Build (build.c). Threads collect rows of the build side, each in pages of its own: hash, keys, the columns that anyone
  *     needs. Full pages are unpinned, so a build side larger than memory is on disk by the time it is complete.
  *  2. When all have come, one thread decides. Fits memory: pages are pinned, a directory is made and threads insert the
- *     rows of a few pages at a time into its chains, by compare-and-swap. Does not fit: threads spread the rows over
+ *     rows of a few pages at a time into its chains, by atomic exchange. Does not fit: threads spread the rows over
  *     partitions by hash, and no directory is made. Either way keys are noted as bits by value or by hash (filter.c): scans that
  *     the probe side begins with wait for them, and leave out rows that look for nothing.
  *  3. Probe (probe.c). The table is read-only but for one byte a row, "has met a match", which joins that keep rows of the
@@ -16,8 +16,7 @@
  *     pieces is one bit.
  *
  * A row begins with 8 bytes that hold its hash until it is inserted and the next row of its chain after that. Chains hang
- * on a directory: addresses by the top bits of the hash, the 16 bits that an address leaves free being a Bloom filter of the
- * chain's hashes; or, for one integer key in a dense range, addresses by the key itself, where all rows of a chain match.
+ * on a directory, which is a hash table (hash/table.h). All rows of a chain have the same key.
  * A string key that comes as codes of a dictionary looks up each value once (codes.c).
  * A nested loop join has no directory: every build row is compared with every probe row, page by page.
  * Where the plan names a search by the condition, and keys are missing or shared by many rows, the directory is an index: search.h.
@@ -26,6 +25,7 @@
 #define SC_EXECUTOR_JOIN_H
 
 #include "roles/executor/operators/frame.h"
+#include "roles/executor/operators/hash/table.h"
 #include "roles/executor/operators/operator.h"
 
 #define SC_JOIN_WAYS_MAX 256u
@@ -42,12 +42,9 @@ struct sc_join_cols {
 };
 
 struct sc_join_dir {
-    uint64_t *slots;
-    uint64_t n;
-    uint32_t shift;    /* slot = hash >> shift */
-    bool direct;       /* slot = key - min */
+    struct sc_hash_table table;
     bool chained;      /* some slot has several rows */
-    int64_t min;
+    bool is_large;     /* its rows exceed the core's cache */
     struct sc_join_index *index; /* instead of all the above (search.h); or NULL */
     struct sc_merge *merge;      /* likewise */
 };
@@ -121,13 +118,14 @@ struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to,
 size_t sc_join_dir_bytes(const struct sc_join *j, uint64_t rows); /* about */
 /* Makes d->index of these pinned rows; none where keys tell rows apart well enough. */
 struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_dir *d);
-/* Room for the rows, by key when `min` and `max` allow it (min > max: unknown). */
-struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_node *join, uint64_t rows, int64_t min, int64_t max);
+/* Room for the rows of these pinned pages, by key when `min` and `max` allow it (min > max: unknown). */
+struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_join *j, const struct sc_join_pages *pages, int64_t min, int64_t max);
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem);
-/* Inserts n rows that lie side by side. `shared`: other threads do so, too. */
-void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, unsigned char *row, uint32_t n, bool shared);
-/* For each i < n whose slot may have the key: rows[k] = sel[i], heads[k] = its first row. Returns how many. */
-uint32_t sc_join_dir_look(const struct sc_join_dir *d, const struct sc_vec *key, const uint64_t *hash, const uint32_t *sel,
+static inline bool sc_join_dir_is_direct(const struct sc_join_dir *d) { return d->table.mode == SC_HASH_ARRAY; }
+/* Inserts the n rows of a page, which is the table's with this number, from 0. `shared`: other threads do so, too. */
+void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, uint64_t page, uint32_t n, bool shared);
+/* For each i < n, at most SC_HASH_BLOCK_ROWS, whose key is there: rows[k] = sel[i], heads[k] = its first row, which is in the cache then. Returns how many. */
+uint32_t sc_join_dir_look(const struct sc_join_dir *d, const struct sc_join *j, const struct sc_vec *keys, const uint32_t *sel,
                           uint32_t n, uint32_t *rows, unsigned char **heads);
 
 static inline unsigned char *sc_join_next(const unsigned char *row) { /* of its chain */
@@ -141,16 +139,11 @@ struct sc_join_codes {
     uintptr_t *heads;
     uint32_t cap;
 };
-struct sc_join_scratch { /* for the rows of a batch */
-    uint32_t *idx, *rows;
-    unsigned char **ptrs;
-    uint64_t *hash;
-};
 bool sc_join_codes_begin(struct sc_join_codes *c, const struct sc_vec *key); /* false: no such key, or no memory */
 void sc_join_codes_free(struct sc_join_codes *c);
-/* As sc_join_dir_look for rows whose key is not null, but each head matches. *ret_exact: and nothing behind it does. */
+/* As sc_join_dir_look, for any number of rows whose key is not null. */
 uint32_t sc_join_codes_look(struct sc_join_codes *c, const struct sc_join_dir *d, const struct sc_join *j, const struct sc_vec *key, const uint32_t *sel,
-                            uint32_t n, const struct sc_join_scratch *s, uint32_t *rows, unsigned char **heads, bool *ret_exact);
+                            uint32_t n, uint32_t *rows, unsigned char **heads);
 
 /* ---- filter.c ---- */
 /* Room for the filters' bits, when the build side is complete; and the bits of up to SC_JOIN_FILTER_ROWS rows. */

@@ -6,10 +6,9 @@
 #include "search.h"
 #include "roles/executor/memory/each.h"
 
-#define PREFETCH_ROWS 1024u /* of the build side: fewer stay in the first cache */
-#define WARM_ROWS 32768u /* of the build side: fewer stay in the cache */
-#define WARM_CHAINS 32u
-#define WARM_DEPTH 64u
+#define COPIED_ROW_BYTES 128u
+#define WARM_CHAINS 128u
+#define WARM_ROWS 2048u /* of those chains, at most */
 
 struct sc_join_probe {
     struct sc_join *op;
@@ -29,7 +28,7 @@ struct sc_join_probe {
     void *cursors[2]; /* by search */
     struct sc_merge_probe *merge;
     bool refused;          /* the batch, by the merge: nothing has come of it */
-    bool exact;            /* open_heads match, and nothing else in their chains does */
+    unsigned char *copies; /* of the rows that open_heads then point to */
     /* A nested loop's place: page, row in it, probe row. */
     uint32_t thread, page, page_row, outer;
     bool pinned;
@@ -168,6 +167,7 @@ static struct sc_error *search(struct sc_join_probe *p, uint32_t n) {
     struct sc_batch part = *p->in;
     part.sel = p->idx;
     part.n_sel = n;
+    for (uint32_t k = 0; k < p->op->n_keys; k++) sc_vec_hash(&p->keys[k], p->idx, n, k > 0, p->hash);
     if (n) SC_TRY(p->op->searches[index->search]->seek(p->cursors[index->search], index, &part, p->hash));
     for (uint32_t i = 0; i < n; i++) {
         p->open_rows[p->n_open] = p->idx[i];
@@ -177,12 +177,29 @@ static struct sc_error *search(struct sc_join_probe *p, uint32_t n) {
     return NULL;
 }
 
+/* Finds the chains of the first n rows of p->idx. The rows of a whole batch lie in more pages than the TLB holds, and each column would
+ * miss it again: so those of a large table are copied side by side, unless they are to be marked. */
+static struct sc_error *look_up(struct sc_join_probe *p, uint32_t n) {
+    const struct sc_join *op = p->op;
+    const size_t row_bytes = op->layout->row_bytes;
+    const bool copies = p->dir->is_large && !op->met && row_bytes <= COPIED_ROW_BYTES && op->out.n_right + op->early.n_right;
+    if (copies && !p->copies) SC_TRY_ALLOC(p->copies = sc_arena_alloc(&p->mem, p->cap * row_bytes));
+    for (uint32_t from = 0, k; from < n; from += k) {
+        unsigned char **heads = p->open_heads + p->n_open;
+        k = SC_MIN(n - from, SC_HASH_BLOCK_ROWS);
+        const uint32_t found = sc_join_dir_look(p->dir, op, p->keys, p->idx + from, k, p->open_rows + p->n_open, heads);
+        for (uint32_t i = 0; copies && i < found; i++) heads[i] = sc_row_copy(p->copies + (p->n_open + i) * row_bytes, heads[i], row_bytes);
+        p->n_open += found;
+    }
+    return NULL;
+}
+
 static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
     const struct sc_join *op = p->op;
     const uint32_t *sel = in->sel ? in->sel : p->ident;
     uint32_t n = sc_batch_count(in);
     p->in = in;
-    p->started = p->over = p->exact = false;
+    p->started = p->over = false;
     p->n_open = p->open_at = 0;
     p->burst = 1;
     p->tail_due = p->last && (sc_join_keeps_left(op->type) || one_is_enough(op->type));
@@ -194,26 +211,19 @@ static struct sc_error *begin(struct sc_join_probe *p, struct sc_batch *in) {
         return NULL;
     }
     SC_TRY(eval_keys(p, in));
-    if (!p->dir->slots && !p->dir->index && !p->merge) return NULL;
+    if (p->dir->table.mode == SC_HASH_NONE && !p->dir->index && !p->merge) return NULL;
     n = with_keys(p, sel, n, p->idx);
     if (p->merge) {
         p->over = p->refused = !sc_merge_begin(p->merge, p->keys, p->idx, n);
         p->tail_due &= !p->refused;
         return NULL;
     }
-    if (op->n_keys == 1 && !op->null_safe && !p->dir->direct && !p->dir->index && sc_join_codes_begin(&p->codes, &p->keys[0])) {
-        const struct sc_join_scratch s = {p->at, p->rows, p->ptrs, p->hash};
+    if (op->n_keys == 1 && !op->null_safe && !sc_join_dir_is_direct(p->dir) && !p->dir->index && sc_join_codes_begin(&p->codes, &p->keys[0])) {
         sc_node_uses(&p->op->node, SC_ALGORITHM_DICTIONARY_LOOKUP);
-        p->n_open = sc_join_codes_look(&p->codes, p->dir, op, &p->keys[0], p->idx, n, &s, p->open_rows, p->open_heads, &p->exact);
+        p->n_open = sc_join_codes_look(&p->codes, p->dir, op, &p->keys[0], p->idx, n, p->open_rows, p->open_heads);
         return NULL;
     }
-    if (!p->dir->direct)
-        for (uint32_t k = 0; k < op->n_keys; k++) sc_vec_hash(&p->keys[k], p->idx, n, k > 0, p->hash);
-    if (p->dir->index) SC_TRY(search(p, n));
-    else p->n_open = sc_join_dir_look(p->dir, &p->keys[0], p->hash, p->idx, n, p->open_rows, p->open_heads);
-    if (op->rows > PREFETCH_ROWS)
-        for (uint32_t i = 0; i < p->n_open; i++) __builtin_prefetch(p->open_heads[i]);
-    return NULL;
+    return p->dir->index ? search(p, n) : look_up(p, n);
 }
 
 /* A few rows of every chain, and twice as many in the next round: most chains end with the first. */
@@ -240,27 +250,25 @@ static void next_few_pairs(struct sc_join_probe *p, const uint64_t *done) {
 }
 
 /* Each row of a chain is a cache miss that waits for the one before. Going through several chains side by side makes them overlap. */
-static void warm_chains(unsigned char *const *heads, uint32_t n) {
-    const unsigned char *next[WARM_CHAINS];
-    for (uint32_t i = 0; i < n; i++) next[i] = heads[i];
-    for (uint32_t depth = 0; n && depth < WARM_DEPTH; depth++) {
+static void warm_chains(const struct sc_layout *l, unsigned char *const *heads, uint32_t n) {
+    unsigned char *next[WARM_CHAINS];
+    memcpy(next, heads, n * sizeof *next);
+    for (uint32_t fetched = 0; n && fetched < WARM_ROWS; fetched += n) {
         uint32_t more = 0;
-        for (uint32_t i = 0; i < n; i++) __builtin_prefetch(next[i]);
         for (uint32_t i = 0; i < n; i++) {
-            const unsigned char *b = sc_join_next(next[i]);
-            next[more] = b;
+            unsigned char *b = next[more] = sc_join_next(next[i]);
             more += b != NULL;
         }
-        n = more;
+        sc_rows_fetch(l, l->n, next, n = more);
     }
 }
 
 static void next_pairs(struct sc_join_probe *p) {
     bool searches = p->dir->index != NULL;
-    const bool warms = !searches && p->dir->chained && p->op->rows > WARM_ROWS;
+    const bool warms = !searches && p->dir->chained && p->dir->is_large;
     uint32_t n = 0, i = p->open_at;
     for (; i < p->n_open && n < p->cap; i++) {
-        if (warms && i % WARM_CHAINS == 0) warm_chains(p->open_heads + i, SC_MIN(p->n_open - i, WARM_CHAINS));
+        if (warms && i % WARM_CHAINS == 0) warm_chains(p->op->layout, p->open_heads + i, SC_MIN(p->n_open - i, WARM_CHAINS));
         unsigned char *b = p->open_heads[i];
         for (; b && n < p->cap; b = follow(p, searches, p->open_rows[i], b), n++) {
             p->rows[n] = p->open_rows[i];
@@ -279,7 +287,7 @@ static void next_pairs(struct sc_join_probe *p) {
 /* Is the first row of a slot all there is to look at? Then what follows it need not even be read. */
 static bool heads_suffice(const struct sc_join_probe *p) {
     const struct sc_join *op = p->op;
-    return p->exact || (!op->loop && p->dir->direct && (!p->dir->chained || (one_is_enough(op->type) && !op->condition)));
+    return p->dir->table.mode != SC_HASH_NONE && (!p->dir->chained || (one_is_enough(op->type) && !op->condition));
 }
 
 static void next_heads(struct sc_join_probe *p) {
@@ -323,10 +331,10 @@ static struct sc_error *next_loop_pairs(struct sc_join_probe *p) {
     return NULL;
 }
 
-/* Drops the pairs whose keys differ. */
+/* Drops the pairs of an index or a merge whose keys differ. */
 static void match(struct sc_join_probe *p) {
     const struct sc_join *op = p->op;
-    if (op->loop || p->dir->direct || p->exact || (p->merge && op->n_keys == 1) || !p->n) return;
+    if (op->loop || p->dir->table.mode != SC_HASH_NONE || (p->merge && op->n_keys == 1) || !p->n) return;
     memcpy(p->idx, p->ident, p->n * sizeof *p->idx);
     uint32_t n = p->n;
     for (uint32_t k = 0; k < op->n_keys; k++)
@@ -492,7 +500,6 @@ static bool is_unique(const struct sc_join_probe *p) {
 static struct sc_error *next_round(struct sc_join_probe *p, struct sc_batch **out) {
     const struct sc_join *op = p->op;
     bool first = !p->started;
-    p->started = true;
     if (heads_suffice(p))
         next_heads(p);
     else if (p->merge)
@@ -503,6 +510,7 @@ static struct sc_error *next_round(struct sc_join_probe *p, struct sc_batch **ou
         next_few_pairs(p, p->overtaken ? p->overtaken : p->found);
     else
         next_pairs(p);
+    p->started = true;
     match(p);
     bool dense = !is_unique(p);
     memcpy(p->at, dense ? p->ident : p->rows, p->n * sizeof *p->at);

@@ -10,11 +10,12 @@
 
 #include "roles/common/column/sizes.h"
 #include "roles/common/value/decimal.h"
-#include "roles/executor/operators/sort/sort.h"
+#include "roles/executor/operators/sort/words.h"
 
 #define FAN 8u     /* children of a node of the tree: a cache line */
 #define LEVELS 22u /* enough for 2^64 rows */
 #define ROW_BYTES 34u
+#define SORT_BYTES 40u /* more for each row, while they are sorted */
 
 struct range_search {
     struct sc_join_search base;
@@ -22,7 +23,7 @@ struct range_search {
     struct sc_program *values[2]; /* by side */
 };
 
-struct entry { /* as sort.h has them: two words of key, one that parts ties, the row */
+struct entry {
     uint64_t hash, word[2];
     unsigned char *row;
 };
@@ -113,6 +114,26 @@ static void make_tree(struct sc_range *r) {
     }
 }
 
+/* By hash, first word and second word: a stable sort for each, from the last. */
+static struct sc_error *sort_entries(struct sc_join *j, struct entry *entries, uint64_t n) {
+    _Static_assert(sizeof(struct entry) == 2 * sizeof(struct sc_sort_item), "the entries' room serves the sort");
+    const size_t bytes = n * sizeof *entries, order_bytes = n * sizeof(struct entry *);
+    struct sc_sort_item *items = (struct sc_sort_item *)(void *)entries;
+    void *p;
+    if (n > UINT32_MAX) return sc_pool_limit_error(j->node.exec->pool, bytes);
+    SC_TRY(sc_mem_alloc_uncleared(&j->node.mem, bytes + order_bytes, &p));
+    struct entry *copy = memcpy(p, entries, bytes), **order = (struct entry **)(void *)(copy + n);
+    for (uint64_t i = 0; i < n; i++) items[i].row = (unsigned char *)&copy[i];
+    for (uint32_t w = 3; w-- > 0;) {
+        for (uint64_t i = 0; i < n; i++) memcpy(&items[i].word, items[i].row + w * sizeof(uint64_t), sizeof(uint64_t));
+        sc_sort_items(items, items + n, n, &j->node.exec->cancel);
+    }
+    for (uint64_t i = 0; i < n; i++) order[i] = (struct entry *)(void *)items[i].row;
+    for (uint64_t i = 0; i < n; i++) entries[i] = *order[i];
+    sc_mem_free(&j->node.mem, p, bytes + order_bytes);
+    return NULL;
+}
+
 static struct sc_error *build(const struct sc_join_search *search, struct sc_join *j, const struct sc_join_pages *pages, struct sc_join_index **ret) {
     const struct range_search *s = (const void *)search;
     _Static_assert((ROW_BYTES - sizeof(struct entry)) * (FAN - 1) >= sizeof(uint64_t), "room for the tree");
@@ -130,7 +151,7 @@ static struct sc_error *build(const struct sc_join_search *search, struct sc_joi
     sc_run_free(run);
     sc_arena_free(&mem);
     SC_TRY(e);
-    sc_sort_entries(&(struct sc_sort_form){.words = 2, .cancel = cancel}, (uint64_t *)(void *)r->v, pages->rows);
+    SC_TRY(sort_entries(j, r->v, r->n));
     make_tree(r);
     return sc_cancel_check(cancel);
 }
@@ -199,7 +220,7 @@ struct sc_error *sc_range_search_new(struct sc_exec *x, const struct sc_plan *p,
     struct range_search *s = SC_NEW(&x->arena, struct range_search);
     const struct sc_expr **values = SC_NEW_N(&x->arena, const struct sc_expr *, 4);
     if (!s || !values) return sc_error_no_memory();
-    s->base = (struct sc_join_search){SC_ALGORITHM_RANGE_SEARCH, ROW_BYTES, SC_SIZE(RANGE_JOIN_ROWS, 0), build, open_cursor, close_cursor, seek, next};
+    s->base = (struct sc_join_search){SC_ALGORITHM_RANGE_SEARCH, ROW_BYTES + SORT_BYTES, SC_SIZE(RANGE_JOIN_ROWS, 0), build, open_cursor, close_cursor, seek, next};
     s->bounds = sc_range_bounds_find(&x->arena, p);
     if (!s->bounds.n) return NULL;
     for (int side = 0; side < 2; side++, values += 2) {

@@ -117,7 +117,7 @@ static struct sc_error *piece_next(struct rest_state *s) {
     piece_free(s);
     for (s->from = s->to; s->to.thread < width; s->to.thread++, s->to.page = 0) {
         struct sc_rows *r = build_part(s, s->to.thread);
-        while (s->to.page < r->n_pages && (!pages->rows || bytes < room)) {
+        while (s->to.page < r->n_pages && (!pages->rows || bytes < room) && pages->n < SC_HASH_PAGES_MAX) {
             const struct sc_rowpage *p = &r->pages[s->to.page];
             SC_TRY(sc_rows_pin(r, s->to.page));
             bytes += (1 + (size_t)(p->heap_to - p->heap_from)) * SC_PAGE_BYTES + sc_join_dir_bytes(op, p->n);
@@ -136,8 +136,8 @@ static struct sc_error *piece_next(struct rest_state *s) {
     if (!pages->rows) return NULL;
     SC_TRY(sc_join_dir_of_condition(op, pages, &s->dir));
     if (s->dir.index) return NULL;
-    SC_TRY(sc_join_dir_init(&s->dir, &op->node, pages->rows, 1, 0));
-    for (size_t i = 0; i < pages->n; i++) sc_join_dir_insert(&s->dir, op, pages->v[i].first, pages->v[i].n, false);
+    SC_TRY(sc_join_dir_init(&s->dir, op, pages, 1, 0));
+    for (size_t i = 0; i < pages->n; i++) sc_join_dir_insert(&s->dir, op, i, pages->v[i].n, false);
     return NULL;
 }
 

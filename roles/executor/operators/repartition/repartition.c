@@ -1,6 +1,6 @@
 /* Repartition: a sorter whose output has a morsel for each partition.
  *
- * Threads read different partitions at the same time: each finds its partition in the sorted lists or runs by binary
+ * Threads read different partitions at the same time: each finds its partition in the sorted rows or runs by binary
  * search. Only where spilled rows must be cut by exact counts, or are few for their partitions, does one thread merge
  * the runs and cut them as it goes. */
 #include "cut.h"
@@ -25,7 +25,6 @@ struct state {
     struct sc_frame out;
     struct sc_sort_reader reader;
     unsigned char **rows;
-    uint64_t *from, *to; /* in memory: the partition in each thread's list */
     /* Spilled: rows[at … n) have been read but not returned; the cutter has taken those before `cut`. */
     struct sc_cutter cutter;
     uint32_t at, cut, n;
@@ -50,7 +49,7 @@ static struct sc_error *find_first_rows(struct repartition *op, struct sc_cutter
     }
 }
 
-/* One pass over the merged order, which stops where the last partition begins. */
+/* One pass over the order, which stops where the last partition begins. */
 static struct sc_error *survey(struct repartition *op, struct sc_cutter *c) {
     struct sc_arena scratch = {0};
     struct sc_sort_reader reader = {0};
@@ -78,20 +77,6 @@ static bool precedes(const void *arg, const unsigned char *row, uint64_t partiti
     if (op->begins_earlier && op->begins_earlier[partition])
         return sort->n_keys ? order < 0 : sc_cutter_morsel(row) < sc_cutter_morsel(first);
     return order ? order < 0 : sc_sort_position(row) < sc_sort_position(first);
-}
-
-/* How many rows of a thread's list precede the partition. */
-static uint64_t lower_bound(const struct repartition *op, const struct sc_sort_part *list, uint64_t partition) {
-    const struct sc_sort_form *form = &op->sort.form;
-    uint64_t low = 0, high = list->n;
-    while (low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        if (precedes(op, sc_sort_row(form, list->entries + middle * sc_sort_stride(form)), partition))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
 }
 
 /* ---- spilled ---- */
@@ -177,8 +162,6 @@ static struct sc_error *open_state(struct sc_node *node, struct sc_worker *w, vo
     s->op = (struct repartition *)node;
     SC_TRY(sc_frame_init_schema(&s->out, &s->mem, &node->plan->out, w->exec->batch_rows));
     SC_TRY_ALLOC(s->rows = SC_NEW_N(&s->mem, unsigned char *, s->out.cap));
-    SC_TRY_ALLOC(s->from = SC_NEW_N(&s->mem, uint64_t, w->exec->width));
-    SC_TRY_ALLOC(s->to = SC_NEW_N(&s->mem, uint64_t, w->exec->width));
     SC_TRY(sc_sort_reader_open(&s->reader, &s->op->sort, &s->mem, s->out.cap));
     if (!s->op->is_streamed)
         return NULL;
@@ -188,16 +171,8 @@ static struct sc_error *open_state(struct sc_node *node, struct sc_worker *w, vo
 
 static struct sc_error *morsel(void *state, uint64_t partition) {
     struct state *s = state;
-    const struct sc_sort *sort = &s->op->sort;
     s->partition = partition;
-    if (sort->from_runs)
-        return s->op->is_streamed ? NULL : sc_sort_reader_slice_runs(&s->reader, precedes, s->op, partition);
-    for (uint32_t t = 0; t < sort->node.exec->width; t++) {
-        s->from[t] = lower_bound(s->op, &sort->parts[t], partition);
-        s->to[t] = lower_bound(s->op, &sort->parts[t], partition + 1);
-    }
-    sc_sort_reader_slice(&s->reader, s->from, s->to);
-    return NULL;
+    return s->op->is_streamed ? NULL : sc_sort_reader_slice(&s->reader, precedes, s->op, partition);
 }
 
 static struct sc_error *next(void *state, struct sc_batch **ret) {
@@ -236,6 +211,7 @@ struct sc_error *sc_repartition_new(struct sc_exec *x, const struct sc_plan *p, 
     sorted.sort.n_keys = p->repartition.n_keys;
     SC_TRY(sc_sort_init(x, &op->sort, &sorted, used, child_used[0]));
     op->sort.node.source = &source;
+    op->sort.is_read_anywhere = true;
     op->sort.is_one_range |= p->repartition.n == 1 || has_exact_shares(&p->repartition);
     return NULL;
 }

@@ -63,19 +63,24 @@ static uint32_t rows_of_copy(const struct sc_sort *op, unsigned char *const *row
     return bytes <= SC_PUSH_BYTES || n == 1 ? n : rows_of_copy(op, rows, n / 2);
 }
 
+struct sc_error *sc_sort_copy_rows(const struct sc_sort *op, struct sc_rows *to, unsigned char *const *rows,
+                                   uint32_t n) {
+    unsigned char *copies[SC_SORT_RUN_BATCH];
+    for (uint32_t at = 0, k; at < n; at += k) {
+        k = rows_of_copy(op, rows + at, n - at);
+        SC_TRY(sc_rows_copy(to, rows + at, k, copies));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_sort_run_append(const struct sc_sort *op, struct sc_sort_run *run, unsigned char *const *rows,
                                     uint32_t n) {
-    unsigned char *copies[SC_SORT_RUN_BATCH];
     const uint64_t first = run->rows.n;
     if (!first && n && run->fence_gap) /* or the fences of all runs would lie at the same few quantiles */
         run->next_fence = sc_mix64(sc_sort_position(rows[0])) % run->fence_gap;
     for (; run->fence_gap && run->next_fence < first + n; run->next_fence += run->fence_gap)
         SC_TRY(add_fence(op, run, rows[run->next_fence - first], run->next_fence));
-    for (uint32_t at = 0, k; at < n; at += k) {
-        k = rows_of_copy(op, rows + at, n - at);
-        SC_TRY(sc_rows_copy(&run->rows, rows + at, k, copies));
-    }
-    return NULL;
+    return sc_sort_copy_rows(op, &run->rows, rows, n);
 }
 
 /* ---- searching ---- */

@@ -11,6 +11,9 @@ struct sc_error *sc_sort_run_begin(struct sc_sort *op, struct sc_sort_run *run, 
 /* Copies the next rows, in order and at most SC_SORT_RUN_BATCH, to the run. One thread at a time. */
 struct sc_error *sc_sort_run_append(const struct sc_sort *op, struct sc_sort_run *run, unsigned char *const *rows,
                                     uint32_t n);
+/* The same for rows that are no run. */
+struct sc_error *sc_sort_copy_rows(const struct sc_sort *op, struct sc_rows *to, unsigned char *const *rows,
+                                   uint32_t n);
 
 /* The rest is for a sorter whose runs are complete, on any thread. */
 

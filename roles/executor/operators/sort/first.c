@@ -4,7 +4,7 @@
  * behind it is refused before it is stored. Bounds lie in a table by the partition's hash, where one may push out another: what has
  * no bound is let in. */
 #include "roles/common/column/sizes.h"
-#include "sort.h"
+#include "fences.h"
 
 /* ---- bounds ---- */
 
@@ -30,8 +30,7 @@ void sc_sort_bounds_free(struct sc_sort *op, struct sc_sort_part *p) {
     p->bounds = (struct sc_sort_bounds){0};
 }
 
-/* The first n entries of the part are bounds. */
-static struct sc_error *bounds_set(struct sc_sort *op, struct sc_sort_part *p, uint64_t n) {
+static struct sc_error *bounds_set(struct sc_sort *op, struct sc_sort_part *p, unsigned char *const *rows, uint64_t n) {
     const struct prefix prefix = prefix_of(op);
     uint32_t words = op->trim.words;
     struct sc_sort_bounds b = {.cap = 1};
@@ -40,15 +39,17 @@ static struct sc_error *bounds_set(struct sc_sort *op, struct sc_sort_part *p, u
     b.bytes = b.cap * (words + 1u) * sizeof *b.slots;
     sc_sort_bounds_free(op, p);
     SC_TRY(sc_mem_alloc(&op->node.mem, b.bytes, &mem));
-    memset(mem, 0, b.bytes);
     b.slots = mem;
+    p->bounds = b;
+    uint64_t *key = malloc(sc_sort_stride(&op->trim) * sizeof *key);
+    SC_TRY_ALLOC(key);
     for (uint64_t i = 0; i < n; i++) {
-        const uint64_t *key = p->entries + i * sc_sort_stride(&op->trim);
+        sc_sort_encode(&op->trim, &rows[i], 1, key);
         uint64_t *slot = slot_of(op, &b, &prefix, key);
         memcpy(slot, key, words * sizeof *key);
         slot[words] = 1; /* taken */
     }
-    p->bounds = b;
+    free(key);
     return NULL;
 }
 
@@ -76,38 +77,37 @@ uint32_t sc_sort_bounds_pass(const struct sc_sort *op, const struct sc_sort_part
 
 /* ---- dropping ---- */
 
-static struct sc_error *thin(struct sc_sort *op, struct sc_sort_part *p, const struct sc_sort_form *f) {
+/* The rows that bound their partitions replace those that have been read at the start of the order. */
+static struct sc_error *copy_first(struct sc_sort *op, struct sc_order_reader *sorted, struct sc_rows *to, uint64_t *ret_bounds) {
     const struct sc_sort_first *t = &op->first;
-    struct sc_rows kept;
-    struct sc_error *e = sc_sort_part_sort(op, p, f);
-    if (!e) e = sc_rows_init(&kept, op->layout, &op->node.mem, false);
-    if (e) return e;
     struct sc_sort_rank r = {0};
-    uint64_t had = p->n, n_bounds = 0, stride = sc_sort_stride(f);
-    for (uint64_t i = 0; i < had && !e; i++) {
-        uint64_t *at = p->entries + i * stride;
-        if (i + 16 < had) __builtin_prefetch(sc_sort_row(f, at + 16 * stride));
-        uint32_t same = i ? sc_sort_common(f, at - stride, at) : 0;
-        unsigned char *from = sc_sort_row(f, at), *copy;
-        if (sc_sort_rank_next(op, &r, same) <= t->most) e = sc_rows_copy(&kept, &from, 1, &copy);
-        if (t->fn == SC_F_DENSE_RANK ? r.rank == r.row && r.dense == t->most : r.row == t->most) /* never behind `at`, which the next one needs */
-            memmove(p->entries + n_bounds++ * stride, at, stride * sizeof *at);
-        if (!e && i % 4096 == 0) e = sc_cancel_check(f->cancel);
+    unsigned char *rows[SC_SORT_RUN_BATCH];
+    uint32_t common[SC_SORT_RUN_BATCH];
+    for (uint32_t n;;) {
+        uint32_t kept = 0;
+        SC_TRY(sc_order_take(sorted, SC_SORT_RUN_BATCH, rows, common, &n));
+        if (!n) return NULL;
+        for (uint32_t i = 0; i < n; i++) {
+            unsigned char *row = rows[kept] = rows[i];
+            kept += sc_sort_rank_next(op, &r, common[i]) <= t->most;
+            if (t->fn == SC_F_DENSE_RANK ? r.rank == r.row && r.dense == t->most : r.row == t->most) sorted->order->rows[(*ret_bounds)++] = row;
+        }
+        SC_TRY(sc_sort_copy_rows(op, to, rows, kept));
     }
+}
+
+static struct sc_error *thin(struct sc_sort *op, struct sc_sort_part *p, struct sc_order_reader *sorted) {
+    const uint64_t had = p->rows.n;
+    uint64_t n_bounds = 0;
+    struct sc_rows kept;
+    SC_TRY(sc_rows_init(&kept, op->layout, &op->node.mem, false));
+    struct sc_error *e = copy_first(op, sorted, &kept, &n_bounds);
     bool pays = kept.n <= had / 3;
-    if (!e && pays && !op->trim.cut) e = bounds_set(op, p, n_bounds);
-    sc_sort_part_free(op, p);
+    if (!e && pays && !op->trim.cut) e = bounds_set(op, p, sorted->order->rows, n_bounds);
+    sc_rows_free(&p->rows);
     p->rows = kept;
     p->thin_at = SC_MAX(pays ? kept.n * 4 : had * 8, SC_SIZE(WINDOW_THIN_ROWS, 0)); /* partitions may be many, but have many rows in the end */
     return e;
 }
 
-struct sc_error *sc_sort_thin(struct sc_sort *op, struct sc_sort_part *p) {
-    if (!op->trim.cut) return thin(op, p, &op->trim);
-    struct sc_arena mem = {0}; /* there will be no bounds, so the form need only fit these rows: short strings are whole in it */
-    struct sc_sort_form f;
-    struct sc_error *e = sc_sort_part_form(op, p, &mem, &f);
-    if (!e) e = thin(op, p, &f);
-    sc_arena_free(&mem);
-    return e;
-}
+struct sc_error *sc_sort_thin(struct sc_sort *op, struct sc_sort_part *p) { return sc_sort_part_sort(op, p, thin); }

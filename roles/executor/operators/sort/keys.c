@@ -1,5 +1,4 @@
-/* Sort keys in normal form, and sorting by them. */
-#include "sort.h"
+#include "keys.h"
 
 #define STR_EXACT 32u /* strings up to this long are whole in the key, their length behind them */
 #define STR_CUT 16u   /* bytes of longer ones */
@@ -33,14 +32,6 @@ struct sc_error *sc_sort_form_new(struct sc_arena *a, const struct sc_layout *l,
 static inline void put_be(unsigned char *to, uint64_t v, uint32_t bytes) {
     v = __builtin_bswap64(v << (64 - bytes * 8));
     memcpy(to, &v, bytes);
-}
-
-uint64_t sc_sort_float_word(double d) {
-    uint64_t u;
-    if (d != d) d = __builtin_nan(""); /* greatest, all alike */
-    d += 0.0;                          /* -0.0 is 0.0 */
-    memcpy(&u, &d, 8);
-    return u >> 63 ? ~u : u | (uint64_t)1 << 63;
 }
 
 /* The value at v: `bytes` of it for strings, the last one their length unless they are cut. `to` is zero. */
@@ -246,16 +237,6 @@ uint32_t sc_sort_rows_common(const struct sc_sort_form *f, const unsigned char *
     return differ(f, x, y, 0, n, &how);
 }
 
-uint32_t sc_sort_common(const struct sc_sort_form *f, const uint64_t *a, const uint64_t *b) {
-    uint32_t w = 0, k = 0;
-    int how;
-    while (w < f->words && a[w] == b[w]) w++;
-    if (w == f->words) return f->cut ? differ(f, sc_sort_row(f, a), sc_sort_row(f, b), f->n_used - 1, f->n_keys, &how) : f->n_keys;
-    uint32_t byte = w * 8 + (uint32_t)__builtin_clzll(a[w] ^ b[w]) / 8;
-    while (f->keys[k].off + f->keys[k].bytes <= byte) k++;
-    return k;
-}
-
 /* By the rows themselves, from the first key on whose form is cut. */
 static int compare_rows(const struct sc_sort_form *f, const uint64_t *a, const uint64_t *b) {
     int how;
@@ -268,34 +249,4 @@ bool sc_sort_less(const struct sc_sort_form *f, const uint64_t *a, const uint64_
         if (a[w] != b[w]) return a[w] < b[w];
     int r = f->cut ? compare_rows(f, a, b) : 0;
     return r ? r < 0 : a[f->words] < b[f->words];
-}
-
-#define RADIX_BITS 8u
-#define RADIX_LEVELS 24u /* of 4 KiB of stack each */
-#define FEW_ENTRIES 24u  /* for sorting by insertion */
-
-/* One sort for each usual width, so that entries are moved and compared without loops. */
-#define WORDS 1
-#include "entries.inc"
-#define WORDS 2
-#include "entries.inc"
-#define WORDS 3
-#include "entries.inc"
-#define WORDS 4
-#include "entries.inc"
-#define WORDS 0
-#include "entries.inc"
-
-void sc_sort_entries(const struct sc_sort_form *f, uint64_t *entries, uint64_t n) {
-    uint32_t words = f->cut ? 0 : f->words;
-    if (words == 1)
-        sort_1(f, entries, n);
-    else if (words == 2)
-        sort_2(f, entries, n);
-    else if (words == 3)
-        sort_3(f, entries, n);
-    else if (words == 4)
-        sort_4(f, entries, n);
-    else
-        sort_0(f, entries, n);
 }

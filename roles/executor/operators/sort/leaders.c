@@ -1,7 +1,7 @@
 #include "leaders.h"
 
 #include "roles/executor/operators/aggregate/codes.h"
-#include "roles/executor/operators/aggregate/groups.h"
+#include "roles/executor/operators/hash/groups.h"
 
 #define MOST_MAX 128u                  /* words of a partition are kept in order by moving them */
 #define CACHED_BYTES ((size_t)4 << 20) /* a larger table has to refuse half of the rows, or promise to */
@@ -17,11 +17,10 @@ struct sc_leaders {
     struct sc_sort *op;
     struct sc_sort_form order; /* of the first ORDER BY key alone */
     struct sc_groups table;    /* without a layout: dropped */
-    struct sc_groups_work work;
-    struct sc_vec *keys; /* fitted: the partition's, then the order's first */
+    struct sc_vec *keys;       /* fitted: the partition's, then the order's first */
     void **key_buffers;
     struct sc_arena *key_heap;
-    uint64_t *hashes, *words;
+    uint64_t *words;
     int64_t *narrowed;
     unsigned char **rows;
     uint32_t *sel, *heads, *run;
@@ -38,7 +37,6 @@ static struct sc_error *allocate_scratch(struct sc_leaders *l, struct sc_arena *
     for (uint32_t k = 0; k < n_keys; k++)
         SC_TRY_ALLOC(l->key_buffers[k] = sc_arena_alloc(mem, (size_t)cap * sizeof(sc_i128)));
     SC_TRY_ALLOC(l->key_heap = sc_arena_child(mem));
-    SC_TRY_ALLOC(l->hashes = SC_NEW_N(mem, uint64_t, cap));
     SC_TRY_ALLOC(l->words = SC_NEW_N(mem, uint64_t, cap));
     SC_TRY_ALLOC(l->narrowed = SC_NEW_N(mem, int64_t, cap));
     SC_TRY_ALLOC(l->rows = SC_NEW_N(mem, unsigned char *, cap));
@@ -46,7 +44,7 @@ static struct sc_error *allocate_scratch(struct sc_leaders *l, struct sc_arena *
     SC_TRY_ALLOC(l->heads = SC_NEW_N(mem, uint32_t, cap));
     SC_TRY_ALLOC(l->run = SC_NEW_N(mem, uint32_t, cap));
     SC_TRY_ALLOC(l->run_best = sc_arena_alloc(mem, sizeof(struct best) + MOST_MAX * sizeof(uint64_t)));
-    return sc_groups_work_init(&l->work, mem, cap);
+    return NULL;
 }
 
 struct sc_error *sc_leaders_new(struct sc_sort *op, struct sc_arena *mem, struct sc_leaders **ret) {
@@ -172,9 +170,7 @@ static struct sc_error *filter_by_table(struct sc_leaders *l, uint32_t *n) {
     const uint64_t most = first->most;
     const bool dense = first->fn == SC_F_DENSE_RANK;
     uint32_t found, passed = 0;
-    for (uint32_t k = 0; k < first->n_partition; k++)
-        sc_vec_hash(&l->keys[k], l->sel, count, k > 0, l->hashes);
-    SC_TRY(sc_groups_find(&l->table, &l->work, l->keys, l->hashes, l->sel, count, l->rows, &found));
+    SC_TRY(sc_groups_find(&l->table, l->keys, NULL, l->sel, count, l->rows, &found));
     for (uint32_t i = 0; i < count; i++) {
         l->sel[passed] = l->sel[i];
         passed += i >= found || admit((void *)(l->rows[i] + tail), l->words[i], most, dense);
@@ -193,7 +189,8 @@ struct sc_error *sc_leaders_filter(struct sc_leaders *l, const struct sc_vec *ke
         return NULL;
     }
     SC_TRY(fit_keys(l, keys, *sel, *n));
-    memcpy(l->sel, *sel ? *sel : l->work.ident, *n * sizeof *l->sel);
+    for (uint32_t i = 0; i < *n; i++)
+        l->sel[i] = *sel ? (*sel)[i] : i;
     *sel = l->sel;
     *n = filter_runs(l, *n);
     return l->table.rows.layout ? filter_by_table(l, n) : NULL;

@@ -1,16 +1,14 @@
-/* The second half: sorted lists to rows in order. See sort.h. */
+/* The second half: buckets or runs to rows in order. See sort.h. */
 #include "roles/common/column/sizes.h"
 #include "fences.h"
 
 #define WINDOW_MORSEL_ROWS_MIN 8192u
 #define RANGE_FENCES_MIN 4u      /* or the ranges would be very uneven */
 #define RANGE_FENCES_PER_RUN 32u /* two ranges read the page at their border; this keeps those a small part */
-#define GATHER_ROWS 256u
-#define GATHER_BYTES_MAX 256u /* of a string: reading a longer one takes longer than finding it */
 
 struct sc_sort_cursor {
     const uint64_t *at, *end; /* entries */
-    struct sc_row_cursor run; /* where more come from; rows NULL: there are no more */
+    struct sc_row_cursor run; /* where more come from */
     uint64_t *buffer;
 };
 
@@ -38,12 +36,10 @@ struct sc_error *sc_sort_start(struct sc_node *node, uint64_t *ret_morsels) {
     *ret_morsels = op->morsels = op->from_runs || op->rows ? 1 : 0;
     if (op->from_runs) return divide_runs(op, ret_morsels);
     if (op->best != UINT64_MAX || node->plan->is_pinned) return NULL;
-    for (uint32_t t = 1; t < node->exec->width; t++)
-        if (op->parts[t].n > op->parts[op->longest].n) op->longest = t;
-    if (op->rows > 2 * SC_SIZE(SORT_MORSEL_ROWS, op->rows)) *ret_morsels = op->morsels = SC_MIN(op->rows / SC_SIZE(SORT_MORSEL_ROWS, op->rows), op->parts[op->longest].n);
+    if (op->rows > 2 * SC_SIZE(SORT_MORSEL_ROWS, op->rows)) *ret_morsels = op->morsels = op->rows / SC_SIZE(SORT_MORSEL_ROWS, op->rows);
     if (node->plan->op == SC_OP_WINDOW && node->exec->width > 1) { /* its rows cost more, and so do the operators above it */
         uint64_t wanted = SC_MIN(op->rows / WINDOW_MORSEL_ROWS_MIN, 2 * (uint64_t)node->exec->width);
-        *ret_morsels = op->morsels = SC_MAX(op->morsels, SC_MIN(wanted, op->parts[op->longest].n));
+        *ret_morsels = op->morsels = SC_MAX(op->morsels, wanted);
     }
     if (node->few_morsels && node->plan->op == SC_OP_SORT) *ret_morsels = op->morsels = SC_MIN(op->morsels, (uint64_t)node->exec->width);
     return NULL;
@@ -67,7 +63,7 @@ static void close(void *state) {
 }
 
 struct sc_error *sc_sort_reader_open(struct sc_sort_reader *r, struct sc_sort *op, struct sc_arena *mem, uint32_t batch) {
-    uint32_t width = op->node.exec->width, n = width;
+    uint32_t width = op->node.exec->width, n = 0;
     *r = (struct sc_sort_reader){.op = op, .mem = mem, .batch = batch};
     for (uint32_t t = 0; t < width; t++)
         for (const struct sc_sort_run *run = op->parts[t].runs; run; run = run->next) n++;
@@ -79,6 +75,7 @@ struct sc_error *sc_sort_reader_open(struct sc_sort_reader *r, struct sc_sort *o
 
 void sc_sort_reader_close(struct sc_sort_reader *r) {
     for (uint32_t i = 0; i < r->n_all; i++) sc_row_cursor_end(&r->all[i].run);
+    sc_order_reader_free(&r->in_memory);
 }
 
 /* ---- The heap of cursors ---- */
@@ -101,7 +98,7 @@ static void sift(struct sc_sort_reader *s, uint32_t i) {
 static struct sc_error *refill(struct sc_sort_reader *s, struct sc_sort_cursor *c, bool *ret) {
     const struct sc_sort_form *f = &s->op->form;
     uint32_t n = 0;
-    if (c->run.rows) SC_TRY(sc_row_cursor_next(&c->run, SC_MIN(s->batch, SC_SORT_RUN_BATCH), s->rows, &n));
+    SC_TRY(sc_row_cursor_next(&c->run, SC_MIN(s->batch, SC_SORT_RUN_BATCH), s->rows, &n));
     if (n) {
         sc_sort_encode(f, s->rows, n, c->buffer);
         c->at = c->buffer;
@@ -109,20 +106,6 @@ static struct sc_error *refill(struct sc_sort_reader *s, struct sc_sort_cursor *
     }
     *ret = n > 0;
     return NULL;
-}
-
-/* The first entry of a part that is not below `bound`: as a whole, or by its first n keys. */
-static const uint64_t *lower_bound(const struct sc_sort_form *f, const struct sc_sort_part *p, const uint64_t *bound, uint32_t n) {
-    uint64_t lo = 0, hi = p->n, stride = sc_sort_stride(f);
-    while (lo < hi) {
-        uint64_t mid = lo + (hi - lo) / 2;
-        const uint64_t *e = p->entries + mid * stride;
-        if (n ? sc_sort_compare(f, sc_sort_row(f, e), sc_sort_row(f, bound), n) < 0 : sc_sort_less(f, e, bound))
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
-    return p->entries + lo * stride;
 }
 
 static struct sc_error *add_run(struct sc_sort_reader *s, struct sc_row_cursor run) {
@@ -152,27 +135,9 @@ struct sc_error *sc_sort_reader_runs(struct sc_sort_reader *s, struct sc_sort *o
     return NULL;
 }
 
-/* The entries of every part that belong to range m of the whole order; rows that agree in the first `whole` keys are in one. */
-static void add_range(struct sc_sort_reader *s, uint64_t m, uint32_t whole) {
-    struct sc_sort *op = s->op;
-    const struct sc_sort_form *f = &op->form;
-    const struct sc_sort_part *by = &op->parts[op->longest];
-    uint64_t stride = sc_sort_stride(f);
-    for (uint32_t t = 0; t < op->node.exec->width; t++) {
-        const struct sc_sort_part *p = &op->parts[t];
-        if (!p->n) continue;
-        struct sc_sort_cursor *c = &s->all[s->n_all++];
-        *c = (struct sc_sort_cursor){.at = p->entries, .end = p->entries + p->n * stride};
-        if (m) c->at = lower_bound(f, p, by->entries + by->n * m / op->morsels * stride, whole);
-        if (m + 1 < op->morsels) c->end = lower_bound(f, p, by->entries + by->n * (m + 1) / op->morsels * stride, whole);
-        s->left += (uint64_t)(c->end - c->at) / stride;
-        if (c->at < c->end) s->heap[s->n++] = c;
-    }
-}
-
 struct splitting {
     const struct sc_sort *op;
-    uint32_t whole; /* as in add_range */
+    uint32_t whole; /* as for sc_sort_reader_begin */
 };
 
 static bool precedes_splitter(const void *arg, const unsigned char *row, uint64_t m) {
@@ -184,37 +149,31 @@ static bool precedes_splitter(const void *arg, const unsigned char *row, uint64_
 }
 
 struct sc_error *sc_sort_reader_begin(struct sc_sort_reader *s, uint64_t m, uint32_t whole) {
-    if (s->op->from_runs) return sc_sort_reader_slice_runs(s, precedes_splitter, &(struct splitting){s->op, whole}, m);
-    s->n = s->n_all = 0;
-    s->left = 0;
-    s->last = NULL;
-    add_range(s, m, whole);
-    for (uint32_t i = s->n / 2; i-- > 0;) sift(s, i);
+    const struct sc_sort *op = s->op;
+    const struct sc_order *o = &op->order;
+    if (op->from_runs) return sc_sort_reader_slice(s, precedes_splitter, &(struct splitting){op, whole}, m);
+    sc_order_read(&s->in_memory, o, sc_order_border(o, o->n * m / op->morsels, whole), sc_order_border(o, o->n * (m + 1) / op->morsels, whole));
     return NULL;
 }
 
-void sc_sort_reader_slice(struct sc_sort_reader *s, const uint64_t *from, const uint64_t *to) {
-    uint64_t stride = sc_sort_stride(&s->op->form);
-    s->n = s->n_all = 0;
-    s->left = 0;
-    s->last = NULL;
-    for (uint32_t t = 0; t < s->op->node.exec->width; t++) {
-        if (from[t] >= to[t])
-            continue;
-        const uint64_t *entries = s->op->parts[t].entries;
-        struct sc_sort_cursor *c = &s->all[s->n_all++];
-        *c = (struct sc_sort_cursor){.at = entries + from[t] * stride, .end = entries + to[t] * stride};
-        s->left += to[t] - from[t];
-        s->heap[s->n++] = c;
+static uint64_t count_preceding(const struct sc_order *o, sc_sort_precedes *precedes, const void *arg, uint64_t range) {
+    uint64_t low = 0, high = o->n;
+    while (low < high) {
+        const uint64_t middle = low + (high - low) / 2;
+        if (precedes(arg, o->rows[middle], range)) low = middle + 1;
+        else high = middle;
     }
-    for (uint32_t i = s->n / 2; i-- > 0;)
-        sift(s, i);
+    return low;
 }
 
-struct sc_error *sc_sort_reader_slice_runs(struct sc_sort_reader *s, sc_sort_precedes *precedes, const void *arg, uint64_t range) {
+struct sc_error *sc_sort_reader_slice(struct sc_sort_reader *s, sc_sort_precedes *precedes, const void *arg, uint64_t range) {
+    const struct sc_order *o = &s->op->order;
+    if (!s->op->from_runs) {
+        sc_order_read(&s->in_memory, o, count_preceding(o, precedes, arg, range), count_preceding(o, precedes, arg, range + 1));
+        return NULL;
+    }
     sc_sort_reader_close(s);
     s->n = s->n_all = 0;
-    s->last = NULL;
     for (uint32_t t = 0; t < s->op->node.exec->width; t++) {
         for (struct sc_sort_run *r = s->op->parts[t].runs; r; r = r->next) {
             struct sc_row_cursor run = {.rows = &r->rows};
@@ -229,10 +188,11 @@ struct sc_error *sc_sort_reader_slice_runs(struct sc_sort_reader *s, sc_sort_pre
 
 /* May a refill let go of the rows that the cursor has given? */
 static bool leaves_page(const struct sc_row_cursor *run) {
-    return run->rows && (run->at == run->end || run->at == run->rows->pages[run->page].at + run->rows->pages[run->page].n);
+    return run->at == run->end || run->at == run->rows->pages[run->page].at + run->rows->pages[run->page].n;
 }
 
 struct sc_error *sc_sort_reader_take(struct sc_sort_reader *s, uint32_t max, unsigned char **rows, uint32_t *common, uint32_t *ret_n) {
+    if (!s->op->from_runs) return sc_order_take(&s->in_memory, max, rows, common, ret_n);
     uint64_t stride = sc_sort_stride(&s->op->form);
     uint32_t n = 0;
     while (s->n && n < max) {
@@ -245,47 +205,11 @@ struct sc_error *sc_sort_reader_take(struct sc_sort_reader *s, uint32_t max, uns
             sift(s, 0);
             continue;
         }
-        if (common) common[n] = s->last ? sc_sort_common(&s->op->form, s->last, c->at) : 0;
         rows[n++] = sc_sort_row(&s->op->form, c->at);
-        s->last = c->at;
         c->at += stride;
         if (c->at < c->end && s->n > 1) sift(s, 0);
     }
     *ret_n = n;
-    return NULL;
-}
-
-static bool is_gathered(const struct sc_vec *v, uint32_t row) {
-    const struct sc_strv *s = (const struct sc_strv *)v->data + row;
-    return (!v->valid || sc_bit(v->valid, row)) && s->n > SC_STRV_INLINE && s->n <= GATHER_BYTES_MAX;
-}
-
-/* The strings of sorted rows lie all over memory, and whoever reads them one by one waits for the cache and the TLB at each. Here
- * those misses overlap, and the strings are copied side by side. */
-static struct sc_error *gather_strings(struct sc_frame *out, uint32_t c, uint32_t n) {
-    const struct sc_vec *v = &out->b.cols[c];
-    struct sc_strv *strings = v->data;
-    struct sc_arena *heap;
-    size_t bytes = 0;
-    for (uint32_t i = 0; i < n; i++) bytes += is_gathered(v, i) ? strings[i].n : 0;
-    if (!bytes) return NULL;
-    SC_TRY(sc_frame_heap(out, c, &heap));
-    char *to = sc_arena_alloc(heap, bytes);
-    SC_TRY_ALLOC(to);
-    for (uint32_t from = 0, end; from < n; from = end) {
-        end = SC_MIN(n, from + GATHER_ROWS);
-        for (uint32_t i = from; i < end; i++) {
-            if (!is_gathered(v, i)) continue;
-            const volatile char *p = strings[i].ptr; /* loads, since prefetches in such bursts are dropped */
-            (void)p[0];
-            (void)p[strings[i].n - 1];
-        }
-        for (uint32_t i = from; i < end; i++) {
-            if (!is_gathered(v, i)) continue;
-            strings[i].ptr = memcpy(to, strings[i].ptr, strings[i].n);
-            to += strings[i].n;
-        }
-    }
     return NULL;
 }
 
@@ -295,7 +219,6 @@ struct sc_error *sc_sort_columns(const struct sc_sort *op, unsigned char *const 
         if (row == SC_SORT_NOWHERE) continue;
         const struct sc_rowcol *col = &op->layout->cols[row];
         SC_TRY(sc_frame_get(out, c, col, op->has_null[row], rows, n, NULL));
-        if (col->phys == SC_P_STR && !sc_rowcol_packed(col) && !op->from_runs && op->rows > SC_SIZE(SORT_MORSEL_ROWS, op->rows)) SC_TRY(gather_strings(out, c, n));
     }
     return NULL;
 }

@@ -57,89 +57,55 @@ static void close(void *state) {
 
 /* ---- Sorting what a thread has ---- */
 
-void sc_sort_part_free(struct sc_sort *op, struct sc_sort_part *p) {
-    if (p->entries) sc_mem_free(&op->node.mem, p->entries, p->entries_bytes);
-    p->entries = NULL;
-    p->n = 0;
-    sc_rows_free(&p->rows);
-}
-
-struct sc_error *sc_sort_part_sort(struct sc_sort *op, struct sc_sort_part *p, const struct sc_sort_form *f) {
-    enum { BLOCK = 512 };
-    struct sc_rows *r = &p->rows;
-    unsigned char *rows[BLOCK];
-    void *mem;
-    uint32_t stride = sc_sort_stride(f);
-    p->entries_bytes = SC_MAX(r->n, 1) * stride * sizeof *p->entries;
-    sc_rows_seal(r);
-    SC_TRY(sc_rows_pin_all(r));
-    SC_TRY(sc_mem_alloc(&op->node.mem, p->entries_bytes, &mem));
-    p->entries = mem;
-    for (uint32_t i = 0; i < r->n_pages; i++) {
-        SC_TRY(sc_cancel_check(f->cancel));
-        unsigned char *row = sc_rows_first(r, i);
-        for (uint32_t left = r->pages[i].n, k; left; left -= k) {
-            k = SC_MIN(left, BLOCK);
-            for (uint32_t j = 0; j < k; j++, row += r->layout->row_bytes) rows[j] = row;
-            sc_sort_encode(f, rows, k, p->entries + p->n * stride);
-            p->n += k;
-        }
-    }
-    sc_sort_entries(f, p->entries, p->n);
-    return sc_cancel_check(f->cancel);
+struct sc_error *sc_sort_part_sort(struct sc_sort *op, struct sc_sort_part *p, sc_sort_part_use *use) {
+    struct sc_order order;
+    struct sc_order_reader reader = {0};
+    struct sc_error *e = sc_order_of(&order, &op->trim, &p->rows);
+    sc_order_read(&reader, &order, 0, order.n);
+    if (!e) e = use(op, p, &reader);
+    sc_order_reader_free(&reader);
+    sc_order_free(&order);
+    return e;
 }
 
 /* The first n sorted rows, side by side in `to`. */
-static struct sc_error *copy_sorted(struct sc_sort *op, struct sc_sort_part *p, const struct sc_sort_form *f, uint64_t n,
+static struct sc_error *copy_sorted(struct sc_sort *op, struct sc_sort_part *p, struct sc_order_reader *sorted, uint64_t n,
                                     struct sc_sort_run *to) {
-    enum { BLOCK = 256 };
-    unsigned char *from[BLOCK];
-    SC_TRY(sc_sort_run_begin(op, to, p->n, sc_rows_bytes(&p->rows)));
-    const uint64_t *e = p->entries;
+    unsigned char *from[SC_SORT_RUN_BATCH];
+    SC_TRY(sc_sort_run_begin(op, to, p->rows.n, sc_rows_bytes(&p->rows)));
     for (uint32_t k; n; n -= k) {
-        k = (uint32_t)SC_MIN(n, BLOCK);
-        SC_TRY(sc_cancel_check(f->cancel));
-        for (uint32_t i = 0; i < k; i++, e += sc_sort_stride(f)) from[i] = sc_sort_row(f, e);
+        SC_TRY(sc_order_take(sorted, (uint32_t)SC_MIN(n, SC_SORT_RUN_BATCH), from, NULL, &k));
         SC_TRY(sc_sort_run_append(op, to, from, k));
     }
     return NULL;
 }
 
-struct sc_error *sc_sort_part_form(struct sc_sort *op, struct sc_sort_part *p, struct sc_arena *a, struct sc_sort_form *ret) {
-    SC_TRY(sc_sort_form_new(a, op->layout, op->keys, op->n_keys, p->rows.has_null, p->max_len, ret));
-    ret->cancel = &op->node.exec->cancel;
-    return NULL;
-}
-
-struct sc_error *sc_sort_part_write(struct sc_sort *op, struct sc_sort_part *p) {
-    struct sc_arena mem = {0};
-    struct sc_sort_form f;
+static struct sc_error *write_run(struct sc_sort *op, struct sc_sort_part *p, struct sc_order_reader *sorted) {
     struct sc_sort_run *run = calloc(1, sizeof *run);
     SC_TRY_ALLOC(run);
     run->next = p->runs;
     p->runs = run;
+    SC_TRY(copy_sorted(op, p, sorted, p->rows.n, run));
+    sc_rows_seal(&run->rows);
+    sc_rows_free(&p->rows);
+    return sc_rows_init(&p->rows, op->layout, &op->node.mem, false);
+}
+
+struct sc_error *sc_sort_part_write(struct sc_sort *op, struct sc_sort_part *p) {
     sc_node_uses(&op->node, SC_ALGORITHM_EXTERNAL_SORT);
-    struct sc_error *e = sc_sort_part_form(op, p, &mem, &f);
-    if (!e) e = sc_sort_part_sort(op, p, &f);
-    if (!e) e = copy_sorted(op, p, &f, p->n, run);
-    if (run->rows.layout) sc_rows_seal(&run->rows);
-    sc_arena_free(&mem);
-    sc_sort_part_free(op, p);
-    return e ? e : sc_rows_init(&p->rows, op->layout, &op->node.mem, false);
+    return sc_sort_part_sort(op, p, write_run);
 }
 
 /* TOPN: keeps the best rows only, and remembers what a row must reach from now on. */
-static struct sc_error *trim(struct sc_sort *op, struct sc_sort_part *p) {
+static struct sc_error *keep_best(struct sc_sort *op, struct sc_sort_part *p, struct sc_order_reader *sorted) {
     struct sc_sort_run best = {0}; /* without fences: TOPN is one range */
-    SC_TRY(sc_sort_part_sort(op, p, &op->trim));
-    if (op->best && p->n >= op->best) {
-        const uint64_t *worst = p->entries + (op->best - 1) * sc_sort_stride(&op->trim);
-        if (!p->worst) SC_TRY_ALLOC(p->worst = calloc(op->trim.words + 1u, sizeof *p->worst));
-        memcpy(p->worst, worst, (op->trim.words + 1u) * sizeof *worst);
-        sc_sort_bound_lower(op, sc_sort_entry_word(&op->trim, worst));
+    if (!p->worst) SC_TRY_ALLOC(p->worst = calloc(sc_sort_stride(&op->trim), sizeof *p->worst));
+    struct sc_error *e = copy_sorted(op, p, sorted, op->best, &best);
+    if (!e && op->best) {
+        sc_sort_encode(&op->trim, &sorted->order->rows[op->best - 1], 1, p->worst);
+        sc_sort_bound_lower(op, sc_sort_entry_word(&op->trim, p->worst));
     }
-    struct sc_error *e = copy_sorted(op, p, &op->trim, SC_MIN(op->best, p->n), &best);
-    sc_sort_part_free(op, p);
+    sc_rows_free(&p->rows);
     p->rows = best.rows;
     return e;
 }
@@ -242,24 +208,23 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
     for (uint32_t c = op->n_keys; c < op->layout->n; c++) SC_TRY(sc_rows_put(r, c, &in->cols[op->stored[c]], sel, n, s->ptrs));
     note_lengths(s, s->ptrs, n);
     if (op->first.most && r->n > SC_MAX(p->thin_at, SC_SIZE(WINDOW_THIN_ROWS, 0))) return sc_sort_thin(op, p);
-    if (op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 + SC_SIZE(TOP_N_SLACK_ROWS, s->row)) return trim(op, p);
+    if (op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 + SC_SIZE(TOP_N_SLACK_ROWS, s->row)) return sc_sort_part_sort(op, p, keep_best);
     if (SC_CHECKED && op->node.exec->forces_runs && r->n >= SC_SIZE(SORT_RUN_ROWS, sc_pool_row_bound(op->node.exec->pool) / 2)) return sc_sort_part_write(op, p);
     if (r->n_pages + r->n_heap < RUN_PAGES || !sc_mem_can_spill(op->node.exec->pool)) return NULL;
-    size_t bytes = sc_rows_bytes(r) + r->n * 24, share = sc_mem_share(op->node.exec->pool) / s->w->exec->width / 4;
+    size_t bytes = sc_rows_bytes(r) + r->n * 10, share = sc_mem_share(op->node.exec->pool) / s->w->exec->width / 4;
     if (bytes <= share) return NULL;
     const double of_all_threads = (double)atomic_load_explicit(&r->mem->bytes, memory_order_relaxed) / (double)sc_rows_bytes(r) * (double)bytes;
     if (of_all_threads <= (double)share * s->w->exec->width) return NULL; /* of many threads only a few may get rows */
-    return op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 ? trim(op, p) : sc_sort_part_write(op, p);
+    return op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 ? sc_sort_part_sort(op, p, keep_best) : sc_sort_part_write(op, p);
 }
 
 /* ---- When all have come ---- */
 
-static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *ret_jobs) {
-    struct sc_sort *op = (struct sc_sort *)node;
+enum { CLASSIFY, SCATTER, SORT }; /* the rounds, for rows in memory */
+
+static struct sc_error *make_form(struct sc_sort *op) {
     struct sc_arena *a = &op->mem;
-    uint32_t width = node->exec->width;
-    *ret_jobs = round ? 0 : width;
-    if (round) return sc_sort_runs_plan(op, ret_jobs);
+    uint32_t width = op->node.exec->width;
     uint32_t *max_len = SC_NEW_N(a, uint32_t, op->n_keys);
     SC_TRY_ALLOC(max_len);
     SC_TRY_ALLOC(op->has_null = SC_NEW_N(a, bool, op->layout->n));
@@ -274,17 +239,53 @@ static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *r
         }
     }
     SC_TRY(sc_sort_form_new(a, op->layout, op->keys, op->n_keys, op->has_null, max_len, &op->form));
-    op->form.cancel = &node->exec->cancel;
+    op->form.cancel = &op->node.exec->cancel;
     return NULL;
+}
+
+static struct sc_error *begin_order(struct sc_sort *op) {
+    const uint32_t width = op->node.exec->width;
+    struct sc_rows **lists = SC_NEW_N(&op->mem, struct sc_rows *, width);
+    SC_TRY_ALLOC(lists);
+    for (uint32_t t = 0; t < width; t++) lists[t] = &op->parts[t].rows;
+    return sc_order_init(&op->order, &op->form, &op->node.mem, lists, width);
+}
+
+static struct sc_error *sort_range(struct sc_sort *op, uint64_t i, uint64_t n) {
+    const struct sc_order *o = &op->order;
+    struct sc_sorter sorter = {.mem = o->account};
+    struct sc_error *e = NULL;
+    const size_t buckets = o->buckets.n - 1;
+    for (const struct sc_order_bucket *b = o->buckets.v + buckets * i / n; !e && b < o->buckets.v + buckets * (i + 1) / n; b++)
+        e = sc_sorter_sort(&sorter, o->form, b->step, o->rows + b->start, b[1].start - b->start);
+    sc_sorter_free(&sorter);
+    return e;
+}
+
+static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *ret_jobs) {
+    struct sc_sort *op = (struct sc_sort *)node;
+    if (!round) SC_TRY(make_form(op));
+    if (op->from_runs) {
+        *ret_jobs = node->exec->width;
+        return round ? sc_sort_runs_plan(op, ret_jobs) : NULL;
+    }
+    if (round == CLASSIFY) SC_TRY(begin_order(op));
+    if (round == SCATTER) SC_TRY(sc_order_place(&op->order));
+    *ret_jobs = round < SORT + (uint32_t)op->is_read_anywhere ? op->order.chunks.n : 0;
+    if (*ret_jobs || !op->is_read_anywhere) return sc_cancel_check(&node->exec->cancel);
+    op->order.is_sorted = true;
+    return op->order.chunks.n ? NULL : sort_range(op, 0, 1);
 }
 
 static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t round, uint64_t i) {
     struct sc_sort *op = (struct sc_sort *)node;
-    struct sc_sort_part *p = &op->parts[round ? 0 : i];
     (void)w;
-    if (round) return sc_sort_runs_join(op, i);
-    if (!p->rows.n) return NULL;
-    return op->from_runs ? sc_sort_part_write(op, p) : sc_sort_part_sort(op, p, &op->form);
+    if (op->from_runs && round) return sc_sort_runs_join(op, i);
+    if (op->from_runs) return op->parts[i].rows.n ? sc_sort_part_write(op, &op->parts[i]) : NULL;
+    if (round == CLASSIFY) return sc_order_classify(&op->order, i);
+    if (round == SORT) return sort_range(op, i, op->order.chunks.n);
+    sc_order_scatter(&op->order, i);
+    return sc_cancel_check(&node->exec->cancel);
 }
 
 const struct sc_sink_fns sc_sort_sink = {.open = open, .push = push, .close = close, .finish = finish, .job = job};
@@ -293,7 +294,7 @@ void sc_sort_release(struct sc_node *node) {
     struct sc_sort *op = (struct sc_sort *)node;
     for (uint32_t t = 0; t < node->exec->width; t++) {
         struct sc_sort_part *p = &op->parts[t];
-        sc_sort_part_free(op, p);
+        sc_rows_free(&p->rows);
         sc_sort_bounds_free(op, p);
         sc_sort_runs_free(p->runs);
         p->runs = NULL;
@@ -301,6 +302,7 @@ void sc_sort_release(struct sc_node *node) {
         p->worst = NULL;
     }
     for (uint32_t i = 0; i < op->n_joins; i++) sc_sort_runs_free(op->joins[i]);
+    sc_order_free(&op->order);
     sc_arena_free(&op->mem);
 }
 

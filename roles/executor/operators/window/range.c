@@ -82,14 +82,13 @@ static bool is_wanted(const struct sc_window_op *op, struct sc_sort_rank *rank, 
 
 static struct sc_error *load_memory(struct sc_win_range *r, struct sc_sort_reader *from) {
     struct sc_account *mem = &r->op->sort.node.mem;
-    uint64_t n = from->left;
-    from->left = 0;
+    uint64_t n = from->in_memory.end - from->in_memory.at;
     if (n * sizeof *r->ptrs > r->ptrs_bytes) {
         void *p;
         sc_mem_free(mem, r->ptrs, r->ptrs_bytes);
         r->ptrs = NULL;
         r->ptrs_bytes = 0;
-        SC_TRY(sc_mem_alloc(mem, n * sizeof *r->ptrs, &p));
+        SC_TRY(sc_mem_alloc_uncleared(mem, n * sizeof *r->ptrs, &p));
         r->ptrs = p;
         r->ptrs_bytes = n * sizeof *r->ptrs;
     }
@@ -195,7 +194,7 @@ struct sc_error *sc_win_range_join(struct sc_win_range *r, struct sc_window_op *
     r->op = op;
     for (uint64_t i = 0; i < n; i++) rows += pieces[i].n;
     SC_TRY(bits_room(r, rows + 64));
-    SC_TRY(op->sort.from_runs ? sc_rows_init(&r->rows, op->sort.layout, &op->sort.node.mem, false) : sc_mem_alloc(&op->sort.node.mem, rows * sizeof *r->ptrs, &ptrs));
+    SC_TRY(op->sort.from_runs ? sc_rows_init(&r->rows, op->sort.layout, &op->sort.node.mem, false) : sc_mem_alloc_uncleared(&op->sort.node.mem, rows * sizeof *r->ptrs, &ptrs));
     r->ptrs = ptrs;
     r->ptrs_bytes = ptrs ? rows * sizeof *r->ptrs : 0;
     for (uint64_t i = 0; i < n; i++) {

@@ -1,0 +1,315 @@
+#include "buffer.h"
+
+#include <math.h>
+
+#include "roles/common/column/sizes.h"
+
+#define NOWHERE UINT32_MAX
+#define SLOT_BYTES 16u      /* of a group, about */
+#define GROUP_HEAP_MAX 256u /* bytes that count for a group: a row touches no more of a long state */
+#define TABLE_RATIO 2       /* a buffer may take so many times the memory of its groups */
+#define SHARE_PARTS 4u      /* a buffer, or a table beside it, may take one of so many parts of the thread's memory */
+#define SKEW_RATIO 4u
+
+/* Rows side by side in one page, sorted by part. */
+struct sc_buffer_run {
+    unsigned char *first;
+    uint16_t ends[SC_GROUP_PARTS];
+};
+_Static_assert(SC_BATCH_ROWS_MAX <= UINT16_MAX, "the ends of a run");
+
+/* ---- construction ---- */
+
+/* The earlier argument that is the same column as this one, or else this one. */
+static uint32_t first_alike(const struct sc_aggregate *op, const struct sc_expr *const *exprs, uint32_t i) {
+    for (uint32_t k = op->n_groups; k < i && exprs[i]->kind == SC_X_COLUMN && !op->from_states; k++)
+        if (exprs[k]->kind == SC_X_COLUMN && exprs[k]->col == exprs[i]->col && exprs[k]->phys == exprs[i]->phys)
+            return k;
+    return i;
+}
+
+/* The arguments of a FILTER clause are computed only for its rows, and nested values are slow to copy. */
+static bool can_wait(const struct sc_aggregate *op, const struct sc_expr *const *exprs) {
+    bool can = op->n_groups && !op->owned;
+    for (uint32_t a = 0; a < op->n_aggs; a++)
+        can &= !op->aggs[a].args;
+    for (uint32_t i = op->n_groups; i < op->n_exprs; i++)
+        can &= !exprs[i]->type->n_fields;
+    return can;
+}
+
+struct sc_error *sc_agg_buffers_new(struct sc_exec *x, struct sc_aggregate *op, const struct sc_expr *const *exprs) {
+    struct sc_agg_waiting *w = &op->waiting;
+    uint32_t n = 0, head = 0;
+    if (!can_wait(op, exprs))
+        return NULL;
+    SC_TRY_ALLOC(w->types = SC_NEW_N(&x->arena, const struct sc_type *, op->n_exprs));
+    SC_TRY_ALLOC(w->phys = SC_NEW_N(&x->arena, uint8_t, op->n_exprs));
+    SC_TRY_ALLOC(w->column_of = SC_NEW_N(&x->arena, uint32_t, op->n_exprs));
+    SC_TRY_ALLOC(w->literals = SC_NEW_N(&x->arena, struct sc_vec, op->n_exprs));
+    for (uint32_t i = 0; i < op->n_exprs; i++) {
+        const bool is_key = i < op->n_groups;
+        if (!is_key && exprs[i]->kind == SC_X_LITERAL) {
+            const struct sc_value *value = exprs[i]->value;
+            SC_TRY(sc_literal_vec(&x->arena, exprs[i]->type, &value, 1, &w->literals[i]));
+            w->literals[i].form = SC_CONST;
+            if (w->literals[i].phys == exprs[i]->phys) {
+                w->column_of[i] = NOWHERE;
+                continue;
+            }
+        }
+        const uint32_t first = first_alike(op, exprs, i);
+        w->column_of[i] = first < i ? w->column_of[first] : n;
+        if (first < i)
+            continue;
+        w->types[n] = exprs[i]->type;
+        w->phys[n] = is_key ? op->layout->cols[i].phys : op->from_states ? op->saved_phys[i] : exprs[i]->phys;
+        if (is_key && w->phys[n] == SC_P_STR) /* numbers are hashed again sooner than their hash is read */
+            head = sizeof(uint64_t);
+        n++;
+    }
+    w->has_hash = head != 0;
+    SC_TRY(sc_layout_new(&x->arena, w->types, w->phys, n, head, 0, &w->layout));
+    SC_TRY_ALLOC(op->buffers = SC_NEW_N(&x->arena, struct sc_agg_buffer, x->width));
+    return NULL;
+}
+
+static void empty(struct sc_aggregate *op, struct sc_agg_buffer *b) {
+    sc_rows_free(&b->rows);
+    sc_mem_free(&op->node.mem, b->runs, b->cap_runs * sizeof *b->runs);
+    b->runs = NULL;
+    b->n_runs = b->cap_runs = 0;
+    memset(b->part_rows, 0, sizeof b->part_rows);
+}
+
+void sc_agg_buffers_free(struct sc_aggregate *op) {
+    for (uint32_t t = 0; op->buffers && t < op->node.exec->width; t++)
+        empty(op, &op->buffers[t]);
+}
+
+/* ---- rows out ---- */
+
+/* Up to `most` next rows of a part; `*run` and `*at` are zero at first. */
+static uint32_t next_rows(const struct sc_agg_buffer *b, uint32_t part, size_t *run, uint32_t *at, uint32_t most,
+                          unsigned char **rows) {
+    const size_t row_bytes = b->rows.layout->row_bytes;
+    uint32_t n = 0;
+    for (; *run < b->n_runs; ++*run, *at = 0) {
+        const struct sc_buffer_run *r = &b->runs[*run];
+        const uint32_t from = (part ? r->ends[part - 1] : 0) + *at, left = r->ends[part] - from;
+        const uint32_t k = SC_MIN(left, most - n);
+        unsigned char *row = r->first + from * row_bytes;
+        for (uint32_t i = 0; i < k; i++, row += row_bytes)
+            rows[n + i] = row;
+        n += k;
+        *at += k;
+        if (k < left)
+            break;
+    }
+    sc_rows_fetch(b->rows.layout, b->rows.layout->n, rows, n);
+    return n;
+}
+
+static struct sc_error *open_frame(struct sc_agg_mover *m) {
+    const struct sc_agg_waiting *w = &m->op->waiting;
+    if (m->values)
+        return NULL;
+    SC_TRY(sc_frame_init(&m->waiting, m->mem, w->types, w->layout->n, m->cap));
+    memcpy(m->waiting.phys, w->phys, w->layout->n);
+    SC_TRY_ALLOC(m->values = SC_NEW_N(m->mem, struct sc_vec, m->op->n_exprs));
+    return NULL;
+}
+
+static struct sc_error *group_rows(struct sc_agg_mover *m, unsigned char *const *rows, uint32_t n, const bool *has_null,
+                                   struct sc_groups *g, struct sc_agg_spill *to) {
+    const struct sc_agg_waiting *w = &m->op->waiting;
+    unsigned char *groups[SC_HASH_BLOCK_ROWS];
+    uint64_t hash[SC_HASH_BLOCK_ROWS];
+    SC_TRY(sc_cancel_check(&m->op->node.exec->cancel));
+    SC_TRY(open_frame(m));
+    for (uint32_t done; n; rows += done, n -= done) {
+        for (uint32_t c = 0; c < w->layout->n; c++)
+            SC_TRY(sc_frame_get(&m->waiting, c, &w->layout->cols[c], has_null[c], rows, n, NULL));
+        for (uint32_t i = 0; i < m->op->n_exprs; i++)
+            m->values[i] = w->column_of[i] == NOWHERE ? w->literals[i] : m->waiting.b.cols[w->column_of[i]];
+        for (uint32_t i = 0; w->has_hash && i < n; i++)
+            hash[i] = sc_group_hash(rows[i]);
+        SC_TRY(sc_groups_find(g, m->values, w->has_hash ? hash : NULL, m->ident, n, groups, &done));
+        if (done)
+            SC_TRY(sc_agg_update(m, g, m->values, done, groups));
+        if (done < n && !to)
+            return sc_pool_limit_error(m->op->node.exec->pool, SC_PAGE_BYTES);
+        if (done < n || (to && sc_agg_swells(g)))
+            SC_TRY(sc_agg_save(m, g, to));
+    }
+    return sc_agg_compact(m, g);
+}
+
+static uint32_t block_rows(const struct sc_agg_mover *m, const struct sc_rows *rows) {
+    return sc_agg_few(rows, SC_MIN(m->cap, SC_HASH_BLOCK_ROWS));
+}
+
+struct sc_error *sc_agg_buffer_group(struct sc_agg_mover *m, const struct sc_agg_buffer *b, uint32_t part,
+                                     struct sc_groups *g, struct sc_agg_spill *to) {
+    if (!b->part_rows[part])
+        return NULL;
+    const uint32_t most = block_rows(m, &b->rows);
+    unsigned char *rows[SC_HASH_BLOCK_ROWS];
+    size_t run = 0;
+    for (uint32_t n, at = 0; (n = next_rows(b, part, &run, &at, most, rows));)
+        SC_TRY(group_rows(m, rows, n, b->rows.has_null, g, to));
+    return NULL;
+}
+
+struct sc_error *sc_agg_group_waiting(struct sc_agg_mover *m, struct sc_rows *from, struct sc_groups *g,
+                                      struct sc_agg_spill *to) {
+    const uint32_t most = block_rows(m, from);
+    struct sc_row_cursor all = {.rows = from, .end = from->n};
+    unsigned char *rows[SC_HASH_BLOCK_ROWS];
+    struct sc_error *e = NULL;
+    for (uint32_t n; !e && !(e = sc_row_cursor_next(&all, most, rows, &n)) && n;)
+        e = group_rows(m, rows, n, from->has_null, g, to);
+    sc_row_cursor_end(&all);
+    return e;
+}
+
+struct sc_error *sc_agg_buffer_spill(struct sc_agg_mover *m, uint32_t thread) {
+    struct sc_aggregate *op = m->op;
+    struct sc_agg_buffer *b = &op->buffers[thread];
+    unsigned char *rows[SC_HASH_BLOCK_ROWS], *copies[SC_HASH_BLOCK_ROWS];
+    if (!b->rows.n)
+        return NULL;
+    SC_TRY(sc_agg_save(m, &op->tables[thread], &op->spills[thread]));
+    sc_agg_spill_seal(&op->spills[thread]);
+    b->spills = true;
+    const uint32_t most = block_rows(m, &b->rows);
+    for (uint32_t part = 0; part < SC_GROUP_PARTS; part++) {
+        struct sc_rows *to = &op->spills[thread].waiting[part / (SC_GROUP_PARTS / SC_SPILL_WAYS)];
+        size_t run = 0;
+        if (b->part_rows[part] && !to->layout)
+            SC_TRY(sc_rows_init(to, b->rows.layout, &op->node.mem, false));
+        for (uint32_t n, at = 0; b->part_rows[part] && (n = next_rows(b, part, &run, &at, most, rows));) {
+            SC_TRY(sc_rows_unseal(to));
+            SC_TRY(sc_rows_copy(to, rows, n, copies));
+        }
+        if (to->layout)
+            sc_rows_seal(to);
+    }
+    empty(op, b);
+    return NULL;
+}
+
+struct sc_error *sc_agg_buffer_level(struct sc_agg_mover *m, uint32_t thread) {
+    struct sc_agg_buffer *b = &m->op->buffers[thread];
+    struct sc_groups *g = &m->op->tables[thread];
+    g->must_grow = true;
+    for (uint32_t part = 0; part < SC_GROUP_PARTS; part++) {
+        if (b->part_rows[part] * SC_GROUP_PARTS <= b->rows.n * SKEW_RATIO)
+            continue;
+        SC_TRY(sc_agg_buffer_group(m, b, part, g, NULL));
+        b->part_rows[part] = 0;
+    }
+    return NULL;
+}
+
+/* ---- rows in ---- */
+
+static size_t heap_bytes(const struct sc_rows *r) {
+    return r->n_heap ? (r->n_heap - 1) * SC_PAGE_BYTES : 0;
+}
+
+static size_t table_bytes(const struct sc_groups *g) {
+    return g->n * (g->rows.layout->row_bytes + SLOT_BYTES) + SC_MIN(heap_bytes(&g->rows), g->n * GROUP_HEAP_MAX);
+}
+
+bool sc_agg_buffer_pays(const struct sc_groups *g) {
+    return !g->listed && table_bytes(g) > SC_SIZE(CACHED_GROUP_BYTES, 0);
+}
+
+/* With the running estimate of Ting, "Streamed approximate counting of distinct elements" (2014). */
+static void count_groups(struct sc_agg_buffer *b, const uint64_t *hash, uint32_t n) {
+    for (uint32_t i = 0; i < n; i++) {
+        uint8_t *most = &b->registers[hash[i] % SC_BUFFER_REGISTERS];
+        const int zeros = 1 + __builtin_ctzll(hash[i] / SC_BUFFER_REGISTERS | (uint64_t)1 << 53);
+        if (!SC_UNLIKELY(zeros > *most))
+            continue;
+        b->groups += SC_BUFFER_REGISTERS / (SC_BUFFER_REGISTERS - b->shortfall);
+        b->shortfall += ldexp(1, -*most) - ldexp(1, -zeros);
+        *most = (uint8_t)zeros;
+    }
+}
+
+/* The rows lie side by side from `first` on. Leaves their places, in the order of `hash`, in m->rows. */
+static struct sc_error *add_run(struct sc_agg_mover *m, struct sc_agg_buffer *b, unsigned char *first,
+                                const uint64_t *hash, uint32_t n) {
+    const size_t row_bytes = b->rows.layout->row_bytes;
+    unsigned char *next[SC_GROUP_PARTS], **rows = m->rows;
+    uint32_t counts[SC_GROUP_PARTS] = {0};
+    if (b->n_runs == b->cap_runs) {
+        const size_t cap = SC_MAX(2 * b->cap_runs, 64u);
+        SC_TRY(sc_mem_grow(&m->op->node.mem, &b->runs, b->cap_runs * sizeof *b->runs, cap * sizeof *b->runs));
+        b->cap_runs = cap;
+    }
+    struct sc_buffer_run *run = &b->runs[b->n_runs++];
+    run->first = first;
+    for (uint32_t i = 0; i < n; i++)
+        counts[sc_group_part(hash[i])]++;
+    for (uint32_t part = 0, end = 0; part < SC_GROUP_PARTS; part++) {
+        next[part] = first + end * row_bytes;
+        run->ends[part] = (uint16_t)(end += counts[part]);
+        b->part_rows[part] += counts[part];
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        unsigned char **place = &next[sc_group_part(hash[i])];
+        rows[i] = *place;
+        *place += row_bytes;
+    }
+    sc_rows_commit(&b->rows, n);
+    for (uint32_t i = 0; m->op->waiting.has_hash && i < n; i++)
+        memcpy(rows[i], &hash[i], sizeof *hash);
+    return NULL;
+}
+
+static struct sc_error *flush_if_full(struct sc_agg_mover *m, uint32_t thread) {
+    struct sc_aggregate *op = m->op;
+    struct sc_agg_buffer *b = &op->buffers[thread];
+    struct sc_groups *g = &op->tables[thread];
+    const struct sc_exec *x = op->node.exec;
+    const size_t bytes = b->rows.n * b->rows.layout->row_bytes + heap_bytes(&b->rows) + b->n_runs * sizeof *b->runs;
+    const double group_bytes = g->n ? (double)table_bytes(g) / (double)g->n : op->layout->row_bytes;
+    const double wanted = b->groups * group_bytes;
+    const size_t share = (sc_mem_share(x->pool) / x->width + bytes + table_bytes(g)) / SHARE_PARTS;
+    const double most = SC_MAX(wanted * TABLE_RATIO, (double)SC_SIZE(GROUP_BUFFER_BYTES, 0));
+    if (bytes <= share && (double)bytes <= most && !sc_mem_is_overdrawn(x->pool))
+        return NULL;
+    const bool is_forced = SC_CHECKED && x->forces_runs;
+    if (b->spills || ((wanted > (double)share || is_forced) && sc_mem_can_spill(x->pool)))
+        return sc_agg_buffer_spill(m, thread);
+    for (uint32_t part = 0; part < SC_GROUP_PARTS; part++)
+        SC_TRY(sc_agg_buffer_group(m, b, part, g, &op->spills[thread]));
+    empty(op, b);
+    return NULL;
+}
+
+struct sc_error *sc_agg_buffer_add(struct sc_agg_mover *m, uint32_t thread, const struct sc_vec *keys,
+                                   const struct sc_vec *values, const uint32_t *sel, uint32_t n) {
+    struct sc_aggregate *op = m->op;
+    struct sc_agg_buffer *b = &op->buffers[thread];
+    b->is_on = true;
+    if (!b->rows.layout)
+        SC_TRY(sc_rows_init(&b->rows, op->waiting.layout, &op->node.mem, true));
+    for (uint32_t c = 0; c < op->n_groups; c++)
+        sc_vec_hash(&keys[c], sel, n, c > 0, m->hash);
+    count_groups(b, m->hash, n);
+    for (uint32_t from = 0, k; from < n; from += k) {
+        unsigned char *first;
+        SC_TRY(sc_rows_room(&b->rows, &first, &k));
+        k = SC_MIN(k, n - from);
+        SC_TRY(add_run(m, b, first, m->hash + from, k));
+        const uint32_t *rows = sel ? sel + from : from ? m->ident + from : NULL;
+        for (uint32_t i = 0, c = 0; i < op->n_exprs; i++)
+            if (op->waiting.column_of[i] == c)
+                SC_TRY(sc_rows_put(&b->rows, c++, i < op->n_groups ? &keys[i] : &values[i], rows, k, m->rows));
+    }
+    return b->rows.n ? flush_if_full(m, thread) : NULL;
+}
