@@ -1,5 +1,6 @@
 #include "vector.h"
 
+#define XXH_INLINE_ALL /* a call costs as much as hashing a short string */
 #include <xxhash.h>
 
 #include "loops.h"
@@ -311,7 +312,24 @@ static const uint64_t *dict_words(const struct sc_vec *v) {
 
 #define HASH_CHUNK 1024u
 
+#define HASH_INTEGERS(T)                                                                                   \
+    do {                                                                                                   \
+        const T *x = v->data;                                                                              \
+        for (size_t i = 0; i < n; i++) hash[i] = mix(combine ? hash[i] : 0, word_i64(x[sel ? sel[i] : i])); \
+    } while (0)
+
+/* The most frequent keys, in one pass. */
+static inline __attribute__((always_inline)) void hash_integers(const struct sc_vec *v, const uint32_t *sel, uint32_t n, bool combine, uint64_t *hash) {
+    if (v->phys == SC_P_I64) HASH_INTEGERS(int64_t);
+    else HASH_INTEGERS(int32_t);
+}
+
 void sc_vec_hash(const struct sc_vec *v, const uint32_t *sel, uint32_t n, bool combine, uint64_t *hash) {
+    if (v->form == SC_FLAT && !v->valid && (v->phys == SC_P_I64 || v->phys == SC_P_I32)) {
+        if (combine) hash_integers(v, sel, n, true, hash);
+        else hash_integers(v, sel, n, false, hash);
+        return;
+    }
     uint64_t words[HASH_CHUNK];
     const uint64_t *dict = v->form == SC_DICT && v->phys != SC_P_NONE ? dict_words(v) : NULL;
     bool flat = v->form == SC_FLAT && v->phys != SC_P_NONE && v->phys != SC_P_LIST && v->phys != SC_P_STRUCT &&
@@ -334,8 +352,7 @@ void sc_vec_hash(const struct sc_vec *v, const uint32_t *sel, uint32_t n, bool c
         else
             for (uint32_t i = 0; i < m; i++) words[i] = word_at(v, s ? s[i] : from + i);
         if (v->valid && v->form != SC_CONST)
-            for (uint32_t i = 0; i < m; i++)
-                if (!sc_bit(v->valid, s ? s[i] : from + i)) words[i] = NULL_WORD;
+            for (uint32_t i = 0; i < m; i++) words[i] ^= (words[i] ^ NULL_WORD) & ((uint64_t)sc_bit(v->valid, s ? s[i] : from + i) - 1);
         uint64_t *h = hash + from;
         if (combine)
             for (uint32_t i = 0; i < m; i++) h[i] = mix(h[i], words[i]);

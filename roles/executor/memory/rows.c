@@ -111,6 +111,13 @@ static void let_go(struct sc_rows *r, uint32_t pages, uint32_t heap) {
     while (r->done_heap < heap) sc_page_unpin(r->heap[r->done_heap++], true);
 }
 
+/* Of n new rows side by side. Whole words are cleared, which reach into the columns but not into the head or the tail. */
+static void clear_nulls(const struct sc_layout *l, unsigned char *first, uint32_t n) {
+    const size_t row_bytes = l->row_bytes;
+    for (uint32_t at = l->nulls / 8 * 8; at < l->tail; at += 8)
+        for (size_t i = 0; i < n; i++) memset(first + i * row_bytes + at, 0, 8);
+}
+
 struct sc_error *sc_rows_extend(struct sc_rows *r, uint32_t n, unsigned char **ptrs) {
     const struct sc_layout *l = r->layout;
     if (r->n_pages) let_go(r, r->n_pages - 1, r->n_heap ? r->n_heap - 1 : 0);
@@ -123,10 +130,8 @@ struct sc_error *sc_rows_extend(struct sc_rows *r, uint32_t n, unsigned char **p
         struct sc_rowpage *p = &r->pages[r->n_pages - 1];
         uint32_t k = SC_MIN(n - i, r->per_page - p->n);
         unsigned char *row = p->page->mem + (size_t)p->n * l->row_bytes;
-        for (uint32_t j = 0; j < k; j++, row += l->row_bytes) {
-            ptrs[i + j] = row;
-            for (uint32_t b = 0; b < l->null_bytes; b++) row[l->nulls + b] = 0;
-        }
+        clear_nulls(l, row, k);
+        for (uint32_t j = 0, row_bytes = l->row_bytes; j < k; j++, row += row_bytes) ptrs[i + j] = row;
         p->n += k;
         i += k;
     }
@@ -149,9 +154,7 @@ struct sc_error *sc_rows_room(struct sc_rows *r, unsigned char **ret, uint32_t *
 void sc_rows_commit(struct sc_rows *r, uint32_t n) {
     struct sc_rowpage *p = &r->pages[r->open_page];
     const struct sc_layout *l = r->layout;
-    unsigned char *nulls = p->page->mem + (size_t)p->n * l->row_bytes + l->nulls;
-    for (uint32_t i = 0; i < n; i++, nulls += l->row_bytes)
-        for (uint32_t b = 0; b < l->null_bytes; b++) nulls[b] = 0;
+    clear_nulls(l, p->page->mem + (size_t)p->n * l->row_bytes, n);
     p->n += n;
     r->n += n;
 }
@@ -171,6 +174,25 @@ struct sc_error *sc_rows_keep(struct sc_rows *r, const char *p, uint32_t n, cons
     if (p) memcpy(r->heap_at, p, n);
     *ret = (const char *)r->heap_at;
     r->heap_at += n;
+    return NULL;
+}
+
+/* Gives a long string a copy in the heap. */
+static inline struct sc_error *keep_string(struct sc_rows *r, struct sc_strv *s) {
+    const size_t n = s->n;
+    if (SC_UNLIKELY((size_t)(r->heap_end - r->heap_at) < n)) return sc_rows_keep(r, s->ptr, s->n, &s->ptr);
+    unsigned char *to = r->heap_at;
+    const char *from = s->ptr;
+    r->heap_at += n;
+    s->ptr = (const char *)to;
+    __builtin_prefetch((const void *)((uintptr_t)to + 512), 1);
+    if (n < 32 || n > 96) {
+        memcpy(to, from, n);
+        return NULL;
+    }
+    memcpy(to, from, 32);
+    memcpy(to + (n - 32) / 2, from + (n - 32) / 2, 32);
+    memcpy(to + n - 32, from + n - 32, 32);
     return NULL;
 }
 
@@ -198,7 +220,7 @@ static struct sc_error *put_strings(struct sc_rows *r, const struct sc_rowcol *c
             continue;
         }
         *to = data[sc_vec_index(vec, row)];
-        if (to->n > SC_STRV_INLINE && !held) SC_TRY(sc_rows_keep(r, to->ptr, to->n, &to->ptr));
+        if (to->n > SC_STRV_INLINE && !held) SC_TRY(keep_string(r, to));
     }
     return NULL;
 }
@@ -266,7 +288,10 @@ struct sc_error *sc_rows_put(struct sc_rows *r, uint32_t col, const struct sc_ve
         put_converted(c, vec, sel, n, ptrs);
         return NULL;
     }
-#define PUT(T) SC_EACH(T, vec, n, sel ? sel[i] : i, { *(T *)(void *)(ptrs[i] + c->off) = *v; })
+    const size_t off = c->off;
+#define PUT(T)                                                              \
+    if (sel) SC_EACH(T, vec, n, sel[i], { *(T *)(void *)(ptrs[i] + off) = *v; }); \
+    else SC_EACH(T, vec, n, i, { *(T *)(void *)(ptrs[i] + off) = *v; })
     switch (sc_phys_size(c->phys)) {
     case 1: PUT(uint8_t); break;
     case 2: PUT(uint16_t); break;
@@ -282,12 +307,13 @@ struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uin
     SC_TRY(sc_rows_extend(r, n, ptrs));
     for (uint32_t i = 0; i < n; i++) sc_row_copy(ptrs[i], from[i], l->row_bytes);
     for (uint32_t c = 0; c < l->n; c++) {
-        const struct sc_rowcol *col = &l->cols[c];
-        for (uint32_t i = 0; i < n; i++) {
-            struct sc_strv *s = (struct sc_strv *)(void *)(ptrs[i] + col->off);
-            bool null = sc_row_null(col, ptrs[i]);
-            r->has_null[c] |= null;
-            if (col->phys == SC_P_STR && !null && s->n > SC_STRV_INLINE) SC_TRY(sc_rows_keep(r, s->ptr, s->n, &s->ptr));
+        const struct sc_rowcol col = l->cols[c];
+        bool has_null = r->has_null[c];
+        for (uint32_t i = 0; i < n && !has_null; i++) has_null = sc_row_null(&col, ptrs[i]);
+        r->has_null[c] = has_null;
+        for (uint32_t i = 0; i < n && col.phys == SC_P_STR; i++) {
+            struct sc_strv *s = (struct sc_strv *)(void *)(ptrs[i] + col.off);
+            if (!sc_row_null(&col, ptrs[i]) && s->n > SC_STRV_INLINE) SC_TRY(keep_string(r, s));
         }
     }
     for (uint32_t i = r->open_page; i < r->n_pages; i++) r->pages[i].heap_to = r->n_heap;
@@ -384,12 +410,14 @@ struct sc_error *sc_row_cursor_next(struct sc_row_cursor *c, uint32_t max, unsig
 #define FETCH_ROWS 256u
 #define FETCH_BYTES 256u /* of a row; the processor notices that a longer one is read in order */
 #define LINE_BYTES 64u
+#define SAMPLE_ROWS 16u /* tell whether a column's strings are long */
 
 /* The strings' lines are listed first: the fewer instructions lie between two loads, the more of them overlap. */
 static void fetch_strings(const struct sc_rowcol c, unsigned char *const *rows, uint32_t n) {
     const char *lines[3 * FETCH_ROWS];
-    uint32_t k = 0;
-    for (uint32_t i = 0; i < n; i++) {
+    uint32_t k = 0, longest = 0;
+    for (uint32_t i = 0; i < SC_MIN(n, SAMPLE_ROWS); i++) longest = SC_MAX(longest, ((const struct sc_strv *)(const void *)(rows[i] + c.off))->n);
+    for (uint32_t i = 0; i < n && longest > SC_STRV_INLINE; i++) {
         const struct sc_strv *s = (const void *)(rows[i] + c.off);
         const uintptr_t first = (uintptr_t)s->ptr, last = first + SC_MIN(s->n - 1, 2 * LINE_BYTES);
         const uint32_t is_long = -(uint32_t)(!sc_row_null(&c, rows[i]) & (s->n > SC_STRV_INLINE));
@@ -403,21 +431,16 @@ static void fetch_strings(const struct sc_rowcol c, unsigned char *const *rows, 
 
 void sc_rows_fetch(const struct sc_layout *l, uint32_t n_cols, unsigned char *const *rows, uint32_t n) {
     const uint32_t last = SC_MIN(l->row_bytes, FETCH_BYTES) - 1;
-    unsigned char *some[FETCH_ROWS];
-    for (uint32_t from = 0; from < n; from += FETCH_ROWS) {
-        uint32_t k = 0;
-        for (uint32_t i = from; i < SC_MIN(n, from + FETCH_ROWS); i++) {
-            some[k] = rows[i];
-            k += rows[i] != NULL;
-        }
+    for (uint32_t k; n; n -= k, rows += k) {
+        k = SC_MIN(n, FETCH_ROWS);
         for (uint32_t i = 0; i < k; i++) {
-            sc_touch(some[i]);
-            sc_touch(some[i] + last);
+            sc_touch(rows[i]);
+            sc_touch(rows[i] + last);
         }
         for (uint32_t at = LINE_BYTES; at < last; at += LINE_BYTES)
-            for (uint32_t i = 0; i < k; i++) sc_touch(some[i] + at);
+            for (uint32_t i = 0; i < k; i++) sc_touch(rows[i] + at);
         for (uint32_t c = 0; c < n_cols; c++)
-            if (l->cols[c].phys == SC_P_STR) fetch_strings(l->cols[c], some, k);
+            if (l->cols[c].phys == SC_P_STR) fetch_strings(l->cols[c], rows, k);
     }
 }
 
@@ -463,9 +486,6 @@ struct sc_error *sc_rows_unpack(const struct sc_rowcol *c, unsigned char *const 
     return sc_build_end(&b, out);
 }
 
-#define SAME(a, b) (*(a) == *(b))
-#define SAME16(x, y) ((x)->a == (y)->a && (x)->b == (y)->b)
-
 static inline uint64_t difference16(const char *a, const char *b, size_t at) {
     pair16 x, y;
     memcpy(&x, a + at, sizeof x);
@@ -473,97 +493,64 @@ static inline uint64_t difference16(const char *a, const char *b, size_t at) {
     return (x.a ^ y.a) | (x.b ^ y.b);
 }
 
-/* sc_strv_eq without a call for identifiers such as UUIDs and digests. */
-static inline bool same_string(const struct sc_strv *a, const struct sc_strv *b) {
-    const size_t n = a->n;
-    if (n < 16 || n > 48 || b->n != n) return sc_strv_eq(a, b);
-    return !(difference16(a->ptr, b->ptr, 0) | difference16(a->ptr, b->ptr, (n - 16) / 2) | difference16(a->ptr, b->ptr, n - 16));
+/* memcmp without a call for identifiers such as UUIDs, digests and URLs. */
+static inline bool bytes_differ(const char *a, const char *b, size_t n) {
+    if (n < 16 || n > 80) return memcmp(a, b, n) != 0;
+    const size_t last = n - 16;
+    const uint64_t three = difference16(a, b, 0) | difference16(a, b, last / 2) | difference16(a, b, last);
+    return n <= 48 ? three : three | difference16(a, b, last / 4) | difference16(a, b, (last / 2 + last) / 2);
 }
 
-/* The pairs of a vector without nulls. */
-#define MATCH(T, eq)                                                        \
-    SC_EACH(T, vec, n, rows[idx[i]], {                                         \
-        uint32_t k = idx[i];                                                \
-        bool same = !(has_null && sc_row_null(c, ptrs[k])) &&               \
-                    eq(v, (const T *)(const void *)(ptrs[k] + c->off));     \
-        if (miss) miss[missed] = k;                                         \
-        missed += !same;                                                    \
-        idx[kept] = k;                                                      \
-        kept += same;                                                       \
-    })
-
-static inline __attribute__((always_inline)) uint32_t match_nulls_of(uint32_t size, const struct sc_rowcol *c, const struct sc_vec *vec,
-                                                                     const uint32_t *rows, unsigned char *const *ptrs, uint32_t *idx,
-                                                                     uint32_t n, uint32_t *miss, uint32_t *n_miss) {
-    uint32_t kept = 0, missed = 0;
-    const unsigned char *data = sc_vec_values(vec);
+/* Nulls and values are compared without branches, since what stands for a null may be read. Long strings come afterwards. */
+static inline __attribute__((always_inline)) void compare_block(uint32_t size, bool is_string, bool has_null, const struct sc_rowcol c,
+                                                                const struct sc_vec vec, const uint32_t *sel, unsigned char *const *rows,
+                                                                uint32_t n, bool *restrict differs) {
+    static const uint64_t all_valid = UINT64_MAX;
+    const unsigned char *data = sc_vec_values(&vec);
+    const uint64_t *valid = sc_vec_some_null(&vec) ? vec.valid : &all_valid;
+    const uint32_t row_mask = sc_vec_some_null(&vec) ? UINT32_MAX : 0;
+    uint32_t places[FETCH_ROWS], longs[FETCH_ROWS], n_longs = 0;
+    const uint32_t *at = vec.form == SC_FLAT ? sel : places;
+    for (uint32_t i = 0; at == places && i < n; i++) places[i] = sc_vec_index(&vec, sel[i]);
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t k = idx[i];
-        bool a = sc_vec_is_null(vec, rows[k]), b = sc_row_null(c, ptrs[k]), same = a && b;
-        if (!a && !b) {
-            const void *x = data + (size_t)sc_vec_index(vec, rows[k]) * size, *y = ptrs[k] + c->off;
-            same = c->phys == SC_P_STR ? same_string(x, y) : memcmp(x, y, size) == 0;
+        pair16 x = {0}, y = {0};
+        memcpy(&x, data + (size_t)at[i] * size, size);
+        memcpy(&y, rows[i] + c.off, size);
+        const bool is_long = is_string & ((uint32_t)x.a > SC_STRV_INLINE);
+        const bool x_null = has_null && !sc_bit(valid, sel[i] & row_mask), y_null = has_null && sc_row_null(&c, rows[i]);
+        const bool differ = (x_null != y_null) | ((!x_null) & ((x.a != y.a) | ((!is_long) & (x.b != y.b))));
+        differs[i] |= differ;
+        if (is_string) longs[n_longs] = i;
+        n_longs += is_long & !differ & !x_null;
+    }
+    for (uint32_t k = 0; k < n_longs; k++) {
+        const uint32_t i = longs[k];
+        const struct sc_strv *x = (const struct sc_strv *)(const void *)data + at[i], *y = (const void *)(rows[i] + c.off);
+        differs[i] |= bytes_differ(x->ptr, y->ptr, x->n);
+    }
+}
+
+#define COMPARE(size, is_string) \
+    (nulls ? compare_block(size, is_string, true, *c, *v, sel, rows, k, differs) : compare_block(size, is_string, false, *c, *v, sel, rows, k, differs))
+
+void sc_rows_compare(const struct sc_rowcol *c, bool has_null, const struct sc_vec *v, const uint32_t *sel, unsigned char *const *rows,
+                     uint32_t n, bool *differs) {
+    const bool nulls = has_null || sc_vec_some_null(v);
+    if (sc_vec_all_null(v)) {
+        for (uint32_t i = 0; i < n; i++) differs[i] |= !sc_row_null(c, rows[i]);
+        return;
+    }
+    for (uint32_t k; n; n -= k, sel += k, rows += k, differs += k) {
+        k = SC_MIN(n, FETCH_ROWS);
+        switch (c->phys == SC_P_STR ? 0 : sc_phys_size(c->phys)) {
+        case 0: COMPARE(16, true); break;
+        case 1: COMPARE(1, false); break;
+        case 2: COMPARE(2, false); break;
+        case 4: COMPARE(4, false); break;
+        case 8: COMPARE(8, false); break;
+        default: COMPARE(16, false); break;
         }
-        if (miss) miss[missed] = k;
-        missed += !same;
-        idx[kept] = k;
-        kept += same;
     }
-    if (n_miss) *n_miss = missed;
-    return kept;
-}
-
-static uint32_t match_null_rows(struct sc_rowcol c, unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
-    uint32_t kept = 0, missed = 0;
-    for (uint32_t i = 0; i < n; i++) {
-        uint32_t k = idx[i];
-        bool same = sc_row_null(&c, ptrs[k]);
-        if (miss) miss[missed] = k;
-        missed += !same;
-        idx[kept] = k;
-        kept += same;
-    }
-    if (n_miss) *n_miss = missed;
-    return kept;
-}
-
-/* With copies that stores cannot change, and a constant size for the usual types. */
-static uint32_t match_nulls(const struct sc_rowcol *column, const struct sc_vec *values, const uint32_t *rows, unsigned char *const *ptrs,
-                            uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
-    const struct sc_rowcol c = *column;
-    const struct sc_vec vec = *values;
-    if (sc_vec_all_null(&vec)) return match_null_rows(c, ptrs, idx, n, miss, n_miss);
-    switch (sc_phys_size(c.phys)) {
-    case 4: return match_nulls_of(4, &c, &vec, rows, ptrs, idx, n, miss, n_miss);
-    case 8: return match_nulls_of(8, &c, &vec, rows, ptrs, idx, n, miss, n_miss);
-    case 16: return match_nulls_of(16, &c, &vec, rows, ptrs, idx, n, miss, n_miss);
-    default: return match_nulls_of(sc_phys_size(c.phys), &c, &vec, rows, ptrs, idx, n, miss, n_miss);
-    }
-}
-
-static inline __attribute__((always_inline)) uint32_t match_values(const struct sc_rowcol *c, bool has_null, const struct sc_vec *vec,
-                                                                   const uint32_t *rows, unsigned char *const *ptrs, uint32_t *idx,
-                                                                   uint32_t n, uint32_t *miss, uint32_t *n_miss) {
-    uint32_t kept = 0, missed = 0;
-    if (c->phys == SC_P_STR)
-        MATCH(struct sc_strv, same_string);
-    else
-        switch (sc_phys_size(c->phys)) {
-        case 1: MATCH(uint8_t, SAME); break;
-        case 2: MATCH(uint16_t, SAME); break;
-        case 4: MATCH(uint32_t, SAME); break;
-        case 8: MATCH(uint64_t, SAME); break;
-        case 16: MATCH(pair16, SAME16); break;
-        }
-    if (n_miss) *n_miss = missed;
-    return kept;
-}
-
-uint32_t sc_rows_match(const struct sc_rowcol *column, bool has_null, const struct sc_vec *vec, const uint32_t *rows,
-                       unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss) {
-    const struct sc_rowcol c = *column;
-    if (sc_vec_all_null(vec) || sc_vec_some_null(vec)) return match_nulls(&c, vec, rows, ptrs, idx, n, miss, n_miss);
-    return has_null ? match_values(&c, true, vec, rows, ptrs, idx, n, miss, n_miss) : match_values(&c, false, vec, rows, ptrs, idx, n, miss, n_miss);
 }
 
 #define WIDEN(From, To)                                              \

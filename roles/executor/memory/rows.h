@@ -111,7 +111,7 @@ static inline int64_t sc_row_integer(const struct sc_rowcol *c, const unsigned c
 
 /* Do the rows and their strings exceed the core's cache? */
 static inline bool sc_rows_are_many(const struct sc_rows *r) { return r->n_pages + r->n_heap > 8; }
-/* Brings rows that lie anywhere into the cache, with the strings of their first n_cols columns; NULL ones are passed over. Each
+/* Brings rows that lie anywhere into the cache, with the strings of their first n_cols columns. Each
  * miss of a later loop would wait for the one before it, while here they overlap. For up to about a thousand rows. */
 void sc_rows_fetch(const struct sc_layout *l, uint32_t n_cols, unsigned char *const *rows, uint32_t n);
 
@@ -136,11 +136,10 @@ static inline bool sc_rowcol_packed(const struct sc_rowcol *c) { return c->type-
 struct sc_error *sc_rows_unpack(const struct sc_rowcol *c, unsigned char *const *ptrs, uint32_t n, const uint32_t *at, uint32_t total, struct sc_arena *a,
                                 struct sc_vec *out);
 
-/* Of the pairs k = idx[0 … n): which have equal values in row rows[k] of v and in column c of ptrs[k]? Keeps those in idx, in
- * order, and returns their number; the others go to miss and *n_miss when that is not NULL. Null equals null. v has the column's
- * physical type (sc_vec_fit). */
-uint32_t sc_rows_match(const struct sc_rowcol *c, bool has_null, const struct sc_vec *v, const uint32_t *rows,
-                       unsigned char *const *ptrs, uint32_t *idx, uint32_t n, uint32_t *miss, uint32_t *n_miss);
+/* Sets differs[i] where row sel[i] of v is not equal to column c of rows[i], and leaves it elsewhere. Null equals null. v has the
+ * column's physical type (sc_vec_fit). */
+void sc_rows_compare(const struct sc_rowcol *c, bool has_null, const struct sc_vec *v, const uint32_t *sel, unsigned char *const *rows,
+                     uint32_t n, bool *differs);
 
 /* Are two rows equal in their first n_cols columns? Null equals null. */
 static inline bool sc_rows_same(const struct sc_layout *l, uint32_t n_cols, const unsigned char *a, const unsigned char *b) {

@@ -16,6 +16,8 @@
 #define BIN_BITS 63
 #define BIN_SIZE 0x1p63
 #define LOWEST_UNIT (DBL_MIN_EXP - 1) /* the exponent of bin 0. One bin then has all from 2^-14 to 2^49 */
+#define USUAL_BIN 16u                 /* that one */
+#define USUAL_SCALE 0x1p14
 #define EXPONENT_BIAS (DBL_MAX_EXP - 1)
 #define FRACTION_BITS (DBL_MANT_DIG - 1)
 
@@ -40,12 +42,20 @@ static int bin_of(const struct sum *s) {
     return (int)(s->tally & BIN_MASK);
 }
 
+static double power_of_two(int exponent) {
+    const uint64_t bits = (uint64_t)(EXPONENT_BIAS + exponent) << FRACTION_BITS;
+    double power;
+    memcpy(&power, &bits, sizeof power);
+    return power;
+}
+
+static int unit_exponent(const struct sum *s) {
+    return LOWEST_UNIT + BIN_BITS * bin_of(s);
+}
+
 /* What turns a value into units of the high bin. */
 static double scale_of(const struct sum *s) {
-    const uint64_t bits = (uint64_t)(EXPONENT_BIAS - LOWEST_UNIT - BIN_BITS * bin_of(s)) << FRACTION_BITS;
-    double scale;
-    memcpy(&scale, &bits, sizeof scale);
-    return scale;
+    return power_of_two(-unit_exponent(s));
 }
 
 static inline void move_up(struct sum *s, int bin) {
@@ -69,16 +79,38 @@ static inline double make_room(struct sum *s, double x) {
     return x * scale_of(s);
 }
 
-static inline void add_units(struct sum *s, double units) {
-    const int64_t whole = (int64_t)units;
-    s->high += whole;
-    s->low += (int64_t)((units - (double)whole) * BIN_SIZE);
+/* In halves, which gcc keeps in registers. */
+static inline void add_integer(sc_i128u *to, int64_t x) {
+    uint64_t halves[2];
+    memcpy(halves, to, sizeof halves);
+    halves[0] += (uint64_t)x;
+    halves[1] += (uint64_t)(x >> 63) + (halves[0] < (uint64_t)x);
+    memcpy(to, &halves[0], sizeof *halves);
+    memcpy((char *)to + sizeof *halves, &halves[1], sizeof *halves);
 }
 
-static inline void add(struct sum *s, double x) {
+static inline void add_units(struct sum *s, double units) {
+    const int64_t whole = (int64_t)units;
+    add_integer(&s->high, whole);
+    add_integer(&s->low, (int64_t)((units - (double)whole) * BIN_SIZE));
+}
+
+static void add_in_any_bin(struct sum *s, double x) {
     const double units = x * scale_of(s);
     add_units(s, SC_UNLIKELY(!(fabs(units) < BIN_SIZE)) ? make_room(s, x) : units);
     s->tally += ONE_VALUE;
+}
+
+/* The units of the usual bin do not wait for the state, and a group's first value takes no other branch. */
+static inline void add(struct sum *s, double x) {
+    const double units = x * USUAL_SCALE;
+    const uint64_t tally = s->tally | (USUAL_BIN & -(uint64_t)((s->tally == 0) & (fabs(units) >= 1)));
+    if (SC_UNLIKELY((tally & BIN_MASK) != USUAL_BIN || !(fabs(units) < BIN_SIZE))) {
+        add_in_any_bin(s, x);
+        return;
+    }
+    add_units(s, units);
+    s->tally = tally + ONE_VALUE;
 }
 
 #ifdef __x86_64__
@@ -193,16 +225,16 @@ static double total_of(const struct sum *s) {
     const uint64_t specials = s->tally & SAW_NAN;
     if (specials)
         return (double)(specials == SAW_NAN ? NAN : specials == SAW_POSITIVE_INFINITY ? INFINITY : -INFINITY);
+    const double unit = power_of_two(unit_exponent(s));
     sc_i128 whole = s->high + (s->low >> BIN_BITS);
     const int64_t fraction = (int64_t)(s->low & INT64_MAX);
     if (whole != (int64_t)whole)
-        return (double)(whole | (fraction != 0)) / scale_of(s);
+        return (double)(whole | (fraction != 0)) * unit;
     const int shift = __builtin_clrsbll((int64_t)whole);
     if (shift == BIN_BITS)
-        return (double)(whole ? fraction + INT64_MIN : fraction) / BIN_SIZE / scale_of(s);
+        return (double)(whole ? fraction + INT64_MIN : fraction) / BIN_SIZE * unit;
     const uint64_t top = (uint64_t)whole << shift | (uint64_t)fraction >> (BIN_BITS - shift);
-    return (double)(int64_t)(top | ((uint64_t)fraction << (shift + 1) != 0)) / (double)((int64_t)1 << shift) /
-           scale_of(s);
+    return (double)(int64_t)(top | ((uint64_t)fraction << (shift + 1) != 0)) * power_of_two(-shift) * unit;
 }
 
 static struct sc_error *finish(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {

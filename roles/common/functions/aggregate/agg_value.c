@@ -30,7 +30,7 @@ static struct sc_error *keep(struct sc_agg_heap *heap, struct sc_strv v, struct 
 /* ---- min, max ---- */
 
 #define LESS(x, y) ((x) < (y))
-#define LESS_REAL(x, y) ((x) < (y) || ((x) == (x) && (y) != (y))) /* NaN is the greatest */
+#define LESS_REAL(x, y) (((x) < (y)) | (((x) == (x)) & ((y) != (y)))) /* NaN is the greatest */
 
 #define EXTREME(name, T, member, less)                                                                                            \
     static struct sc_error *update_##name(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, \
@@ -57,8 +57,8 @@ static struct sc_error *keep(struct sc_agg_heap *heap, struct sc_strv v, struct 
                 if (nulls && sc_agg_is_null(&args[0], sel, k + i)) continue;                                                      \
                 struct value *s = states[k + i];                                                                                  \
                 T old = (T)s->member;                                                                                             \
-                if (s->has && !(max ? less(old, x[i]) : less(x[i], old))) continue;                                               \
-                s->member = x[i];                                                                                                 \
+                const T both[2] = {old, x[i]}; /* which wins is hard to predict in small groups */                                \
+                s->member = both[(!s->has) | (max ? less(old, x[i]) : less(x[i], old))];                                          \
                 s->has = true;                                                                                                    \
             }                                                                                                                     \
         }                                                                                                                         \
@@ -82,6 +82,12 @@ static struct sc_error *update_str(const struct sc_agg_fn *f, void *const *state
     (void)n_args;
     bool max = f->agg->fn == SC_F_MAX;
     const struct sc_strv *x = args[0].phys == SC_P_NONE ? NULL : sc_vec_values(&args[0]);
+    for (uint32_t i = 0; x && i < n && states[0] != states[n - 1]; i++) { /* the cache misses of the states' strings overlap here */
+        const struct value *s = states[i];
+        const volatile char *chars = s->has && s->s.n > SC_STRV_INLINE ? s->s.ptr : s->s.prefix;
+        (void)chars[0];
+        (void)chars[s->has && s->s.n > SC_STRV_INLINE ? SC_MIN(s->s.n - 1, 63u) : 0];
+    }
     for (uint32_t i = 0; x && i < n;) { /* of rows in a run only the last that wins is kept: in sorted input all do */
         struct value *s = states[i];
         const struct sc_strv *best = s->has ? &s->s : NULL;

@@ -228,13 +228,10 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
 /* Is this row of the group that was appended last? */
 static bool continues(const struct agg_state *s, uint32_t row) {
     const struct sc_groups *g = s->table;
-    uint32_t one = 0;
     unsigned char *last = g->last_row;
-    if (!last) return false;
-    for (uint32_t k = 0; k < g->n_keys; k++)
-        if (!sc_rows_match(&g->rows.layout->cols[k], g->rows.has_null[k], &s->keys[k], &row, &last, &one, 1, NULL, NULL))
-            return false;
-    return true;
+    bool differs = !last;
+    for (uint32_t k = 0; k < g->n_keys && !differs; k++) sc_rows_compare(&g->rows.layout->cols[k], g->rows.has_null[k], &s->keys[k], &row, &last, 1, &differs);
+    return !differs;
 }
 
 /* Finds the groups of the rows look[0 … n), or appends them when their keys rise. Those that did not fit memory are left out. */
@@ -303,8 +300,8 @@ static struct sc_error *push_hash(struct agg_state *s, const struct sc_batch *in
 
 /* Rows that come in runs of equal keys miss the cache only once for each. */
 static bool waits(const struct agg_state *s) {
-    const struct sc_agg_buffer *buffers = s->op->buffers;
-    return buffers && (buffers[s->w->thread].is_on || (!s->has_runs && sc_agg_buffer_pays(s->table)));
+    const struct sc_agg_buffer *b = s->op->buffers ? &s->op->buffers[s->w->thread] : NULL;
+    return b && (b->is_on || (!s->has_runs && sc_agg_buffer_pays(b, s->table, s->op->spills[s->w->thread].used)));
 }
 
 static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum sc_flow *flow) {

@@ -9,6 +9,8 @@
 #define GROUP_HEAP_MAX 256u /* bytes that count for a group: a row touches no more of a long state */
 #define TABLE_RATIO 2       /* a buffer may take so many times the memory of its groups */
 #define SHARE_PARTS 4u      /* a buffer, or a table beside it, may take one of so many parts of the thread's memory */
+#define WIDE_ROW_BYTES 64u  /* copying such a row costs about as much as finding its group in a large table … */
+#define REPEAT_RATIO 1.25   /* … where groups have so many rows early on */
 #define SKEW_RATIO 4u
 
 /* Rows side by side in one page, sorted by part. */
@@ -222,8 +224,8 @@ static size_t table_bytes(const struct sc_groups *g) {
     return g->n * (g->rows.layout->row_bytes + SLOT_BYTES) + SC_MIN(heap_bytes(&g->rows), g->n * GROUP_HEAP_MAX);
 }
 
-bool sc_agg_buffer_pays(const struct sc_groups *g) {
-    return !g->listed && table_bytes(g) > SC_SIZE(CACHED_GROUP_BYTES, 0);
+bool sc_agg_buffer_pays(const struct sc_agg_buffer *b, const struct sc_groups *g, bool was_saved) {
+    return !g->listed && (!b->has_flushed || was_saved) && table_bytes(g) > SC_SIZE(CACHED_GROUP_BYTES, 0);
 }
 
 /* With the running estimate of Ting, "Streamed approximate counting of distinct elements" (2014). */
@@ -239,12 +241,13 @@ static void count_groups(struct sc_agg_buffer *b, const uint64_t *hash, uint32_t
     }
 }
 
-/* The rows lie side by side from `first` on. Leaves their places, in the order of `hash`, in m->rows. */
+/* The rows lie side by side from `first` on. Leaves their addresses in m->rows, and which of `sel` goes to each in
+ * m->order. */
 static struct sc_error *add_run(struct sc_agg_mover *m, struct sc_agg_buffer *b, unsigned char *first,
-                                const uint64_t *hash, uint32_t n) {
+                                const uint32_t *sel, const uint64_t *hash, uint32_t n) {
     const size_t row_bytes = b->rows.layout->row_bytes;
-    unsigned char *next[SC_GROUP_PARTS], **rows = m->rows;
-    uint32_t counts[SC_GROUP_PARTS] = {0};
+    unsigned char **rows = m->rows;
+    uint32_t counts[SC_GROUP_PARTS] = {0}, next[SC_GROUP_PARTS], *order = m->order;
     if (b->n_runs == b->cap_runs) {
         const size_t cap = SC_MAX(2 * b->cap_runs, 64u);
         SC_TRY(sc_mem_grow(&m->op->node.mem, &b->runs, b->cap_runs * sizeof *b->runs, cap * sizeof *b->runs));
@@ -255,18 +258,19 @@ static struct sc_error *add_run(struct sc_agg_mover *m, struct sc_agg_buffer *b,
     for (uint32_t i = 0; i < n; i++)
         counts[sc_group_part(hash[i])]++;
     for (uint32_t part = 0, end = 0; part < SC_GROUP_PARTS; part++) {
-        next[part] = first + end * row_bytes;
+        next[part] = end;
         run->ends[part] = (uint16_t)(end += counts[part]);
         b->part_rows[part] += counts[part];
     }
-    for (uint32_t i = 0; i < n; i++) {
-        unsigned char **place = &next[sc_group_part(hash[i])];
-        rows[i] = *place;
-        *place += row_bytes;
-    }
     sc_rows_commit(&b->rows, n);
-    for (uint32_t i = 0; m->op->waiting.has_hash && i < n; i++)
-        memcpy(rows[i], &hash[i], sizeof *hash);
+    const bool has_hash = m->op->waiting.has_hash;
+    for (size_t i = 0; i < n; i++) {
+        const uint32_t place = next[sc_group_part(hash[i])]++;
+        order[place] = sel[i];
+        rows[i] = first + i * row_bytes;
+        if (has_hash)
+            memcpy(first + place * row_bytes, &hash[i], sizeof *hash);
+    }
     return NULL;
 }
 
@@ -279,15 +283,20 @@ static struct sc_error *flush_if_full(struct sc_agg_mover *m, uint32_t thread) {
     const double group_bytes = g->n ? (double)table_bytes(g) / (double)g->n : op->layout->row_bytes;
     const double wanted = b->groups * group_bytes;
     const size_t share = (sc_mem_share(x->pool) / x->width + bytes + table_bytes(g)) / SHARE_PARTS;
-    const double most = SC_MAX(wanted * TABLE_RATIO, (double)SC_SIZE(GROUP_BUFFER_BYTES, 0));
+    const size_t least = SC_SIZE(GROUP_BUFFER_BYTES, 0);
+    const bool is_futile = bytes <= 2 * least && bytes > b->rows.n * WIDE_ROW_BYTES && !b->has_flushed &&
+                           (double)b->rows.n > b->groups * REPEAT_RATIO;
+    const double most = SC_MAX(is_futile ? 0 : wanted * TABLE_RATIO, (double)least);
     if (bytes <= share && (double)bytes <= most && !sc_mem_is_overdrawn(x->pool))
         return NULL;
+    b->has_flushed = true;
     const bool is_forced = SC_CHECKED && x->forces_runs;
     if (b->spills || ((wanted > (double)share || is_forced) && sc_mem_can_spill(x->pool)))
         return sc_agg_buffer_spill(m, thread);
     for (uint32_t part = 0; part < SC_GROUP_PARTS; part++)
         SC_TRY(sc_agg_buffer_group(m, b, part, g, &op->spills[thread]));
     empty(op, b);
+    b->is_on = !is_futile;
     return NULL;
 }
 
@@ -305,11 +314,10 @@ struct sc_error *sc_agg_buffer_add(struct sc_agg_mover *m, uint32_t thread, cons
         unsigned char *first;
         SC_TRY(sc_rows_room(&b->rows, &first, &k));
         k = SC_MIN(k, n - from);
-        SC_TRY(add_run(m, b, first, m->hash + from, k));
-        const uint32_t *rows = sel ? sel + from : from ? m->ident + from : NULL;
+        SC_TRY(add_run(m, b, first, (sel ? sel : m->ident) + from, m->hash + from, k));
         for (uint32_t i = 0, c = 0; i < op->n_exprs; i++)
             if (op->waiting.column_of[i] == c)
-                SC_TRY(sc_rows_put(&b->rows, c++, i < op->n_groups ? &keys[i] : &values[i], rows, k, m->rows));
+                SC_TRY(sc_rows_put(&b->rows, c++, i < op->n_groups ? &keys[i] : &values[i], m->order, k, m->rows));
     }
     return b->rows.n ? flush_if_full(m, thread) : NULL;
 }

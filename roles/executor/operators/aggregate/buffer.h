@@ -17,6 +17,7 @@
 struct sc_agg_buffer {
     bool is_on;  /* no row may reach the thread's table but through it */
     bool spills; /* nor at all, since earlier ones are on disk */
+    bool has_flushed;
     struct sc_rows rows;
     struct sc_buffer_run *runs;
     size_t n_runs, cap_runs;
@@ -30,8 +31,9 @@ struct sc_agg_buffer {
 struct sc_error *sc_agg_buffers_new(struct sc_exec *x, struct sc_aggregate *op, const struct sc_expr *const *exprs);
 void sc_agg_buffers_free(struct sc_aggregate *op);
 
-/* Has the table outgrown the cache? */
-bool sc_agg_buffer_pays(const struct sc_groups *g);
+/* Should it be turned on, since the table has outgrown the cache? One that did not pay gets another chance when memory
+ * has run out. */
+bool sc_agg_buffer_pays(const struct sc_agg_buffer *b, const struct sc_groups *g, bool was_saved);
 /* Takes the rows sel (NULL: the first n), with their fitted keys and the program's results. */
 struct sc_error *sc_agg_buffer_add(struct sc_agg_mover *m, uint32_t thread, const struct sc_vec *keys,
                                    const struct sc_vec *values, const uint32_t *sel, uint32_t n);

@@ -194,13 +194,13 @@ static struct sc_error *add_groups(struct sc_groups *g, const struct sc_vec *key
                                    const uint64_t *hash, unsigned char *const *rows, uint32_t n) {
     const uint32_t tail = g->rows.layout->tail, fresh_bytes = g->fresh_bytes;
     const void *fresh = g->fresh;
+    sc_rows_commit(&g->rows, n);
     for (uint32_t i = 0; i < n; i++) {
         *(uint64_t *)(void *)rows[i] = hash[i];
         g->parts[sc_group_part(hash[i])]++;
         if (fresh_bytes)
-            memcpy(rows[i] + tail, fresh, fresh_bytes);
+            sc_row_copy(rows[i] + tail, fresh, fresh_bytes);
     }
-    sc_rows_commit(&g->rows, n);
     for (uint32_t c = 0; c < g->n_keys; c++)
         SC_TRY(sc_rows_put(&g->rows, c, &keys[c], sel, n, rows));
     g->n += n;
@@ -233,18 +233,31 @@ static void need_hashes(const struct sc_groups *g, struct block *b) {
     b->hash = b->own_hash;
 }
 
+/* Sets differs[i] where the keys of row sel[i] are not those of rows[i], which was found by them. */
+static void compare(const struct sc_groups *g, const struct sc_vec *keys, const uint32_t *sel,
+                    unsigned char *const *rows, uint32_t n, bool *differs) {
+    for (uint32_t c = 0; c < g->n_keys; c++)
+        if (g->table.mode != SC_HASH_ARRAY || c != g->array_key)
+            sc_rows_compare(&g->rows.layout->cols[c], g->rows.has_null[c], &keys[c], sel, rows, n, differs);
+}
+
 /* Those that have met another key are open again. */
-static void compare(struct sc_groups *g, struct block *b) {
-    const struct sc_layout *l = g->rows.layout;
-    const bool is_array = g->table.mode == SC_HASH_ARRAY;
-    for (uint32_t c = 0, missed; c < g->n_keys && b->n_met; c++) {
-        if (is_array && c == g->array_key)
-            continue;
-        b->n_met = sc_rows_match(&l->cols[c], g->rows.has_null[c], &b->keys[c], b->sel, b->out, b->met, b->n_met,
-                                 b->open + b->n_open, &missed);
-        b->n_open += missed;
-        g->shared_keys = is_array && missed ? g->array_key + 1 : g->shared_keys;
+static void compare_met(struct sc_groups *g, struct block *b) {
+    unsigned char *rows[BLOCK];
+    uint32_t sel[BLOCK];
+    bool differs[BLOCK] = {0};
+    for (uint32_t k = 0; k < b->n_met; k++) {
+        rows[k] = b->out[b->met[k]];
+        sel[k] = b->sel[b->met[k]];
     }
+    if (b->n_met)
+        compare(g, b->keys, sel, rows, b->n_met, differs);
+    for (uint32_t k = 0; k < b->n_met; k++) {
+        b->open[b->n_open] = b->met[k];
+        b->n_open += differs[k];
+    }
+    if (b->n_open && g->table.mode == SC_HASH_ARRAY)
+        g->shared_keys = g->array_key + 1;
     b->n_met = 0;
 }
 
@@ -252,29 +265,30 @@ static void look_up(struct sc_groups *g, struct block *b) {
     const struct sc_hash_table *t = &g->table;
     unsigned char *const *pages = t->pages, **out = b->out;
     const uint32_t n = b->n;
-    uint32_t ids[BLOCK], n_met = 0;
-    bool any_new = false;
+    uint32_t ids[BLOCK], n_open = 0;
+    bool is_open[BLOCK];
+    if (t->mode == SC_HASH_NONE) {
+        for (; b->n_open < n; b->n_open++)
+            b->open[b->n_open] = b->n_open;
+        return;
+    }
     if (t->mode == SC_HASH_BUCKETS)
         need_hashes(g, b);
-    if (t->mode == SC_HASH_NONE)
-        memset(ids, 0, n * sizeof *ids);
-    else
-        sc_hash_table_find(t, g->n_keys ? &b->keys[g->array_key] : NULL, b->sel, b->hash, n, ids);
-    for (uint32_t i = 0; i < n && t->mode != SC_HASH_NONE; i++)
+    sc_hash_table_find(t, g->n_keys ? &b->keys[g->array_key] : NULL, b->sel, b->hash, n, ids);
+    for (size_t i = 0; i < n; i++) {
         out[i] = sc_hash_row(pages, ids[i]);
-    for (uint32_t i = 0; i < n; i++)
-        any_new |= !ids[i];
+        is_open[i] = !ids[i];
+    }
     if (sc_rows_are_many(&g->rows))
-        sc_rows_fetch(g->rows.layout, g->n_keys, out, t->mode == SC_HASH_NONE ? 0 : n);
-    if (!any_new && t->mode == SC_HASH_ARRAY && g->n_keys == 1)
+        sc_rows_fetch(g->rows.layout, g->n_keys, out, n);
+    compare(g, b->keys, b->sel, out, n, is_open);
+    if (!memchr(is_open, true, n))
         return;
     for (uint32_t i = 0; i < n; i++) {
-        b->met[n_met] = b->open[i - n_met] = i;
-        n_met += ids[i] != 0;
+        b->open[n_open] = i;
+        n_open += is_open[i];
     }
-    b->n_met = n_met;
-    b->n_open = n - n_met;
-    compare(g, b);
+    b->n_open = n_open;
 }
 
 static uint32_t *claim(struct sc_groups *g, struct block *b, uint32_t i) {
@@ -337,7 +351,7 @@ static struct sc_error *find_block(struct sc_groups *g, struct block *b, bool *r
         if (restarts)
             memset(b->skip, 0, b->n * sizeof *b->skip);
         SC_TRY(claim_slots(g, b));
-        compare(g, b);
+        compare_met(g, b);
     }
     return NULL;
 }

@@ -16,10 +16,10 @@ static inline uint32_t sc_group_part(uint64_t hash) {
 }
 
 struct sc_groups {
-    struct sc_rows rows; /* kept in memory */
-    uint32_t n_keys;     /* first columns of the layout */
-    const void *fresh;   /* what a new group's tail begins as */
-    uint32_t fresh_bytes;
+    struct sc_rows rows;  /* kept in memory */
+    uint32_t n_keys;      /* first columns of the layout */
+    const void *fresh;    /* what a new group's tail begins as */
+    uint32_t fresh_bytes; /* a multiple of 8 */
     struct sc_hash_table table;
     uint32_t array_key;   /* of an array */
     uint32_t shared_keys; /* the first so many are known to have a value in several groups */

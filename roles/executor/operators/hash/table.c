@@ -2,9 +2,13 @@
 
 #include "roles/executor/memory/each.h"
 
-#define BUCKET_KEYS 5u /* on average, at most; then one bucket in eight is full */
+#define BUCKET_KEYS 5u /* on average, at most; then one key in 40 overflows */
 #define BUCKETS_MAX ((uint64_t)1 << 30)
 #define CACHED_BYTES ((size_t)512 << 10)
+
+#define AHEAD 32u /* buckets that are prefetched. Processors drop prefetches that come in longer bursts */
+
+static unsigned char no_row[SC_PAGE_BYTES] __attribute__((aligned(64))); /* never written */
 
 static size_t slot_bytes(const struct sc_hash_table *t) {
     return t->mode == SC_HASH_ARRAY ? (t->n + 2) * sizeof *t->array : t->n * sizeof *t->buckets;
@@ -31,7 +35,7 @@ uint64_t sc_hash_table_capacity(const struct sc_hash_table *t) {
     return t->mode == SC_HASH_BUCKETS ? t->n * BUCKET_KEYS : 0;
 }
 
-bool sc_hash_table_is_large(const struct sc_hash_table *t) {
+static bool is_large(const struct sc_hash_table *t) {
     return slot_bytes(t) > CACHED_BYTES;
 }
 
@@ -102,6 +106,7 @@ struct sc_error *sc_hash_table_reserve_pages(struct sc_hash_table *t, uint64_t n
     const uint64_t cap = SC_MIN(t->n_pages * 2 + n + 1, most) + 1;
     SC_TRY(sc_mem_grow(t->mem, &t->pages, t->cap_pages * sizeof *t->pages, cap * sizeof *t->pages));
     t->cap_pages = cap;
+    t->pages[0] = no_row;
     return NULL;
 }
 
@@ -136,43 +141,47 @@ static void find_in_array(const struct sc_hash_table *t, const struct sc_vec *ke
 }
 
 void sc_hash_table_fetch(const struct sc_hash_table *t, const uint64_t *hash, uint32_t n) {
-    if (!sc_hash_table_is_large(t))
-        return;
-    const struct sc_hash_bucket *buckets = t->buckets, *homes[SC_HASH_BLOCK_ROWS];
+    const struct sc_hash_bucket *buckets = t->buckets;
+    const uint64_t n_buckets = is_large(t) ? t->n : 0;
+    for (uint32_t i = 0; i < n && n_buckets; i++) {
+        const volatile uint32_t *tags = buckets[sc_hash_home(n_buckets, sc_hash_tag(hash[i]))].tags;
+        (void)__atomic_load_n(tags, __ATOMIC_RELAXED);
+    }
+}
+
+static inline __attribute__((always_inline)) void find_in_buckets(const struct sc_hash_table *t, bool prefetches,
+                                                                  const uint64_t *hash, uint32_t n,
+                                                                  uint32_t *restrict ids) {
+    const struct sc_hash_bucket *buckets = t->buckets, *homes[SC_HASH_BLOCK_ROWS + AHEAD];
     const uint64_t n_buckets = t->n;
-    for (uint32_t from = 0; from < n; from += SC_HASH_BLOCK_ROWS) {
-        const uint32_t k = SC_MIN(n - from, SC_HASH_BLOCK_ROWS);
-        uint32_t last_tags[SC_HASH_BLOCK_ROWS], full = 0;
-        for (uint32_t i = 0; i < k; i++)
-            homes[i] = buckets + sc_hash_home(n_buckets, sc_hash_tag(hash[from + i]));
-        for (uint32_t i = 0; i < k; i++)
-            last_tags[i] = __atomic_load_n(&homes[i]->tags[SC_HASH_SLOTS - 1], __ATOMIC_RELAXED);
-        for (uint32_t i = 0; i < k; i++) {
-            const struct sc_hash_bucket *next = homes[full] = homes[i] + 1;
-            full += (last_tags[i] != 0) & (next < buckets + n_buckets);
-        }
-        for (uint32_t i = 0; i < full; i++)
-            (void)__atomic_load_n((const volatile uint32_t *)homes[i]->tags, __ATOMIC_RELAXED);
+    unsigned char *const *pages = t->pages;
+    for (uint32_t i = 0; prefetches && i < n + AHEAD; i++) {
+        homes[i] = buckets + (i < n ? sc_hash_home(n_buckets, sc_hash_tag(hash[i])) : 0);
+        if (i < AHEAD)
+            __builtin_prefetch(homes[i]);
+    }
+    for (size_t i = 0; i < n; i++) {
+        const uint32_t tag = sc_hash_tag(hash[i]);
+        const struct sc_hash_bucket *b = prefetches ? homes[i] : buckets + sc_hash_home(n_buckets, tag);
+        uint32_t bits;
+        if (prefetches)
+            __builtin_prefetch(homes[i + AHEAD]);
+        while (SC_UNLIKELY(!(bits = sc_hash_candidates(b, tag))))
+            b = b + 1 < buckets + n_buckets ? b + 1 : buckets;
+        ids[i] = b->ids[(uint32_t)__builtin_ctz(bits)];
+        if (prefetches)
+            __builtin_prefetch(sc_hash_row(pages, ids[i]));
     }
 }
 
 void sc_hash_table_find(const struct sc_hash_table *t, const struct sc_vec *key, const uint32_t *sel,
-                        const uint64_t *hash, uint32_t n, uint32_t *restrict ids) {
-    if (t->mode == SC_HASH_ARRAY) {
+                        const uint64_t *hash, uint32_t n, uint32_t *ids) {
+    if (t->mode == SC_HASH_ARRAY)
         find_in_array(t, key, sel, n, ids);
-        return;
-    }
-    const struct sc_hash_bucket *buckets = t->buckets;
-    const uint64_t n_buckets = t->n;
-    sc_hash_table_fetch(t, hash, n);
-    for (uint32_t i = 0; i < n; i++) {
-        const uint32_t tag = sc_hash_tag(hash[i]);
-        uint64_t at = sc_hash_home(n_buckets, tag);
-        uint32_t bits;
-        while (SC_UNLIKELY(!(bits = sc_hash_candidates(&buckets[at], tag))))
-            at = at + 1 < n_buckets ? at + 1 : 0;
-        ids[i] = buckets[at].ids[__builtin_ctz(bits)];
-    }
+    else if (is_large(t))
+        find_in_buckets(t, true, hash, n, ids);
+    else
+        find_in_buckets(t, false, hash, n, ids);
 }
 
 /* A tag never changes once it is set, so a stale copy of the tags only proposes a slot in vain. */

@@ -8,8 +8,8 @@
  *            chooses the bucket, and a full bucket overflows into the next. One vector comparison finds a tag, and the
  *            owner compares the keys of that row. The table grows in one sequential pass over its tags.
  *
- * A lookup in a large table is one cache miss for the slot, and more for the row and its strings. Each is a pass of
- * plain loads over a block of SC_HASH_BLOCK_ROWS keys, without branches, so that the misses of a pass overlap.
+ * A lookup in a large table is one cache miss for the slot, and more for the row and its strings. Each is a pass
+ * without branches over a block of SC_HASH_BLOCK_ROWS keys, so that the misses of a pass overlap.
  *
  * One thread changes a table, or any call sc_hash_table_claim_shared; any threads may read it after that. */
 #ifndef SC_EXECUTOR_HASH_TABLE_H
@@ -43,7 +43,7 @@ struct sc_hash_table {
     };
     uint64_t n; /* values, or buckets */
     int64_t min;
-    unsigned char **pages; /* from 1 on, so that the ID 0 is NULL */
+    unsigned char **pages; /* from 1 on; the ID 0 is a row of zeros, which spares loops a branch */
     uint64_t n_pages, cap_pages;
     bool is_of_rows; /* `pages` are single rows, and an ID is the number of one */
 };
@@ -66,21 +66,17 @@ static inline uint32_t sc_hash_table_add_page(struct sc_hash_table *t, unsigned 
     return (uint32_t)(t->is_of_rows ? t->n_pages : t->n_pages << SC_HASH_OFFSET_BITS);
 }
 
-/* For a table of pages. Pass its `pages` from a local variable, which stores cannot change. */
+/* For a table of pages; not NULL even for the ID 0. Pass its `pages` from a local variable, which stores cannot change.
+ */
 static inline unsigned char *sc_hash_row(unsigned char *const *pages, uint32_t id) {
-    const uintptr_t offset = (uintptr_t)(id & ((1u << SC_HASH_OFFSET_BITS) - 1)) * 8;
-    return (unsigned char *)((uintptr_t)pages[id >> SC_HASH_OFFSET_BITS] +
-                             offset); /* NOLINT(performance-no-int-to-ptr) */
+    return pages[id >> SC_HASH_OFFSET_BITS] + (size_t)(id & ((1u << SC_HASH_OFFSET_BITS) - 1)) * 8;
 }
 
-/* Does it exceed the core's cache? */
-bool sc_hash_table_is_large(const struct sc_hash_table *t);
-
-/* ids[i] = the ID in the slot of row sel[i], or 0. An array needs the fitted key; buckets need hash[i], and give the
- * first slot that has its tag. */
+/* For a block: ids[i] = the ID in the slot of row sel[i], or 0. An array needs the fitted key; buckets need hash[i],
+ * and give the first slot that has its tag. */
 void sc_hash_table_find(const struct sc_hash_table *t, const struct sc_vec *key, const uint32_t *sel,
                         const uint64_t *hash, uint32_t n, uint32_t *ids);
-/* Brings the buckets of these hashes into the cache. */
+/* Brings the buckets of a block's hashes into the cache. */
 void sc_hash_table_fetch(const struct sc_hash_table *t, const uint64_t *hash, uint32_t n);
 
 /* The hash is mixed once more, since the rows of a partition agree in some of its bits. */

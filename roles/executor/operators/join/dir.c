@@ -81,6 +81,8 @@ static bool never_found(const struct sc_join *j, const unsigned char *row) {
     return false;
 }
 
+static inline unsigned char *row_or_null(unsigned char *const *pages, uint32_t id) { return id ? sc_hash_row(pages, id) : NULL; }
+
 static inline uint32_t exchange(uint32_t *slot, uint32_t id, bool shared) {
     if (shared) return __atomic_exchange_n(slot, id, __ATOMIC_RELAXED);
     const uint32_t old = *slot;
@@ -110,22 +112,26 @@ static void insert_by_value(struct sc_hash_table *t, const struct sc_join *j, un
 
 static void insert_by_hash(struct sc_hash_table *t, const struct sc_join *j, unsigned char *const *rows, uint32_t *ids, uint32_t n, bool shared) {
     uint64_t hash[SC_HASH_BLOCK_ROWS];
-    uint32_t *slots[SC_HASH_BLOCK_ROWS], skip[SC_HASH_BLOCK_ROWS] = {0};
+    uint32_t *slots[SC_HASH_BLOCK_ROWS], skip[SC_HASH_BLOCK_ROWS] = {0}, open[SC_HASH_BLOCK_ROWS], own[SC_HASH_BLOCK_ROWS], n_open = 0;
     unsigned char *met[SC_HASH_BLOCK_ROWS];
     if (!n) return;
     for (uint32_t i = 0; i < n; i++) memcpy(&hash[i], rows[i], sizeof *hash);
     sc_hash_table_fetch(t, hash, n);
     for (uint32_t i = 0; i < n; i++) {
         slots[i] = claim(t, hash[i], &skip[i], shared);
-        met[i] = sc_hash_row(t->pages, occupy(slots[i], ids[i], shared));
+        ids[i] = occupy(slots[i], own[i] = ids[i], shared);
+        met[n_open] = sc_hash_row(t->pages, ids[i]);
+        open[n_open] = i;
+        n_open += ids[i] != 0;
     }
-    sc_rows_fetch(j->layout, j->n_keys, met, n);
-    for (uint32_t i = 0; i < n; i++) {
-        while (met[i] && !sc_rows_same(j->layout, j->n_keys, met[i], rows[i])) {
+    sc_rows_fetch(j->layout, j->n_keys, met, n_open);
+    for (uint32_t k = 0; k < n_open; k++) {
+        const uint32_t i = open[k];
+        while (ids[i] && !sc_rows_same(j->layout, j->n_keys, sc_hash_row(t->pages, ids[i]), rows[i])) {
             slots[i] = claim(t, hash[i], &skip[i], shared);
-            met[i] = sc_hash_row(t->pages, occupy(slots[i], ids[i], shared));
+            ids[i] = occupy(slots[i], own[i], shared);
         }
-        ids[i] = met[i] ? exchange(slots[i], ids[i], shared) : 0;
+        if (ids[i]) ids[i] = exchange(slots[i], own[i], shared);
     }
 }
 
@@ -141,42 +147,38 @@ void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, uint64_t
         }
         (sc_join_dir_is_direct(d) ? insert_by_value : insert_by_hash)(&d->table, j, rows, ids, k, shared);
         for (uint32_t i = 0; i < k; i++) {
-            *(unsigned char **)(void *)rows[i] = sc_hash_row(pages, ids[i]);
+            *(unsigned char **)(void *)rows[i] = row_or_null(pages, ids[i]);
             chained |= ids[i];
         }
     }
     if (chained) __atomic_store_n(&d->chained, true, __ATOMIC_RELAXED);
 }
 
-/* Keeps in idx those of its n pairs whose keys are equal. The others go to miss. */
-static uint32_t match(const struct sc_join *j, const struct sc_vec *keys, const uint32_t *rows, unsigned char *const *heads, uint32_t *idx, uint32_t n,
-                      uint32_t *miss) {
-    for (uint32_t k = 0, missed; k < j->n_keys && n; k++, miss += missed)
-        n = sc_rows_match(&j->layout->cols[k], j->has_null[k], &keys[k], rows, heads, idx, n, miss, &missed);
-    return n;
+uint32_t sc_join_compare(const struct sc_join *j, const struct sc_vec *keys, const uint32_t *rows, unsigned char *const *heads, uint32_t n, bool *differs) {
+    memset(differs, 0, n);
+    for (uint32_t k = 0; k < j->n_keys; k++) sc_rows_compare(&j->layout->cols[k], j->has_null[k], &keys[k], rows, heads, n, differs);
+    const bool *first = memchr(differs, true, n);
+    return first ? (uint32_t)(first - differs) : n;
 }
 
 /* The chain of a row whose tag several keys have, or NULL. */
 static unsigned char *look_further(const struct sc_join_dir *d, const struct sc_join *j, const struct sc_vec *keys, uint32_t row) {
     uint64_t hash;
     for (uint32_t k = 0; k < j->n_keys; k++) sc_vec_hash(&keys[k], &row, 1, k > 0, &hash);
-    for (uint32_t skip = 0, miss;;) {
+    for (uint32_t skip = 0;;) {
         const struct sc_hash_bucket *b = sc_hash_table_seek(&d->table, sc_hash_tag(hash), &skip);
-        unsigned char *head = sc_hash_row(d->table.pages, b->ids[(skip - 1) % SC_HASH_SLOTS]);
-        if (!head || match(j, keys, &row, &head, &(uint32_t){0}, 1, &miss)) return head;
+        unsigned char *head = row_or_null(d->table.pages, b->ids[(skip - 1) % SC_HASH_SLOTS]);
+        if (!head || sc_join_compare(j, keys, &row, &head, 1, &(bool){false})) return head;
     }
 }
 
 static uint32_t compare_heads(const struct sc_join_dir *d, const struct sc_join *j, const struct sc_vec *keys, uint32_t *rows, unsigned char **heads, uint32_t n) {
-    uint32_t idx[SC_HASH_BLOCK_ROWS], miss[SC_HASH_BLOCK_ROWS], found = 0;
-    for (uint32_t i = 0; i < SC_HASH_BLOCK_ROWS; i++) idx[i] = i;
-    const uint32_t missed = n - match(j, keys, rows, heads, idx, n, miss);
-    if (!missed) return n;
-    for (uint32_t i = 0; i < missed; i++) heads[miss[i]] = look_further(d, j, keys, rows[miss[i]]);
-    for (uint32_t i = 0; i < n; i++) {
+    bool differs[SC_HASH_BLOCK_ROWS];
+    uint32_t found = sc_join_compare(j, keys, rows, heads, n, differs);
+    for (uint32_t i = found; i < n; i++) {
         rows[found] = rows[i];
-        heads[found] = heads[i];
-        found += heads[i] != NULL;
+        heads[found] = differs[i] ? look_further(d, j, keys, rows[i]) : heads[i];
+        found += heads[found] != NULL;
     }
     return found;
 }

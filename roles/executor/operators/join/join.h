@@ -128,6 +128,9 @@ void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, uint64_t
 uint32_t sc_join_dir_look(const struct sc_join_dir *d, const struct sc_join *j, const struct sc_vec *keys, const uint32_t *sel,
                           uint32_t n, uint32_t *rows, unsigned char **heads);
 
+/* Compares the keys of n pairs. Returns the first that differs, or n. */
+uint32_t sc_join_compare(const struct sc_join *j, const struct sc_vec *keys, const uint32_t *rows, unsigned char *const *heads, uint32_t n, bool *differs);
+
 static inline unsigned char *sc_join_next(const unsigned char *row) { /* of its chain */
     return (unsigned char *)(uintptr_t) * (const uint64_t *)(const void *)row;
 }

@@ -335,13 +335,12 @@ static struct sc_error *next_loop_pairs(struct sc_join_probe *p) {
 static void match(struct sc_join_probe *p) {
     const struct sc_join *op = p->op;
     if (op->loop || p->dir->table.mode != SC_HASH_NONE || (p->merge && op->n_keys == 1) || !p->n) return;
-    memcpy(p->idx, p->ident, p->n * sizeof *p->idx);
-    uint32_t n = p->n;
-    for (uint32_t k = 0; k < op->n_keys; k++)
-        n = sc_rows_match(&op->layout->cols[k], op->has_null[k], &p->keys[k], p->rows, p->ptrs, p->idx, n, NULL, NULL);
-    for (uint32_t i = 0; i < n && n < p->n; i++) {
-        p->rows[i] = p->rows[p->idx[i]];
-        p->ptrs[i] = p->ptrs[p->idx[i]];
+    bool differs[SC_BATCH_ROWS_MAX];
+    uint32_t n = sc_join_compare(op, p->keys, p->rows, p->ptrs, p->n, differs);
+    for (uint32_t i = n; i < p->n; i++) {
+        p->rows[n] = p->rows[i];
+        p->ptrs[n] = p->ptrs[i];
+        n += !differs[i];
     }
     p->n = n;
 }
@@ -413,9 +412,16 @@ static struct sc_error *mark(struct sc_join_probe *p) {
             if (!__atomic_load_n(met, __ATOMIC_RELAXED)) __atomic_store_n(met, 1, __ATOMIC_RELAXED);
         }
     if (op->type == SC_JOIN_INNER || op->type == SC_JOIN_RIGHT) return NULL;
-    for (uint32_t i = 0; i < p->n; i++) {
-        if (op->type == SC_JOIN_SINGLE && sc_bit(p->found, p->rows[i])) return SC_ERR(SCALAR_SUBQUERY_ROWS, {0});
-        sc_bit_set(p->found, p->rows[i]);
+    const uint32_t *rows = p->rows, n = p->n;
+    for (uint32_t i = 0; i < n;) { /* a word at a time, in a register */
+        const uint32_t word = rows[i] / 64;
+        uint64_t bits = p->found[word], twice = 0;
+        for (; i < n && rows[i] / 64 == word; i++) {
+            twice |= bits & (uint64_t)1 << rows[i] % 64;
+            bits |= (uint64_t)1 << rows[i] % 64;
+        }
+        if (twice && op->type == SC_JOIN_SINGLE) return SC_ERR(SCALAR_SUBQUERY_ROWS, {0});
+        p->found[word] = bits;
     }
     return NULL;
 }

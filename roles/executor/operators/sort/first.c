@@ -6,6 +6,8 @@
 #include "roles/common/column/sizes.h"
 #include "fences.h"
 
+#define UNPAID_GROWTH 128u /* after thinning has not paid. Sorting twice costs more than keeping rows that memory has room for */
+
 /* ---- bounds ---- */
 
 struct prefix { /* the partition's part of a key */
@@ -106,7 +108,8 @@ static struct sc_error *thin(struct sc_sort *op, struct sc_sort_part *p, struct 
     if (!e && pays && !op->trim.cut) e = bounds_set(op, p, sorted->order->rows, n_bounds);
     sc_rows_free(&p->rows);
     p->rows = kept;
-    p->thin_at = SC_MAX(pays ? kept.n * 4 : had * 8, SC_SIZE(WINDOW_THIN_ROWS, 0)); /* partitions may be many, but have many rows in the end */
+    p->thinned = kept.n;
+    p->thin_at = SC_MAX(pays ? kept.n * 4 : had * UNPAID_GROWTH, SC_SIZE(WINDOW_THIN_ROWS, 0)); /* partitions may be many, but have many rows in the end */
     return e;
 }
 

@@ -160,6 +160,12 @@ void sc_sort_first_words(const struct sc_sort_form *f, const struct sc_vec *v, c
         }
         return;
     }
+    if (key->null_byte && v->phys == SC_P_F64 && !v->valid) {
+        const uint64_t turn = key->desc ? UINT64_MAX : 0;
+        const double *x = sc_vec_values(v);
+        for (uint32_t i = 0; i < n; i++) words[i] = (uint64_t)1 << 56 | (sc_sort_float_word(x[sc_vec_index(v, sel ? sel[i] : i)]) ^ turn) >> 8;
+        return;
+    }
     const unsigned char *data = sc_vec_values(v);
     uint32_t size = sc_phys_size(v->phys);
     for (uint32_t i = 0; i < n; i++) {

@@ -4,7 +4,7 @@
 #include "roles/executor/operators/hash/groups.h"
 
 #define MOST_MAX 128u                  /* words of a partition are kept in order by moving them */
-#define CACHED_BYTES ((size_t)4 << 20) /* a larger table has to refuse half of the rows, or promise to */
+#define CACHED_BYTES ((size_t)4 << 20) /* a larger table has to refuse half of the rows */
 #define TRIAL_ROWS 65536u              /* over which that is measured */
 #define RUNS_RETRY_BATCHES 32u
 
@@ -27,7 +27,6 @@ struct sc_leaders {
     struct best *run_best;
     uint32_t no_runs;      /* batches for which it is not worth looking for runs */
     uint64_t seen, passed; /* rows of this trial */
-    uint64_t known;        /* partitions before it */
 };
 
 static struct sc_error *allocate_scratch(struct sc_leaders *l, struct sc_arena *mem) {
@@ -118,11 +117,7 @@ static bool still_pays(struct sc_leaders *l) {
         return false;
     if (l->seen < TRIAL_ROWS)
         return true;
-    /* The share of rows that found their partition tells what share of the partitions the table has: will all fit? */
-    const double found = 1 - (double)(l->table.n - l->known) / (double)l->seen;
-    const bool learns = (double)bytes <= found * (double)most_bytes;
-    bool pays = has_nested_columns(l->op->layout) || bytes <= CACHED_BYTES || l->passed <= l->seen / 2 || learns;
-    l->known = l->table.n;
+    bool pays = has_nested_columns(l->op->layout) || bytes <= CACHED_BYTES || l->passed <= l->seen / 2;
     l->seen = l->passed = 0;
     return pays;
 }

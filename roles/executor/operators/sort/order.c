@@ -9,6 +9,7 @@
 #define DEPTH_MAX 32u
 #define BLOCK_ROWS 512u
 #define LANES 8u /* binary searches that run side by side */
+#define CELLS_PER_WORD 4u
 #define CHUNKS_PER_LIST 2u
 
 /* Where rows go: to a node of the next step, or else to a bucket. */
@@ -20,6 +21,11 @@ struct target {
 struct sc_order_node {
     struct sc_sort_step step;
     uint32_t n;
+    /* Where a search begins. Cell i has the words from least + (i << shift) on; the first and the last have all others.
+     */
+    uint64_t least;
+    uint32_t shift, last_cell;
+    uint16_t *cells;        /* the last word before each cell, and before the end */
     uint64_t *words;        /* ascending, from 0 */
     struct target *targets; /* two for each word: of rows that have it, and of those between it and the next */
 };
@@ -44,6 +50,21 @@ static struct target *add_word(const struct sc_order *o, struct sc_order_node *n
     targets[0] = targets[1] = (struct target){.bucket = (uint32_t)o->buckets.n - 1};
     node->words[node->n++] = word;
     return targets;
+}
+
+static struct sc_error *add_cells(struct sc_order *o, struct sc_order_node *node) {
+    node->least = node->words[node->n > 1];
+    const uint64_t range = node->words[node->n - 1] - node->least;
+    while (range >> node->shift >= (uint64_t)node->n * CELLS_PER_WORD)
+        node->shift++;
+    node->last_cell = (uint32_t)(range >> node->shift);
+    SC_TRY_ALLOC(node->cells = SC_NEW_N(&o->mem, uint16_t, node->last_cell + 2));
+    for (uint32_t cell = 1, at = 0; cell <= node->last_cell + 1; cell++) {
+        while (at + 1 < node->n && (node->words[at + 1] - node->least) >> node->shift < cell)
+            at++;
+        node->cells[cell] = (uint16_t)at;
+    }
+    return NULL;
 }
 
 /* The node for n sorted samples, whose first bucket is the last one so far. */
@@ -77,7 +98,7 @@ static struct sc_error *add_node(struct sc_order *o, struct sc_sort_step step, s
         targets[1].bucket = (uint32_t)o->buckets.n;
         SC_TRY(add_bucket(o, step));
     }
-    return NULL;
+    return add_cells(o, node);
 }
 
 /* One row at random from each of n equal stretches. */
@@ -183,8 +204,11 @@ static void find_targets(struct block *b, uint32_t n) {
         const uint64_t *at[LANES];
         uint32_t left[LANES], longest = 0;
         for (uint32_t k = 0; k < LANES; k++) {
-            at[k] = b->nodes[i + k]->words;
-            longest = SC_MAX(longest, left[k] = b->nodes[i + k]->n);
+            const struct sc_order_node *node = b->nodes[i + k];
+            const uint64_t above = SC_MAX(b->items[i + k].word, node->least) - node->least;
+            const uint16_t *cell = node->cells + SC_MIN(above >> node->shift, (uint64_t)node->last_cell);
+            at[k] = node->words + cell[0];
+            longest = SC_MAX(longest, left[k] = cell[1] - cell[0] + 1u);
         }
         for (; longest > 1; longest -= longest / 2) {
             _Pragma("GCC unroll 8") for (uint32_t k = 0; k < LANES; k++) {

@@ -215,6 +215,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
     if (bytes <= share) return NULL;
     const double of_all_threads = (double)atomic_load_explicit(&r->mem->bytes, memory_order_relaxed) / (double)sc_rows_bytes(r) * (double)bytes;
     if (of_all_threads <= (double)share * s->w->exec->width) return NULL; /* of many threads only a few may get rows */
+    if (op->first.most && r->n > 2 * p->thinned) return sc_sort_thin(op, p);
     return op->best <= SC_SORT_TOPN_MAX && r->n > op->best * 2 ? sc_sort_part_sort(op, p, keep_best) : sc_sort_part_write(op, p);
 }
 

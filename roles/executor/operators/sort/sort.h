@@ -43,6 +43,7 @@ struct sc_sort_part { /* of a thread */
     uint32_t *max_len;       /* per key: longest string */
     uint64_t *worst;         /* TOPN: the last of the best, as its key's words and its place; NULL: fewer have come */
     uint64_t thin_at;        /* `first`: rows from which it pays to drop some */
+    uint64_t thinned;        /* `first`: rows that were left the last time */
     struct sc_sort_bounds {  /* `first`: what a row must reach in its partition, for most of them (first.c) */
         uint64_t *slots;
         uint64_t cap;
