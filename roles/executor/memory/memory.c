@@ -19,6 +19,10 @@
 #include "regions.h"
 #include "spill.h"
 
+#ifndef MADV_POPULATE_WRITE
+#define MADV_POPULATE_WRITE 23
+#endif
+
 #define WAIT_MS 20
 #define WAITS 500u /* ten seconds for other tasks to give back memory */
 #define SMALL_TABLE SC_PAGE_BYTES /* smaller ones come from malloc */
@@ -41,6 +45,7 @@ struct sc_memory {
     size_t overhead;  /* that rest, as last measured */
     size_t unsampled; /* bytes taken since */
     int statm;        /* /proc/self/statm; -1: the rest is not measured */
+    bool is_short;    /* memory has gone back to the kernel for the limit's sake, since `releaser` last found most of it free */
     bool mapping;     /* a thread is adding a region */
     uint32_t writing;
     atomic_uint threads;  /* of all pools */
@@ -240,7 +245,11 @@ static struct sc_error *write_out(const struct sc_memory *m, struct sc_spill *s,
 struct sc_spill *sc_pool_spill(struct sc_pool *p) { return &p->spill; }
 const struct sc_cipher *sc_pool_cipher(const struct sc_pool *p) { return p->m->encrypts ? &p->m->cipher : NULL; }
 
+/* One call is cheaper than a fault for every 4 KiB. Linux before 5.14 refuses it, and takes the faults. */
+static void populate(const struct sc_page *p) { madvise(p->mem, p->bytes, MADV_POPULATE_WRITE); }
+
 static struct sc_error *read_back(const struct sc_memory *m, struct sc_spill *s, struct sc_page *p) {
+    populate(p);
     SC_TRY(sc_spill_read(s, (uint32_t)p->file, p->file_off, p->mem, p->bytes));
     if (!m->encrypts || sc_cipher_decrypt(&m->cipher, p->mem, p->bytes, p->file_off, &p->seal)) return NULL;
     return sc_spill_tag_error(s, (uint32_t)p->file);
@@ -274,6 +283,7 @@ static struct sc_error *page_write(const struct sc_memory *m, struct sc_page *p)
 /* Before pages go back to the kernel, which would fill the gaps again to make huge pages. Called with the lock. */
 static void stop_huge_pages(struct sc_memory *m) {
     const struct sc_region *first = m->regions.first, *last = m->regions.last;
+    m->is_short = true;
     if (!m->regions.has_huge_pages) return;
     m->regions.has_huge_pages = false;
     pthread_mutex_unlock(&m->lock);
@@ -325,6 +335,7 @@ static void *release_idle_blocks(void *arg) {
     pthread_mutex_lock(&m->lock);
     while (!m->ends) {
         m->least_cached = m->regions.cached_bytes;
+        m->is_short &= m->used > m->budget / 2;
         sc_cond_wait_for(&m->ending, &m->lock, SC_MEM_IDLE_MS);
         while (!m->ends && m->least_cached) release_blocks(m, m->least_cached);
     }
@@ -424,11 +435,13 @@ static struct sc_span place(struct sc_memory *m, size_t bytes) {
             continue;
         }
         const size_t mapped = m->regions.mapped_bytes;
+        const bool has_huge_pages = mapped && !m->is_short; /* small queries stay small */
         m->mapping = true;
         pthread_mutex_unlock(&m->lock);
-        struct sc_region *r = sc_region_map(bytes, mapped);
+        struct sc_region *r = sc_region_map(bytes, mapped, has_huge_pages);
         pthread_mutex_lock(&m->lock);
         m->mapping = false;
+        m->regions.has_huge_pages |= has_huge_pages;
         if (r) sc_regions_add(&m->regions, r);
         announce_change(m);
         if (!r) break;
@@ -458,7 +471,9 @@ struct sc_error *sc_page_new(struct sc_account *a, size_t bytes, struct sc_page 
     bool ok;
     pthread_mutex_lock(&m->lock);
     struct sc_error *e = take(a->pool, bytes, true, &ok);
-    unsigned char *mem = e ? NULL : place(m, bytes).mem;
+    const struct sc_span s = e ? (struct sc_span){0} : place(m, bytes);
+    unsigned char *mem = s.mem;
+    const bool faults = mem && m->is_short && sc_span_has_empty_blocks(&s);
     if (mem) {
         struct sc_page *first = a->pool->pages;
         *p = (struct sc_page){.mem = mem, .bytes = bytes, .account = a, .next = first, .pins = 1, .state = PINNED, .file = -1};
@@ -472,6 +487,7 @@ struct sc_error *sc_page_new(struct sc_account *a, size_t bytes, struct sc_page 
         free(p);
         return e ? e : sc_error_no_memory();
     }
+    if (faults) populate(p);
     account_add(a, bytes);
     sc_mark(SC_MARK_ALLOCATED, p->mem, p->bytes);
     *ret = p;

@@ -28,7 +28,7 @@ static unsigned char *map_aligned(size_t n) {
     return from;
 }
 
-struct sc_region *sc_region_map(size_t bytes, size_t mapped_bytes) {
+struct sc_region *sc_region_map(size_t bytes, size_t mapped_bytes, bool has_huge_pages) {
     size_t size = FIRST_REGION_BYTES;
     while (size < SC_MAX(bytes, SC_MIN(mapped_bytes, DOUBLING_BYTES_MAX)))
         size *= 2;
@@ -41,7 +41,7 @@ struct sc_region *sc_region_map(size_t bytes, size_t mapped_bytes) {
             munmap(mem, size);
         return NULL;
     }
-    if (mapped_bytes) /* small queries stay small */
+    if (has_huge_pages)
         madvise(mem, size, MADV_HUGEPAGE);
     r->mem = mem;
     r->n = r->n_free = size / SC_PAGE_BYTES;
@@ -49,7 +49,6 @@ struct sc_region *sc_region_map(size_t bytes, size_t mapped_bytes) {
 }
 
 void sc_regions_add(struct sc_regions *all, struct sc_region *r) {
-    all->has_huge_pages |= all->first != NULL;
     *(all->last ? &all->last->next : &all->first) = r;
     all->last = r;
     all->mapped_bytes += r->n * SC_PAGE_BYTES;

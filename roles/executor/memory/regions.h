@@ -26,7 +26,7 @@ struct sc_span {
 
 /* Without the lock. A region with room for `bytes`, which grows with what is mapped already; NULL if the kernel
  * refuses. */
-struct sc_region *sc_region_map(size_t bytes, size_t mapped_bytes);
+struct sc_region *sc_region_map(size_t bytes, size_t mapped_bytes, bool has_huge_pages);
 void sc_regions_add(struct sc_regions *all, struct sc_region *r);
 void sc_regions_unmap(struct sc_regions *all);
 

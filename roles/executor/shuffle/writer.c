@@ -21,6 +21,11 @@
 #define WRITE_BYTES ((size_t)256 << 10) /* of blocks, which are small when partitions are many */
 #define RUN_BYTES_MAX ((size_t)64 << 20)
 #define RUN_BYTES_MIN (2 * SC_PAGE_BYTES)
+#define STRETCH_ROWS_MIN 4u
+#define GATHER_ROWS 256u /* a multiple of 64 */
+#define GATHER_BYTES_MAX 256u /* of a string: reading a longer one takes longer than finding it */
+#define PLAIN_BLOCKS 31u /* are not compressed after one that kept over two thirds of its size */
+#define PLAIN_SAMPLE_BYTES 16384u /* a smaller block says little about the next */
 #define RUN_SHARE 4u /* of the memory of the task's slots; its operators need the rest */
 
 struct run {
@@ -41,8 +46,10 @@ struct sc_map_writer {
     double *bounds;            /* SC_OUT_RANGE: n_partitions - 1 of them */
     uint64_t *hash;            /* SC_BATCH_ROWS_MAX of each */
     uint32_t *part;
+    uint32_t *order, *ends;    /* for sort_batch; the latter by partition */
     unsigned char **ptrs;
     uint32_t *pauses;          /* by column: dictionary.h */
+    uint32_t plain_blocks;     /* still to come */
     uint64_t next_robin;
     uint64_t checksum;
     struct sc_buf scratch;     /* of blocks, during a run */
@@ -92,19 +99,14 @@ static struct sc_error *choose_range(struct sc_map_writer *w, const struct sc_ba
     uint32_t last = st->n_partitions - 1;
     SC_TRY(sc_run_eval(w->keys, b, w->key_out));
     for (uint32_t i = 0; i < n; i++) {
-        uint32_t row = sc_batch_row(b, i), lo = 0, hi = last;
+        uint32_t row = sc_batch_row(b, i), lo = 0;
         if (sc_vec_is_null(w->key_out, row)) {
             w->part[i] = key->nulls_last ? last : 0;
             continue;
         }
         double x = rank(w->key_out, row);
-        while (lo < hi) { /* the first partition whose bound is not below x */
-            uint32_t mid = lo + (hi - lo) / 2;
-            if (x <= w->bounds[mid])
-                hi = mid;
-            else
-                lo = mid + 1;
-        }
+        for (uint32_t left = last + 1, half; (half = left / 2); left -= half) /* the first partition whose bound is not below x */
+            lo += half & -(uint32_t)!(x <= w->bounds[lo + half - 1]);
         w->part[i] = key->desc ? last - lo : lo;
     }
     return NULL;
@@ -133,7 +135,7 @@ static struct sc_error *choose(struct sc_map_writer *w, const struct sc_batch *b
 static struct sc_error *sort_rows(struct sc_map_writer *w, struct sc_arena *a, unsigned char ***ret, uint64_t **ret_ends) {
     uint32_t parts = w->spec.stage->n_partitions, row_bytes = w->layout->row_bytes, p;
     uint64_t *ends = SC_NEW_N(a, uint64_t, (size_t)parts + 1);
-    unsigned char **v = sc_arena_zalloc(a, w->rows.n + 1, sizeof *v);
+    unsigned char **v = sc_arena_alloc(a, (w->rows.n + 1) * sizeof *v);
     SC_TRY_ALLOC(ends);
     SC_TRY_ALLOC(v);
     for (int pass = 0; pass < 2; pass++) {
@@ -170,11 +172,58 @@ static struct sc_error *make_batch(struct sc_map_writer *w, struct sc_arena *a, 
     return NULL;
 }
 
+/* Copies the strings of n values side by side. */
+static struct sc_error *gather_strings(struct sc_arena *heap, const struct sc_vec *v, uint32_t n) {
+    struct sc_strv *strings = v->data;
+    uint32_t longs[GATHER_ROWS], k = 0;
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        const bool is_gathered = (!v->valid || sc_bit(v->valid, i)) && strings[i].n > SC_STRV_INLINE && strings[i].n <= GATHER_BYTES_MAX;
+        longs[k] = i;
+        k += is_gathered;
+        bytes += is_gathered ? strings[i].n : 0;
+    }
+    char *to = k ? sc_arena_alloc(heap, bytes) : NULL;
+    if (k) SC_TRY_ALLOC(to);
+    for (uint32_t i = 0; i < k; to += strings[longs[i++]].n) strings[longs[i]].ptr = memcpy(to, strings[longs[i]].ptr, strings[longs[i]].n);
+    return NULL;
+}
+
+/* The columns that are not nested. A partition's rows lie all over the run, so each is read once, for all of them. */
+static struct sc_error *gather(const struct sc_layout *l, struct sc_arena *heap, struct sc_batch *b, unsigned char *const *rows) {
+    for (uint32_t at = 0; at < b->rows; at += GATHER_ROWS) {
+        const uint32_t n = SC_MIN(b->rows - at, GATHER_ROWS);
+        sc_rows_fetch(l, l->n, rows + at, n);
+        for (uint32_t c = 0; c < l->n; c++) {
+            if (sc_rowcol_packed(&l->cols[c])) continue;
+            b->cols[c].form = SC_FLAT;
+            struct sc_vec part = b->cols[c];
+            part.data = (char *)part.data + (size_t)at * sc_phys_size(part.phys);
+            part.valid = part.valid ? part.valid + at / 64 : NULL;
+            sc_rows_get(&l->cols[c], rows + at, n, NULL, &part);
+            if (part.phys == SC_P_STR) SC_TRY(gather_strings(heap, &part, n));
+        }
+    }
+    return NULL;
+}
+
+/* Random numbers and identifiers hardly shrink, and take the codec longer than the network. */
+static struct sc_error *write_block(struct sc_map_writer *w, struct sc_buf *buf, const struct sc_batch *b) {
+    const bool compresses = w->spec.compress && !w->plain_blocks;
+    const size_t start = buf->n;
+    SC_TRY(sc_block_write_using(&w->scratch, buf, b, compresses ? SC_CODEC_LZ4 : SC_CODEC_NONE));
+    const size_t raw = sc_block_raw_size(buf->p + start);
+    w->plain_blocks -= w->plain_blocks > 0;
+    if (compresses && raw >= PLAIN_SAMPLE_BYTES && buf->n - start > raw / 3 * 2) w->plain_blocks = PLAIN_BLOCKS;
+    return NULL;
+}
+
 static struct sc_error *write_partition(struct sc_map_writer *w, struct sc_arena *heap, struct sc_batch *b, unsigned char *const *rows, uint64_t n, int fd,
                                         struct sc_buf *buf, uint64_t *ret_size, uint64_t *ret_data_bytes) {
     for (uint64_t at = 0; at < n; at += b->rows) {
         b->rows = (uint32_t)SC_MIN(n - at, SC_MIN(SC_SIZE(SHUFFLE_BLOCK_ROWS, n), SC_BATCH_ROWS_MAX));
         sc_arena_reset(heap);
+        SC_TRY(gather(w->layout, heap, b, rows + at));
         uint64_t saved = 0; /* by dictionaries; the reader's operators copy each row's strings all the same */
         for (uint32_t c = 0; c < b->n_cols; c++) {
             const struct sc_rowcol *col = &w->layout->cols[c];
@@ -182,12 +231,10 @@ static struct sc_error *write_partition(struct sc_map_writer *w, struct sc_arena
                 SC_TRY(sc_rows_unpack(col, rows + at, b->rows, NULL, 0, heap, &b->cols[c]));
                 continue;
             }
-            b->cols[c].form = SC_FLAT;
-            sc_rows_get(col, rows + at, b->rows, NULL, &b->cols[c]);
             if (w->spec.compress && col->phys == SC_P_STR) SC_TRY(sc_shuffle_try_dictionary(heap, &b->cols[c], b->rows, &w->pauses[c], &saved));
         }
         size_t start = buf->n;
-        SC_TRY(sc_block_write_using(&w->scratch, buf, b, w->spec.compress ? SC_CODEC_LZ4 : SC_CODEC_NONE));
+        SC_TRY(write_block(w, buf, b));
         *ret_data_bytes += SC_MAX((uint64_t)b->rows * SC_MAX(w->layout->row_bytes - HEAD, 1u), sc_block_raw_size(buf->p + start) + saved);
         if (w->spec.env->cipher) SC_TRY(sc_cipher_encrypt_block(w->spec.env->cipher, &w->spec.id, buf, start));
         *ret_size += buf->n - start;
@@ -248,13 +295,29 @@ static bool is_run_full(const struct sc_map_writer *w) {
     return bytes > RUN_BYTES_MIN && (bytes > SC_MIN(share, RUN_BYTES_MAX) || sc_mem_is_overdrawn(w->pool));
 }
 
+/* Returns the selected rows by partition, and leaves w->part in that order. Each partition's rows then lie in stretches, which
+ * are read with fewer cache misses. */
+static const uint32_t *sort_batch(struct sc_map_writer *w, const struct sc_batch *b, uint32_t n) {
+    const uint32_t parts = w->spec.stage->n_partitions;
+    uint32_t *ends = w->ends, *part = w->part, *order = w->order;
+    if (parts < 2 || parts > n / STRETCH_ROWS_MIN) return b->sel;
+    memset(ends, 0, (parts + 1) * sizeof *ends);
+    for (uint32_t i = 0; i < n; i++) ends[part[i] + 1]++;
+    for (uint32_t p = 0; p < parts; p++) ends[p + 1] += ends[p];
+    for (uint32_t i = 0; i < n; i++) order[ends[part[i]]++] = sc_batch_row(b, i); /* begins become ends */
+    for (uint32_t p = 0, i = 0; p < parts; p++)
+        for (const uint32_t end = ends[p]; i < end; i++) part[i] = p;
+    return order;
+}
+
 static struct sc_error *put_locked(struct sc_map_writer *w, const struct sc_batch *b) {
     uint32_t n = sc_batch_count(b);
     if (!n) return NULL;
     SC_TRY(choose(w, b, n));
+    const uint32_t *sel = sort_batch(w, b, n);
     SC_TRY(sc_rows_extend(&w->rows, n, w->ptrs));
     for (uint32_t i = 0; i < n; i++) memcpy(w->ptrs[i], &w->part[i], sizeof w->part[i]);
-    for (uint32_t c = 0; c < w->layout->n; c++) SC_TRY(sc_rows_put(&w->rows, c, &b->cols[c], b->sel, n, w->ptrs));
+    for (uint32_t c = 0; c < w->layout->n; c++) SC_TRY(sc_rows_put(&w->rows, c, &b->cols[c], sel, n, w->ptrs));
     if (!w->spec.stage->determinate) w->checksum += sc_shuffle_checksum(w->layout, w->ptrs, w->part, n, w->hash);
     const bool is_full = is_run_full(w);
     if (w->spec.stage->n_partitions > 1) return is_full ? spill_run(w) : NULL;
@@ -279,6 +342,8 @@ static struct sc_error *init(struct sc_map_writer *w) {
     const struct sc_type **types = SC_NEW_N(&w->arena, const struct sc_type *, s->n);
     w->hash = SC_NEW_N(&w->arena, uint64_t, SC_BATCH_ROWS_MAX);
     w->part = SC_NEW_N(&w->arena, uint32_t, SC_BATCH_ROWS_MAX);
+    SC_TRY_ALLOC(w->order = sc_arena_alloc(&w->arena, SC_BATCH_ROWS_MAX * sizeof *w->order));
+    SC_TRY_ALLOC(w->ends = sc_arena_alloc(&w->arena, (SC_BATCH_ROWS_MAX / STRETCH_ROWS_MIN + 1) * sizeof *w->ends));
     w->ptrs = SC_NEW_N(&w->arena, unsigned char *, SC_BATCH_ROWS_MAX);
     w->data_bytes = SC_NEW_N(&w->arena, uint64_t, w->spec.stage->n_partitions);
     w->pauses = SC_NEW_N(&w->arena, uint32_t, s->n);

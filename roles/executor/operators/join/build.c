@@ -227,10 +227,24 @@ static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *r
     return NULL;
 }
 
+static struct sc_error *spread_rows(struct sc_join *op, struct sc_rows *parts, unsigned char *const *rows, uint32_t n) {
+    unsigned char *sorted[SC_JOIN_FILTER_ROWS], *copies[SC_JOIN_FILTER_ROWS];
+    uint32_t ends[SC_JOIN_WAYS_MAX + 1] = {0};
+    for (uint32_t i = 0; i < n; i++) ends[sc_join_way(op, *(uint64_t *)(void *)rows[i]) + 1]++;
+    for (uint32_t w = 0; w < op->ways; w++) ends[w + 1] += ends[w];
+    for (uint32_t i = 0; i < n; i++) sorted[ends[sc_join_way(op, *(uint64_t *)(void *)rows[i])]++] = rows[i]; /* begins become ends */
+    for (uint32_t w = 0, from = 0; w < op->ways; from = ends[w++]) {
+        if (from == ends[w]) continue;
+        if (!parts[w].layout) SC_TRY(sc_rows_init(&parts[w], op->layout, &op->node.mem, false));
+        SC_TRY(sc_rows_copy(&parts[w], sorted + from, ends[w] - from, copies));
+    }
+    return NULL;
+}
+
 struct sc_error *sc_join_spread(struct sc_join *op, uint32_t t) {
     struct sc_rows *from = &op->sides[t].rows, *parts = op->build_parts + (size_t)t * op->ways;
     struct sc_row_cursor all = {.rows = from, .end = from->n};
-    unsigned char *rows[SC_JOIN_FILTER_ROWS], *one;
+    unsigned char *rows[SC_JOIN_FILTER_ROWS];
     struct sc_error *e = NULL;
     if (!from->layout) return NULL;
     if (op->n_keys) sc_node_uses(&op->node, SC_ALGORITHM_PARTITIONING);
@@ -239,11 +253,7 @@ struct sc_error *sc_join_spread(struct sc_join *op, uint32_t t) {
         if (e || !n) break;
         e = sc_cancel_check(&op->node.exec->cancel);
         sc_join_filters_fill(op, rows, n);
-        for (uint32_t i = 0; i < n && !e; i++) {
-            struct sc_rows *to = &parts[sc_join_way(op, *(uint64_t *)(void *)rows[i])];
-            if (!to->layout) e = sc_rows_init(to, op->layout, &op->node.mem, false);
-            if (!e) e = sc_rows_copy(to, &rows[i], 1, &one);
-        }
+        if (!e) e = spread_rows(op, parts, rows, n);
     }
     sc_row_cursor_end(&all);
     for (uint32_t i = 0; i < op->ways; i++)

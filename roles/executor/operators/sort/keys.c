@@ -210,8 +210,13 @@ void sc_sort_encode(const struct sc_sort_form *f, unsigned char *const *rows, ui
     }
 }
 
-static int compare_values(const struct sc_rowcol *c, const unsigned char *a, const unsigned char *b) {
-    if (c->phys == SC_P_STR) return sc_str_cmp(sc_strv_str((const void *)(a + c->off)), sc_strv_str((const void *)(b + c->off)));
+#define THREE_WAY(x, y) (((x) > (y)) - ((x) < (y)))
+
+static inline int compare_values(const struct sc_rowcol *c, const unsigned char *a, const unsigned char *b) {
+    const void *p = a + c->off, *q = b + c->off;
+    if (c->phys == SC_P_STR) return sc_str_cmp(sc_strv_str(p), sc_strv_str(q));
+    if (sc_rowcol_is_integer(c)) return THREE_WAY(sc_row_integer(c, a), sc_row_integer(c, b));
+    if (c->phys == SC_P_F64) return THREE_WAY(sc_sort_float_word(*(const double *)p), sc_sort_float_word(*(const double *)q));
     unsigned char x[16] = {0}, y[16] = {0};
     put_value(c->phys, a + c->off, 0, true, x);
     put_value(c->phys, b + c->off, 0, true, y);

@@ -68,7 +68,7 @@ struct sc_error *sc_sort_reader_open(struct sc_sort_reader *r, struct sc_sort *o
     for (uint32_t t = 0; t < width; t++)
         for (const struct sc_sort_run *run = op->parts[t].runs; run; run = run->next) n++;
     SC_TRY_ALLOC(r->all = SC_NEW_N(mem, struct sc_sort_cursor, n));
-    SC_TRY_ALLOC(r->heap = SC_NEW_N(mem, struct sc_sort_cursor *, n));
+    SC_TRY_ALLOC(r->tree = SC_NEW_N(mem, struct sc_sort_player, n));
     SC_TRY_ALLOC(r->rows = SC_NEW_N(mem, unsigned char *, batch));
     return NULL;
 }
@@ -78,24 +78,42 @@ void sc_sort_reader_close(struct sc_sort_reader *r) {
     sc_order_reader_free(&r->in_memory);
 }
 
-/* ---- The heap of cursors ---- */
+/* ---- The cursors' tournament: a tree of losers, whose leaves are the cursors ---- */
 
-static bool less(const struct sc_sort_reader *s, uint32_t a, uint32_t b) {
-    return sc_sort_less(&s->op->form, s->heap[a]->at, s->heap[b]->at);
+/* Does a's entry come first? Cursors at their end come last. */
+static inline bool wins(const struct sc_sort_form *f, const struct sc_sort_player a, const struct sc_sort_player b) {
+    if (SC_LIKELY(a.word != b.word)) return a.word < b.word;
+    return a.cursor->at != a.cursor->end && (b.cursor->at == b.cursor->end || sc_sort_less(f, a.cursor->at, b.cursor->at));
 }
 
-static void sift(struct sc_sort_reader *s, uint32_t i) {
-    for (uint32_t c; (c = 2 * i + 1) < s->n; i = c) {
-        if (c + 1 < s->n && less(s, c + 1, c)) c++;
-        if (!less(s, c, i)) return;
-        struct sc_sort_cursor *t = s->heap[i];
-        s->heap[i] = s->heap[c];
-        s->heap[c] = t;
+static struct sc_sort_player player_of(struct sc_sort_cursor *c) { return (struct sc_sort_player){c->at == c->end ? UINT64_MAX : *c->at, c}; }
+
+static struct sc_sort_player play(struct sc_sort_reader *s, uint32_t node) {
+    if (node >= s->n_all) return player_of(&s->all[node - s->n_all]);
+    const struct sc_sort_player a = play(s, 2 * node), b = play(s, 2 * node + 1);
+    const bool first = wins(&s->op->form, a, b);
+    s->tree[node] = first ? b : a;
+    return first ? a : b;
+}
+
+static void begin_tournament(struct sc_sort_reader *s) {
+    if (s->n_all) s->tree[0] = play(s, 1);
+}
+
+/* After the winner has moved on. */
+static inline void replay(struct sc_sort_reader *s, struct sc_sort_cursor *c) {
+    struct sc_sort_player *tree = s->tree, winner = player_of(c);
+    for (size_t node = (s->n_all + (size_t)(c - s->all)) / 2; node; node /= 2) {
+        const struct sc_sort_player both[2] = {winner, tree[node]};
+        const bool stays = wins(&s->op->form, both[0], both[1]);
+        tree[node] = both[stays];
+        winner = both[!stays];
     }
+    tree[0] = winner;
 }
 
-/* More entries for a cursor at its end; false when there are none. The rows it gave before may leave memory now. */
-static struct sc_error *refill(struct sc_sort_reader *s, struct sc_sort_cursor *c, bool *ret) {
+/* More entries for a cursor at its end, if there are any. The rows it gave before may leave memory now. */
+static struct sc_error *refill(struct sc_sort_reader *s, struct sc_sort_cursor *c) {
     const struct sc_sort_form *f = &s->op->form;
     uint32_t n = 0;
     SC_TRY(sc_row_cursor_next(&c->run, SC_MIN(s->batch, SC_SORT_RUN_BATCH), s->rows, &n));
@@ -104,18 +122,15 @@ static struct sc_error *refill(struct sc_sort_reader *s, struct sc_sort_cursor *
         c->at = c->buffer;
         c->end = c->buffer + (size_t)n * sc_sort_stride(f);
     }
-    *ret = n > 0;
     return NULL;
 }
 
 static struct sc_error *add_run(struct sc_sort_reader *s, struct sc_row_cursor run) {
     struct sc_sort_cursor *c = &s->all[s->n_all++];
-    bool any;
     c->run = run;
+    c->at = c->end = NULL;
     if (!c->buffer) SC_TRY_ALLOC(c->buffer = SC_NEW_N(s->mem, uint64_t, (size_t)SC_SORT_RUN_BATCH * sc_sort_stride(&s->op->form)));
-    SC_TRY(refill(s, c, &any));
-    if (any) s->heap[s->n++] = c;
-    return NULL;
+    return refill(s, c);
 }
 
 static struct sc_error *add_runs(struct sc_sort_reader *s, struct sc_sort_run *r) {
@@ -128,10 +143,10 @@ struct sc_error *sc_sort_reader_runs(struct sc_sort_reader *s, struct sc_sort *o
     *s = (struct sc_sort_reader){.op = op, .mem = mem, .batch = batch};
     for (const struct sc_sort_run *r = runs; r; r = r->next) n++;
     SC_TRY_ALLOC(s->all = SC_NEW_N(mem, struct sc_sort_cursor, n));
-    SC_TRY_ALLOC(s->heap = SC_NEW_N(mem, struct sc_sort_cursor *, n));
+    SC_TRY_ALLOC(s->tree = SC_NEW_N(mem, struct sc_sort_player, n));
     SC_TRY_ALLOC(s->rows = SC_NEW_N(mem, unsigned char *, batch));
     SC_TRY(add_runs(s, runs));
-    for (uint32_t i = s->n / 2; i-- > 0;) sift(s, i);
+    begin_tournament(s);
     return NULL;
 }
 
@@ -173,7 +188,8 @@ struct sc_error *sc_sort_reader_slice(struct sc_sort_reader *s, sc_sort_precedes
         return NULL;
     }
     sc_sort_reader_close(s);
-    s->n = s->n_all = 0;
+    s->n_all = 0;
+    s->winner_is_spent = false;
     for (uint32_t t = 0; t < s->op->node.exec->width; t++) {
         for (struct sc_sort_run *r = s->op->parts[t].runs; r; r = r->next) {
             struct sc_row_cursor run = {.rows = &r->rows};
@@ -182,7 +198,7 @@ struct sc_error *sc_sort_reader_slice(struct sc_sort_reader *s, sc_sort_precedes
             SC_TRY(add_run(s, run));
         }
     }
-    for (uint32_t i = s->n / 2; i-- > 0;) sift(s, i);
+    begin_tournament(s);
     return NULL;
 }
 
@@ -193,21 +209,22 @@ static bool leaves_page(const struct sc_row_cursor *run) {
 
 struct sc_error *sc_sort_reader_take(struct sc_sort_reader *s, uint32_t max, unsigned char **rows, uint32_t *common, uint32_t *ret_n) {
     if (!s->op->from_runs) return sc_order_take(&s->in_memory, max, rows, common, ret_n);
-    uint64_t stride = sc_sort_stride(&s->op->form);
+    const uint64_t stride = sc_sort_stride(&s->op->form);
     uint32_t n = 0;
-    while (s->n && n < max) {
-        struct sc_sort_cursor *c = s->heap[0];
-        if (c->at == c->end) {
-            bool more = false;
+    while (s->n_all && n < max) {
+        struct sc_sort_cursor *c = s->tree[0].cursor;
+        if (s->winner_is_spent) {
             if (n && leaves_page(&c->run)) break;
-            SC_TRY(refill(s, c, &more));
-            if (!more) s->heap[0] = s->heap[--s->n];
-            sift(s, 0);
+            SC_TRY(refill(s, c));
+            s->winner_is_spent = false;
+            replay(s, c);
             continue;
         }
+        if (c->at == c->end) break;
         rows[n++] = sc_sort_row(&s->op->form, c->at);
         c->at += stride;
-        if (c->at < c->end && s->n > 1) sift(s, 0);
+        s->winner_is_spent = c->at == c->end;
+        if (!s->winner_is_spent) replay(s, c);
     }
     *ret_n = n;
     return NULL;

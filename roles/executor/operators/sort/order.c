@@ -4,7 +4,7 @@
 #include "roles/common/column/sizes.h"
 
 #define BUCKET_SAMPLES 8u
-#define SPLITTERS_MAX 4096u /* the ends of more buckets would not stay in the cache while rows are scattered */
+#define SPLITTERS_MAX 8192u /* the ends of more buckets would not stay in the cache while rows are scattered */
 #define BUCKETS_MAX 32768u  /* from which on no node is added; each may add two that stay empty */
 #define DEPTH_MAX 32u
 #define BLOCK_ROWS 512u

@@ -18,7 +18,7 @@ struct sort_state {
     struct sc_arena *key_heap;
     unsigned char **ptrs;
     uint32_t *sel;
-    uint64_t *words;
+    uint64_t *words, *hashes;
     uint64_t *forms;     /* the rows' keys, for TOPN and `first` */
     struct sc_leaders *leaders;
     uint64_t order, row; /* of the morsel, and how many of its rows have come */
@@ -41,6 +41,7 @@ static struct sc_error *open(struct sc_node *node, struct sc_worker *w, void **r
     SC_TRY_ALLOC(s->sel = SC_NEW_N(&s->mem, uint32_t, cap));
     SC_TRY_ALLOC(s->words = SC_NEW_N(&s->mem, uint64_t, cap));
     if ((op->first.most && !op->trim.cut) || op->best <= SC_SORT_TOPN_MAX) SC_TRY_ALLOC(s->forms = SC_NEW_N(&s->mem, uint64_t, (size_t)cap * op->trim.words));
+    if (op->n_hashed) SC_TRY_ALLOC(s->hashes = SC_NEW_N(&s->mem, uint64_t, cap));
     SC_TRY(sc_leaders_new(op, &s->mem, &s->leaders));
     SC_TRY(sc_run_new(op->program, &s->run));
     sc_run_follow(s->run, &w->partition);
@@ -185,6 +186,12 @@ static void note_lengths(struct sort_state *s, unsigned char *const *rows, uint3
     }
 }
 
+static void hash_keys(struct sort_state *s, const uint32_t *sel, uint32_t n) {
+    for (uint32_t k = 0; k < s->op->n_hashed; k++) sc_vec_hash(&s->keys[1 + k], sel, n, k > 0, s->hashes);
+    for (uint32_t i = n; sel && i-- > 0;) s->hashes[sel[i]] = s->hashes[i];
+    s->keys[0] = (struct sc_vec){.type = s->keys[0].type, .phys = SC_P_I64, .form = SC_FLAT, .data = s->hashes};
+}
+
 static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flow *flow) {
     struct sort_state *s = state;
     struct sc_sort *op = s->op;
@@ -198,6 +205,7 @@ static struct sc_error *push(void *state, const struct sc_batch *in, enum sc_flo
     uint64_t row = s->row;
     s->row += n;
     SC_TRY(sc_run_eval(s->run, in, s->keys));
+    if (op->n_hashed) hash_keys(s, sel, n);
     if (sc_sort_bound(op) != UINT64_MAX) SC_TRY(refuse(s, &sel, &n));
     if (s->leaders) SC_TRY(sc_leaders_filter(s->leaders, s->keys, &sel, &n));
     if (p->bounds.cap) SC_TRY(refuse_late(s, &sel, &n));

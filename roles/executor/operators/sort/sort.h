@@ -70,6 +70,7 @@ struct sc_sort {
     } first;
     struct sc_sort_part *parts; /* by thread number */
     bool is_one_range;          /* one thread will read all rows; set before the first one comes */
+    uint32_t n_hashed;          /* not 0: the first key stands for the hash of the next so many; set as that */
     bool is_read_anywhere;      /* rows in memory are sorted beforehand, so that ranges may begin at any row */
     /* When all rows have come. */
     struct sc_arena mem;
@@ -137,8 +138,13 @@ struct sc_sort_reader {
     struct sc_arena *mem;
     uint32_t batch;
     unsigned char **rows;
-    struct sc_sort_cursor *all, **heap; /* of runs; those with rows left, the smallest first */
-    uint32_t n_all, n;
+    struct sc_sort_cursor *all; /* of runs */
+    uint32_t n_all;
+    struct sc_sort_player {
+        uint64_t word; /* the first of the cursor's entry */
+        struct sc_sort_cursor *cursor;
+    } *tree;              /* the winner, then the loser of each match */
+    bool winner_is_spent; /* its cursor has to be refilled before the next match */
     struct sc_order_reader in_memory;
 };
 struct sc_error *sc_sort_reader_open(struct sc_sort_reader *r, struct sc_sort *op, struct sc_arena *mem, uint32_t batch);

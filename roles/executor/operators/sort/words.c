@@ -137,22 +137,27 @@ static inline uint32_t mismatch(const char *a, const char *b, uint32_t from, uin
     return from;
 }
 
-/* Passes over what the strings of a step within a key share, which is all of them if the key has duplicates. */
+/* Passes over what the long strings of a tie share, which is all of them if the key has duplicates. */
 static struct sc_sort_step skip_common_prefix(const struct sc_sort_form *f, struct sc_sort_step step,
                                               const struct sc_sort_item *items, size_t n) {
-    const struct sc_rowcol *c = &f->layout->cols[f->keys[step.key].row];
-    if (c->phys != SC_P_STR)
+    const struct sc_rowcol *c = step.key < f->n_keys ? &f->layout->cols[f->keys[step.key].row] : NULL;
+    if (!c || c->phys != SC_P_STR || sc_row_null(c, items[0].row))
         return step;
     const struct sc_strv *first = (const void *)(items[0].row + c->off);
+    if (first->n <= WORD_CHARS)
+        return step;
     uint32_t shared = first->n, longest = first->n;
     for (size_t i = 1; i < n && shared > step.part; i++) {
         const struct sc_strv *s = (const void *)(items[i].row + c->off);
+        if (sc_row_null(c, items[i].row))
+            return step;
         longest = SC_MAX(longest, s->n);
         shared = mismatch(sc_strv_ptr(first), sc_strv_ptr(s), step.part, SC_MIN(shared, s->n));
     }
     if (shared == longest)
         return (struct sc_sort_step){step.key + 1, 0};
-    return (struct sc_sort_step){step.key, SC_MAX(step.part, shared - 1)}; /* each string keeps a byte for its word */
+    return (struct sc_sort_step){step.key,
+                                 SC_MAX(step.part + 1, shared) - 1}; /* each string keeps a byte for its word */
 }
 
 /* ---- sorting by one word; stable ---- */
@@ -219,8 +224,8 @@ static void refine(const struct sc_sorter *s, const struct sc_sort_form *f, stru
         struct sc_sort_item *items = s->items + from;
         uint32_t *common = s->common + from;
         const size_t n = end - from;
-        if (step.part)
-            step = skip_common_prefix(f, step, items, n);
+        for (uint32_t key = UINT32_MAX; key != step.key; step = skip_common_prefix(f, step, items, n))
+            key = step.key;
         sc_sort_load_words(f, step, items, n);
         sc_sort_items(items, s->spare + from, n, f->cancel);
         if (n > FEW_ITEMS && sc_cancelled(f->cancel))

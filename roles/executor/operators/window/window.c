@@ -1,6 +1,8 @@
 /* The operator: its parts, and rows out. See window.h. */
 #include "slices.h"
 
+#define HASHED_ROWS_MIN 1e6
+
 struct window_state {
     struct sc_window_op *op;
     struct sc_arena mem;
@@ -156,10 +158,19 @@ static struct sc_error *fn_new(struct sc_exec *x, struct sc_window_op *op, const
     return fn->kind == SC_WIN_AGG ? sc_agg_fn_get(call, &fn->agg) : NULL;
 }
 
+/* Partitions need no order among each other, and a hash tells strings apart in one word. Those of a small input stay in the order of
+ * their keys, as Spark shows them. */
+static bool sorts_by_hash(const struct sc_plan *p) {
+    bool has_strings = false;
+    for (uint32_t i = 0; i < p->window.n_partition; i++) has_strings |= p->window.partition[i]->phys == SC_P_STR;
+    return has_strings && p->children[0]->est_rows > HASHED_ROWS_MIN;
+}
+
 struct sc_error *sc_window_new(struct sc_exec *x, const struct sc_plan *p, const bool *used, bool *const *child_used, struct sc_node **ret) {
     struct sc_window_op *op = SC_NEW(&x->arena, struct sc_window_op);
     const struct sc_schema *in = &p->children[0]->out;
-    uint32_t n_partition = p->window.n_partition, n_order = p->window.n_order;
+    const uint32_t by_hash = sorts_by_hash(p);
+    uint32_t n_partition = by_hash + p->window.n_partition, n_order = p->window.n_order;
     SC_TRY_ALLOC(op);
     *ret = &op->sort.node;
     struct sc_plan *sorted = SC_NEW(&x->arena, struct sc_plan); /* what the sorter is to do */
@@ -169,7 +180,8 @@ struct sc_error *sc_window_new(struct sc_exec *x, const struct sc_plan *p, const
     *sorted = (struct sc_plan){.op = SC_OP_SORT, .out = *in};
     sorted->sort.n_keys = n_partition + n_order;
     SC_TRY_ALLOC(sorted->sort.keys = SC_NEW_N(&x->arena, struct sc_sort_key, n_partition + n_order));
-    for (uint32_t i = 0; i < n_partition; i++) sorted->sort.keys[i] = (struct sc_sort_key){.expr = p->window.partition[i]};
+    if (by_hash) SC_TRY_ALLOC(sorted->sort.keys[0].expr = sc_expr_literal(&x->arena, sc_type_of(SC_T_LONG), (struct sc_value){0}));
+    for (uint32_t i = by_hash; i < n_partition; i++) sorted->sort.keys[i] = (struct sc_sort_key){.expr = p->window.partition[i - by_hash]};
     for (uint32_t i = 0; i < n_order; i++) sorted->sort.keys[n_partition + i] = p->window.order[i];
     memcpy(stored, used, in->n * sizeof *stored);
     for (uint32_t i = 0; i < p->window.n_fns; i++) {
@@ -178,6 +190,7 @@ struct sc_error *sc_window_new(struct sc_exec *x, const struct sc_plan *p, const
     }
     SC_TRY(sc_sort_init(x, &op->sort, sorted, stored, child_used[0]));
     op->sort.node.source = &source;
+    op->sort.n_hashed = by_hash ? p->window.n_partition : 0;
     op->n_partition = n_partition;
     op->n_order = n_order;
     op->n_fns = p->window.n_fns;

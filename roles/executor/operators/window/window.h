@@ -1,7 +1,8 @@
 /* Window functions. Private to window/.
  *
- * The operator is a sorter (sort/sort.h) by the partition's keys, then the order's, whose result is read differently: in ranges of
- * whole partitions, which are morsels, so that threads share the work. A range is rows by number (range.c), with a bit for each row
+ * The operator is a sorter (sort/sort.h) by the partition's keys, perhaps after their hash, then the order's. Its result is read
+ * differently: in ranges of whole partitions, which are morsels, so that threads share the work.
+ * A range is rows by number (range.c), with a bit for each row
  * that begins a partition and one for each that begins a group of peers. Rows in memory are there by address; rows that were spilled
  * are copied in order to pages of their own, pinned as they are needed, so a partition may be larger than memory.
  *
