@@ -59,6 +59,7 @@ USED = [  # the query, its operator, one algorithm that it uses
     (join("a.id = b.id * 1000000"), "HashJoin", "hash table"),
     ("SELECT id % 10, count(*) FROM range(1000000) GROUP BY 1", "HashAggregate", "array lookup"),
     ("SELECT md5(string(id)), count(*) FROM range(2000) GROUP BY 1", "HashAggregate", "hash table"),
+    ("SELECT xxhash64(id), count(*) FROM range(600000) GROUP BY 1", "HashAggregate", "pre-aggregation bypass"),
     (window("min(string(id))", "100 PRECEDING"), "Window", "segment tree"),
 ]
 

@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -342,6 +343,43 @@ static void a_cancelled_task_moves_no_more_pages(void **s) {
     sc_memory_free(m);
 }
 
+static bool is_resident(void *p) {
+    unsigned char page;
+    assert_int_equal(mincore(p, 1, &page), 0);
+    return page & 1;
+}
+
+static void freed_memory_is_used_again_and_then_returned(void **s) {
+    (void)s;
+    const size_t bytes = 9 * SC_PAGE_BYTES + 8;
+    struct sc_memory *m;
+    struct sc_pool *p;
+    struct sc_page *page;
+    void *first, *second;
+    ok(sc_memory_new((size_t)1 << 30, &m));
+    ok(sc_pool_new(m, NULL, NULL, &p));
+    struct sc_account a = {.pool = p};
+    ok(sc_mem_alloc_uncleared(&a, bytes, &first));
+    memset(first, 1, bytes);
+    sc_mem_free(&a, first, bytes);
+    ok(sc_page_new(&a, 1, &page));
+    assert_ptr_equal(page->mem, first);
+    ok(sc_mem_alloc(&a, 2 * bytes, &second)); /* partly in what is cached, and partly beyond it */
+    assert_ptr_equal(second, page->mem + SC_PAGE_BYTES);
+    for (size_t i = 0; i < 2 * bytes; i += 8) assert_int_equal(((unsigned char *)second)[i], 0);
+    memset(page->mem, 2, SC_PAGE_BYTES);
+    memset(second, 3, 2 * bytes);
+    sc_mem_free(&a, second, 2 * bytes);
+    for (int waits = 0; is_resident(second); waits++) {
+        assert_true(waits < 3000);
+        usleep(20000);
+    }
+    assert_int_equal(page->mem[SC_PAGE_BYTES - 1], 2);
+    sc_pool_free(p);
+    assert_int_equal(sc_memory_used(m), 0);
+    sc_memory_free(m);
+}
+
 static int setup(void **s) {
     (void)s;
     snprintf(dir, sizeof dir, "/tmp/sparkc-test-XXXXXX");
@@ -359,6 +397,7 @@ int main(void) {
         cmocka_unit_test(what_cannot_be_had_is_a_clear_error),
         cmocka_unit_test(spills_use_all_folders_in_turn),
         cmocka_unit_test(threads_share_a_limit),
+        cmocka_unit_test(freed_memory_is_used_again_and_then_returned),
         cmocka_unit_test(rows_come_back_as_they_were),
         cmocka_unit_test(a_task_waits_for_the_memory_of_others),
         cmocka_unit_test(a_cancelled_task_moves_no_more_pages),

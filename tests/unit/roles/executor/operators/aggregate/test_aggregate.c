@@ -138,8 +138,8 @@ static void more_groups_than_memory(void **s) {
     sc_arena_free(&a);
 }
 
-/* Nearly every row has a group of its own, until groups come back, one of them again and again: whether rows are looked up or appended
- * (loose.h) does not show. */
+/* Nearly every row has a group of its own, until groups come back, one of them again and again: whether rows are looked up or wait
+ * (buffer.h) does not show. */
 static void groups_that_come_back(void **s) {
     (void)s;
     enum { KEYS = 120000, ROWS = 2 * KEYS, STEP = 48271, FREQUENT = 7 };
