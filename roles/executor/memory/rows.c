@@ -179,20 +179,8 @@ struct sc_error *sc_rows_keep(struct sc_rows *r, const char *p, uint32_t n, cons
 
 /* Gives a long string a copy in the heap. */
 static inline struct sc_error *keep_string(struct sc_rows *r, struct sc_strv *s) {
-    const size_t n = s->n;
-    if (SC_UNLIKELY((size_t)(r->heap_end - r->heap_at) < n)) return sc_rows_keep(r, s->ptr, s->n, &s->ptr);
-    unsigned char *to = r->heap_at;
-    const char *from = s->ptr;
-    r->heap_at += n;
-    s->ptr = (const char *)to;
-    __builtin_prefetch((const void *)((uintptr_t)to + 512), 1);
-    if (n < 32 || n > 96) {
-        memcpy(to, from, n);
-        return NULL;
-    }
-    memcpy(to, from, 32);
-    memcpy(to + (n - 32) / 2, from + (n - 32) / 2, 32);
-    memcpy(to + n - 32, from + n - 32, 32);
+    if (SC_UNLIKELY((size_t)(r->heap_end - r->heap_at) < s->n)) return sc_rows_keep(r, s->ptr, s->n, &s->ptr);
+    r->heap_at = (unsigned char *)sc_move_string(s, (char *)r->heap_at);
     return NULL;
 }
 
@@ -265,28 +253,40 @@ static void put_converted(const struct sc_rowcol *c, const struct sc_vec *vec, c
     }
 }
 
+/* Are some of the rows not null? */
+static bool put_nulls(struct sc_rows *r, uint32_t col, const struct sc_vec *vec, const uint32_t *sel, uint32_t n, unsigned char *const *ptrs) {
+    const struct sc_rowcol c = r->layout->cols[col];
+    const bool none = sc_vec_all_null(vec);
+    const uint64_t *valid = vec->valid;
+    uint32_t nulls = 0;
+    for (uint32_t i = 0; i < n && (none || sc_vec_some_null(vec)); i++) {
+        const bool null = none || !sc_bit(valid, sel ? sel[i] : i);
+        ptrs[i][c.null_off] |= c.null_mask & (uint8_t)-null;
+        nulls += null;
+    }
+    r->has_null[col] |= nulls > 0;
+    return nulls < n;
+}
+
 struct sc_error *sc_rows_put(struct sc_rows *r, uint32_t col, const struct sc_vec *vec, const uint32_t *sel, uint32_t n,
                              unsigned char *const *ptrs) {
     const struct sc_rowcol *c = &r->layout->cols[col];
-    bool none = sc_vec_all_null(vec);
-    if (none || sc_vec_some_null(vec)) {
-        uint32_t nulls = 0;
-        for (uint32_t i = 0; i < n; i++) {
-            bool null = none || !sc_bit(vec->valid, sel ? sel[i] : i);
-            ptrs[i][c->null_off] |= null ? c->null_mask : 0;
-            nulls += null;
-        }
-        r->has_null[col] |= nulls > 0;
-        if (nulls == n) return NULL;
-    }
-    if (c->phys == SC_P_STR) {
-        SC_TRY((vec->phys == SC_P_STR ? put_strings : put_packed)(r, c, vec, sel, n, ptrs));
-        for (uint32_t i = r->open_page; i < r->n_pages; i++) r->pages[i].heap_to = r->n_heap;
+    if (c->phys != SC_P_STR) {
+        sc_rows_refer(r, col, vec, sel, n, ptrs);
         return NULL;
     }
+    if (!put_nulls(r, col, vec, sel, n, ptrs)) return NULL;
+    SC_TRY((vec->phys == SC_P_STR ? put_strings : put_packed)(r, c, vec, sel, n, ptrs));
+    for (uint32_t i = r->open_page; i < r->n_pages; i++) r->pages[i].heap_to = r->n_heap;
+    return NULL;
+}
+
+void sc_rows_refer(struct sc_rows *r, uint32_t col, const struct sc_vec *vec, const uint32_t *sel, uint32_t n, unsigned char *const *ptrs) {
+    const struct sc_rowcol *c = &r->layout->cols[col];
+    if (!put_nulls(r, col, vec, sel, n, ptrs)) return;
     if (vec->phys != c->phys) {
         put_converted(c, vec, sel, n, ptrs);
-        return NULL;
+        return;
     }
     const size_t off = c->off;
 #define PUT(T)                                                              \
@@ -299,7 +299,6 @@ struct sc_error *sc_rows_put(struct sc_rows *r, uint32_t col, const struct sc_ve
     case 8: PUT(uint64_t); break;
     case 16: PUT(pair16); break;
     }
-    return NULL;
 }
 
 struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uint32_t n, unsigned char **ptrs) {

@@ -72,6 +72,8 @@ void sc_rows_commit(struct sc_rows *r, uint32_t n);
 /* Column c of ptrs[i] = row sel[i] of v (sel NULL: row i), converted to the column's width. Strings are copied. */
 struct sc_error *sc_rows_put(struct sc_rows *r, uint32_t c, const struct sc_vec *v, const uint32_t *sel, uint32_t n,
                              unsigned char *const *ptrs);
+/* The same for a vector that is not nested, but long strings are still v's. */
+void sc_rows_refer(struct sc_rows *r, uint32_t c, const struct sc_vec *v, const uint32_t *sel, uint32_t n, unsigned char *const *ptrs);
 /* Copies rows of another collection with the same layout, head and tail included. */
 struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uint32_t n, unsigned char **ptrs);
 /* Bytes in the heap, those at p or (NULL) any; NULL when memory is exhausted. */
@@ -99,6 +101,19 @@ static inline unsigned char *sc_row_copy(unsigned char *to, const unsigned char 
     memcpy(to, from, 8);
     for (; at < bytes; at += 16) memcpy(to + at, from + at, 16);
     return to;
+}
+
+/* Gives a long string a copy at `to`, and returns the end of that. */
+static inline char *sc_move_string(struct sc_strv *s, char *to) {
+    const size_t n = s->n;
+    const char *from = s->ptr;
+    s->ptr = to;
+    __builtin_prefetch((const void *)((uintptr_t)to + 192), 1);
+    if (n < 32 || n > 96) return (char *)memcpy(to, from, n) + n;
+    memcpy(to, from, 32);
+    memcpy(to + (n - 32) / 2, from + (n - 32) / 2, 32);
+    memcpy(to + n - 32, from + n - 32, 32);
+    return to + n;
 }
 
 static inline bool sc_row_null(const struct sc_rowcol *c, const unsigned char *row) { return row[c->null_off] & c->null_mask; }

@@ -415,6 +415,20 @@ static struct sc_error *finish_moments(const struct sc_agg_fn *f, void *const *s
 typedef struct sc_error *update_fn(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                    uint32_t n, struct sc_agg_heap *heap);
 
+#define EXTEND(name, State, T)                                                                                                    \
+    static void name(const void *const *from, void *const *to, const struct sc_vec *arg, const uint32_t *rows, uint32_t n) {      \
+        const T *x = arg->data;                                                                                                   \
+        for (uint32_t i = 0; i < n; i++) {                                                                                        \
+            State s = *(const State *)from[i];                                                                                    \
+            if (!arg->valid || sc_bit(arg->valid, rows[i])) s.sum += x[rows[i]], s.n++;                                           \
+            *(State *)to[i] = s;                                                                                                  \
+        }                                                                                                                         \
+    }
+EXTEND(extend_i32, struct exact, int32_t)
+EXTEND(extend_i64, struct exact, int64_t)
+EXTEND(extend_f64, struct real, double)
+#undef EXTEND
+
 static bool sum_or_avg(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     static update_fn *const updates[SC_P_COUNT] = {[SC_P_I8] = update_int8_t, [SC_P_I16] = update_int16_t, [SC_P_I32] = update_int32_t,
                                                    [SC_P_I64] = update_int64_t, [SC_P_I128] = update_wide, [SC_P_F32] = update_float, [SC_P_F64] = update_double};
@@ -422,6 +436,8 @@ static bool sum_or_avg(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     if (!sc_type_is_numeric(t) && t->id != SC_T_INTERVAL_YM && t->id != SC_T_INTERVAL_DT) return false;
     bool real = t->id == SC_T_FLOAT || t->id == SC_T_DOUBLE, avg = agg->fn == SC_F_AVG;
     ret->update = updates[agg->args[0]->phys];
+    const enum sc_phys phys = agg->args[0]->phys == sc_phys_of(t) ? sc_phys_of(t) : SC_P_NONE;
+    ret->extend = phys == SC_P_I32 ? extend_i32 : phys == SC_P_I64 ? extend_i64 : phys == SC_P_F64 ? extend_f64 : NULL;
     ret->n_cols = avg ? 2 : 1;
     ret->cols[0] = real ? sc_type_of(SC_T_DOUBLE) : sum_type(t->scale);
     ret->cols[1] = sc_type_of(SC_T_LONG);

@@ -49,6 +49,9 @@ struct sc_agg_fn {
     struct sc_error *(*finish)(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out);
     /* Takes the rows of `less`, which `state` has, out again; false when it cannot tell. NULL: the function cannot. */
     bool (*subtract)(void *state, const void *less);
+    /* For i from 0 to n - 1 in turn: the state to[i] becomes from[i] with row rows[i] of `arg` added, which is a flat vector of the only
+     * argument. That serves frames that grow row by row. NULL: the function has no such kernel. */
+    void (*extend)(const void *const *from, void *const *to, const struct sc_vec *arg, const uint32_t *rows, uint32_t n);
     const struct sc_expr *agg;
     /* Not 0: the offset in a state of its row's position. Then update and merge must get only the rows that sc_agg_pick (position.h) returns. */
     uint16_t position;

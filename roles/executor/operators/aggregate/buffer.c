@@ -13,12 +13,13 @@
 #define REPEAT_RATIO 1.25   /* … where groups have so many rows early on */
 #define SKEW_RATIO 4u
 
-/* Rows side by side in one page, sorted by part. */
-struct sc_buffer_run {
+#define CHUNK_BYTES 4096u
+
+/* Rows of one part, side by side. */
+struct sc_buffer_chunk {
     unsigned char *first;
-    uint16_t ends[SC_GROUP_PARTS];
+    uint32_t n, next;
 };
-_Static_assert(SC_BATCH_ROWS_MAX <= UINT16_MAX, "the ends of a run");
 
 /* ---- construction ---- */
 
@@ -78,10 +79,10 @@ struct sc_error *sc_agg_buffers_new(struct sc_exec *x, struct sc_aggregate *op, 
 
 static void empty(struct sc_aggregate *op, struct sc_agg_buffer *b) {
     sc_rows_free(&b->rows);
-    sc_mem_free(&op->node.mem, b->runs, b->cap_runs * sizeof *b->runs);
-    b->runs = NULL;
-    b->n_runs = b->cap_runs = 0;
-    memset(b->part_rows, 0, sizeof b->part_rows);
+    sc_mem_free(&op->node.mem, b->chunks, b->cap_chunks * sizeof *b->chunks);
+    b->chunks = NULL;
+    b->n = b->n_chunks = b->cap_chunks = 0;
+    memset(b->parts, 0, sizeof b->parts);
 }
 
 void sc_agg_buffers_free(struct sc_aggregate *op) {
@@ -91,16 +92,16 @@ void sc_agg_buffers_free(struct sc_aggregate *op) {
 
 /* ---- rows out ---- */
 
-/* Up to `most` next rows of a part; `*run` and `*at` are zero at first. */
-static uint32_t next_rows(const struct sc_agg_buffer *b, uint32_t part, size_t *run, uint32_t *at, uint32_t most,
+/* Up to `most` next rows of a part, from row `*at` of `*chunk` on. */
+static uint32_t next_rows(const struct sc_agg_buffer *b, uint32_t part, uint32_t *chunk, uint32_t *at, uint32_t most,
                           unsigned char **rows) {
-    const size_t row_bytes = b->rows.layout->row_bytes;
     uint32_t n = 0;
-    for (; *run < b->n_runs; ++*run, *at = 0) {
-        const struct sc_buffer_run *r = &b->runs[*run];
-        const uint32_t from = (part ? r->ends[part - 1] : 0) + *at, left = r->ends[part] - from;
+    for (; *chunk; *chunk = b->chunks[*chunk].next, *at = 0) {
+        const size_t row_bytes = b->rows.layout->row_bytes;
+        const struct sc_buffer_chunk *c = &b->chunks[*chunk];
+        const uint32_t left = (c->next ? c->n : (uint32_t)((size_t)(b->parts[part].next - c->first) / row_bytes)) - *at;
         const uint32_t k = SC_MIN(left, most - n);
-        unsigned char *row = r->first + from * row_bytes;
+        unsigned char *row = c->first + *at * row_bytes;
         for (uint32_t i = 0; i < k; i++, row += row_bytes)
             rows[n + i] = row;
         n += k;
@@ -153,12 +154,11 @@ static uint32_t block_rows(const struct sc_agg_mover *m, const struct sc_rows *r
 
 struct sc_error *sc_agg_buffer_group(struct sc_agg_mover *m, const struct sc_agg_buffer *b, uint32_t part,
                                      struct sc_groups *g, struct sc_agg_spill *to) {
-    if (!b->part_rows[part])
+    if (!b->parts[part].n)
         return NULL;
     const uint32_t most = block_rows(m, &b->rows);
     unsigned char *rows[SC_HASH_BLOCK_ROWS];
-    size_t run = 0;
-    for (uint32_t n, at = 0; (n = next_rows(b, part, &run, &at, most, rows));)
+    for (uint32_t n, chunk = b->parts[part].first, at = 0; (n = next_rows(b, part, &chunk, &at, most, rows));)
         SC_TRY(group_rows(m, rows, n, b->rows.has_null, g, to));
     return NULL;
 }
@@ -187,10 +187,9 @@ struct sc_error *sc_agg_buffer_spill(struct sc_agg_mover *m, uint32_t thread) {
     const uint32_t most = block_rows(m, &b->rows);
     for (uint32_t part = 0; part < SC_GROUP_PARTS; part++) {
         struct sc_rows *to = &op->spills[thread].waiting[part / (SC_GROUP_PARTS / SC_SPILL_WAYS)];
-        size_t run = 0;
-        if (b->part_rows[part] && !to->layout)
+        if (b->parts[part].n && !to->layout)
             SC_TRY(sc_rows_init(to, b->rows.layout, &op->node.mem, false));
-        for (uint32_t n, at = 0; b->part_rows[part] && (n = next_rows(b, part, &run, &at, most, rows));) {
+        for (uint32_t n, chunk = b->parts[part].first, at = 0; (n = next_rows(b, part, &chunk, &at, most, rows));) {
             SC_TRY(sc_rows_unseal(to));
             SC_TRY(sc_rows_copy(to, rows, n, copies));
         }
@@ -206,10 +205,10 @@ struct sc_error *sc_agg_buffer_level(struct sc_agg_mover *m, uint32_t thread) {
     struct sc_groups *g = &m->op->tables[thread];
     g->must_grow = true;
     for (uint32_t part = 0; part < SC_GROUP_PARTS; part++) {
-        if (b->part_rows[part] * SC_GROUP_PARTS <= b->rows.n * SKEW_RATIO)
+        if (b->parts[part].n * SC_GROUP_PARTS <= b->rows.n * SKEW_RATIO)
             continue;
         SC_TRY(sc_agg_buffer_group(m, b, part, g, NULL));
-        b->part_rows[part] = 0;
+        b->parts[part] = (struct sc_buffer_part){0};
     }
     return NULL;
 }
@@ -241,35 +240,61 @@ static void count_groups(struct sc_agg_buffer *b, const uint64_t *hash, uint32_t
     }
 }
 
-/* The rows lie side by side from `first` on. Leaves their addresses in m->rows, and which of `sel` goes to each in
- * m->order. */
-static struct sc_error *add_run(struct sc_agg_mover *m, struct sc_agg_buffer *b, unsigned char *first,
-                                const uint32_t *sel, const uint64_t *hash, uint32_t n) {
-    const size_t row_bytes = b->rows.layout->row_bytes;
-    unsigned char **rows = m->rows;
-    uint32_t counts[SC_GROUP_PARTS] = {0}, next[SC_GROUP_PARTS], *order = m->order;
-    if (b->n_runs == b->cap_runs) {
-        const size_t cap = SC_MAX(2 * b->cap_runs, 64u);
-        SC_TRY(sc_mem_grow(&m->op->node.mem, &b->runs, b->cap_runs * sizeof *b->runs, cap * sizeof *b->runs));
-        b->cap_runs = cap;
+static struct sc_error *add_chunk(struct sc_agg_buffer *b, struct sc_buffer_part *part) {
+    const uint32_t row_bytes = b->rows.layout->row_bytes;
+    uint32_t n;
+    if (b->n_chunks + 1 >= b->cap_chunks) {
+        const uint32_t cap = SC_MAX(2 * b->cap_chunks, SC_GROUP_PARTS);
+        SC_TRY(sc_mem_grow(b->rows.mem, &b->chunks, b->cap_chunks * sizeof *b->chunks, cap * sizeof *b->chunks));
+        b->cap_chunks = cap;
     }
-    struct sc_buffer_run *run = &b->runs[b->n_runs++];
-    run->first = first;
-    for (uint32_t i = 0; i < n; i++)
-        counts[sc_group_part(hash[i])]++;
-    for (uint32_t part = 0, end = 0; part < SC_GROUP_PARTS; part++) {
-        next[part] = end;
-        run->ends[part] = (uint16_t)(end += counts[part]);
-        b->part_rows[part] += counts[part];
-    }
+    SC_TRY(sc_rows_room(&b->rows, &part->next, &n));
+    n = SC_MIN(n, (uint32_t)SC_SIZE(GROUP_CHUNK_BYTES, 0) / row_bytes + 1);
     sc_rows_commit(&b->rows, n);
+    b->chunks[++b->n_chunks] = (struct sc_buffer_chunk){part->next, n, 0};
+    *(part->last ? &b->chunks[part->last].next : &part->first) = b->n_chunks;
+    part->last = b->n_chunks;
+    part->end = part->next + (size_t)n * row_bytes;
+    part->n += n;
+    return NULL;
+}
+
+/* Leaves the places of n new rows in m->rows. */
+static struct sc_error *add_rows(struct sc_agg_mover *m, struct sc_agg_buffer *b, uint32_t n) {
+    const size_t row_bytes = b->rows.layout->row_bytes;
     const bool has_hash = m->op->waiting.has_hash;
+    const uint64_t *hash = m->hash;
+    unsigned char **rows = m->rows;
     for (size_t i = 0; i < n; i++) {
-        const uint32_t place = next[sc_group_part(hash[i])]++;
-        order[place] = sel[i];
-        rows[i] = first + i * row_bytes;
+        struct sc_buffer_part *part = &b->parts[sc_group_part(hash[i])];
+        if (SC_UNLIKELY(part->next == part->end))
+            SC_TRY(add_chunk(b, part));
+        rows[i] = part->next;
+        part->next += row_bytes;
+        __builtin_prefetch(part->next, 1);
         if (has_hash)
-            memcpy(first + place * row_bytes, &hash[i], sizeof *hash);
+            memcpy(rows[i], &hash[i], sizeof *hash);
+    }
+    b->n += n;
+    return NULL;
+}
+
+/* Copies the long strings of column c of the new rows, those of a part side by side. */
+static struct sc_error *keep_strings(struct sc_agg_mover *m, struct sc_agg_buffer *b, const struct sc_rowcol c,
+                                     uint32_t n) {
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_strv *s = (struct sc_strv *)(void *)(m->rows[i] + c.off);
+        if (sc_row_null(&c, m->rows[i]) || s->n <= SC_STRV_INLINE)
+            continue;
+        struct sc_buffer_part *part = &b->parts[sc_group_part(m->hash[i])];
+        if (SC_UNLIKELY(s->n > (size_t)(part->end_char - part->next_char))) {
+            const uint32_t bytes = s->n < CHUNK_BYTES / 4 ? CHUNK_BYTES : s->n;
+            const char *room;
+            SC_TRY(sc_rows_keep(&b->rows, NULL, bytes, &room));
+            part->next_char = (char *)(uintptr_t)room; /* NOLINT(performance-no-int-to-ptr) */
+            part->end_char = part->next_char + bytes;
+        }
+        part->next_char = sc_move_string(s, part->next_char);
     }
     return NULL;
 }
@@ -279,13 +304,13 @@ static struct sc_error *flush_if_full(struct sc_agg_mover *m, uint32_t thread) {
     struct sc_agg_buffer *b = &op->buffers[thread];
     struct sc_groups *g = &op->tables[thread];
     const struct sc_exec *x = op->node.exec;
-    const size_t bytes = b->rows.n * b->rows.layout->row_bytes + heap_bytes(&b->rows) + b->n_runs * sizeof *b->runs;
+    const size_t bytes = b->rows.n * b->rows.layout->row_bytes + heap_bytes(&b->rows);
     const double group_bytes = g->n ? (double)table_bytes(g) / (double)g->n : op->layout->row_bytes;
     const double wanted = b->groups * group_bytes;
     const size_t share = (sc_mem_share(x->pool) / x->width + bytes + table_bytes(g)) / SHARE_PARTS;
     const size_t least = SC_SIZE(GROUP_BUFFER_BYTES, 0);
     const bool is_futile = bytes <= 2 * least && bytes > b->rows.n * WIDE_ROW_BYTES && !b->has_flushed &&
-                           (double)b->rows.n > b->groups * REPEAT_RATIO;
+                           (double)b->n > b->groups * REPEAT_RATIO;
     const double most = SC_MAX(is_futile ? 0 : wanted * TABLE_RATIO, (double)least);
     if (bytes <= share && (double)bytes <= most && !sc_mem_is_overdrawn(x->pool))
         return NULL;
@@ -310,14 +335,14 @@ struct sc_error *sc_agg_buffer_add(struct sc_agg_mover *m, uint32_t thread, cons
     for (uint32_t c = 0; c < op->n_groups; c++)
         sc_vec_hash(&keys[c], sel, n, c > 0, m->hash);
     count_groups(b, m->hash, n);
-    for (uint32_t from = 0, k; from < n; from += k) {
-        unsigned char *first;
-        SC_TRY(sc_rows_room(&b->rows, &first, &k));
-        k = SC_MIN(k, n - from);
-        SC_TRY(add_run(m, b, first, (sel ? sel : m->ident) + from, m->hash + from, k));
-        for (uint32_t i = 0, c = 0; i < op->n_exprs; i++)
-            if (op->waiting.column_of[i] == c)
-                SC_TRY(sc_rows_put(&b->rows, c++, i < op->n_groups ? &keys[i] : &values[i], m->order, k, m->rows));
+    SC_TRY(add_rows(m, b, n));
+    for (uint32_t i = 0, c = 0; i < op->n_exprs; i++) {
+        if (op->waiting.column_of[i] != c)
+            continue;
+        sc_rows_refer(&b->rows, c, i < op->n_groups ? &keys[i] : &values[i], sel, n, m->rows);
+        if (b->rows.layout->cols[c].phys == SC_P_STR)
+            SC_TRY(keep_strings(m, b, b->rows.layout->cols[c], n));
+        c++;
     }
     return b->rows.n ? flush_if_full(m, thread) : NULL;
 }

@@ -1,7 +1,7 @@
 /* Rows that wait to be grouped. Private to aggregate/.
  *
  * In a table that exceeds the core's cache every row costs several cache misses. So from then on a thread only keeps
- * the keys and arguments of its rows, each batch sorted by the parts of groups.h, and they are grouped part by part,
+ * the keys and arguments of its rows, in small chunks for each part of groups.h, and they are grouped part by part,
  * when the groups of one are in the cache. Within a part rows stay in their order.
  *
  * A buffer takes about as much memory as its groups would, by a HyperLogLog estimate of their number. A full one is
@@ -19,9 +19,15 @@ struct sc_agg_buffer {
     bool spills; /* nor at all, since earlier ones are on disk */
     bool has_flushed;
     struct sc_rows rows;
-    struct sc_buffer_run *runs;
-    size_t n_runs, cap_runs;
-    uint64_t part_rows[SC_GROUP_PARTS];
+    uint64_t n; /* rows; `rows` also counts the room in chunks */
+    struct sc_buffer_part {
+        unsigned char *next, *end;  /* room in its last chunk */
+        char *next_char, *end_char; /* likewise for strings */
+        uint32_t first, last;       /* chunks, from 1 on */
+        uint64_t n;                 /* rows of all chunks, with that room */
+    } parts[SC_GROUP_PARTS];
+    struct sc_buffer_chunk *chunks;
+    uint32_t n_chunks, cap_chunks;
     double groups;    /* estimated, of all rows that it has had */
     double shortfall; /* SC_BUFFER_REGISTERS less the sum of 2^-register */
     uint8_t registers[SC_BUFFER_REGISTERS];

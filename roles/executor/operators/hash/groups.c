@@ -250,6 +250,8 @@ static void compare_met(struct sc_groups *g, struct block *b) {
         rows[k] = b->out[b->met[k]];
         sel[k] = b->sel[b->met[k]];
     }
+    if (b->n_met && sc_rows_are_many(&g->rows))
+        sc_rows_fetch(g->rows.layout, g->n_keys, rows, b->n_met);
     if (b->n_met)
         compare(g, b->keys, sel, rows, b->n_met, differs);
     for (uint32_t k = 0; k < b->n_met; k++) {
@@ -267,13 +269,15 @@ static void look_up(struct sc_groups *g, struct block *b) {
     const uint32_t n = b->n;
     uint32_t ids[BLOCK], n_open = 0;
     bool is_open[BLOCK];
-    if (t->mode == SC_HASH_NONE) {
-        for (; b->n_open < n; b->n_open++)
-            b->open[b->n_open] = b->n_open;
-        return;
-    }
     if (t->mode == SC_HASH_BUCKETS)
         need_hashes(g, b);
+    if (t->mode == SC_HASH_NONE || (t->mode == SC_HASH_BUCKETS && g->finds_few)) {
+        sc_hash_table_fetch(t, b->hash, n);
+        for (uint32_t i = 0; i < n; i++)
+            b->open[i] = i;
+        b->n_open = n;
+        return;
+    }
     sc_hash_table_find(t, g->n_keys ? &b->keys[g->array_key] : NULL, b->sel, b->hash, n, ids);
     for (size_t i = 0; i < n; i++) {
         out[i] = sc_hash_row(pages, ids[i]);
@@ -291,45 +295,57 @@ static void look_up(struct sc_groups *g, struct block *b) {
     b->n_open = n_open;
 }
 
-static uint32_t *claim(struct sc_groups *g, struct block *b, uint32_t i) {
-    struct sc_hash_table *t = &g->table;
-    if (t->mode == SC_HASH_BUCKETS)
-        return sc_hash_table_claim(t, sc_hash_tag(b->hash[i]), &b->skip[i]);
-    const struct sc_vec *key = &b->keys[g->array_key];
-    if (sc_vec_is_null(key, b->sel[i]))
+static uint32_t *array_slot(struct sc_hash_table *t, const struct sc_vec *key, uint32_t row) {
+    if (sc_vec_is_null(key, row))
         return &t->array[t->n + 1];
-    return &t->array[(int64_t)sc_int_at(sc_vec_values(key), key->phys, sc_vec_index(key, b->sel[i])) - t->min];
+    return &t->array[(int64_t)sc_int_at(sc_vec_values(key), key->phys, sc_vec_index(key, row)) - t->min];
 }
 
-/* Gives each of the open rows a slot: an empty one, for a new group, or one that it has met. */
+/* Gives each of n open rows a slot: one that it has met, or an empty one, for the next ID from `id` on. Returns how
+ * many got such a one; they are in `fresh`. */
+static inline __attribute__((always_inline)) uint32_t claim(const struct sc_groups *g, struct block *b, bool is_array,
+                                                            const uint32_t *open, uint32_t n, uint32_t id,
+                                                            uint32_t *restrict fresh) {
+    struct sc_hash_table table = g->table; /* in registers */
+    const uint32_t id_step = g->rows.layout->row_bytes / 8;
+    const uint64_t *hash = b->hash;
+    unsigned char **out = b->out;
+    uint32_t *met = b->met + b->n_met, n_fresh = 0;
+    for (uint32_t k = 0; k < n; k++) {
+        const uint32_t i = open[k];
+        uint32_t *slot = is_array ? array_slot(&table, &b->keys[g->array_key], b->sel[i])
+                                  : sc_hash_table_claim(&table, sc_hash_tag(hash[i]), &b->skip[i]);
+        const uint32_t is_new = -(uint32_t) !*slot;
+        *slot |= id & is_new;
+        out[i] = sc_hash_row(table.pages, *slot);
+        id += id_step & is_new;
+        fresh[n_fresh] = met[k - n_fresh] = i;
+        n_fresh -= is_new;
+    }
+    b->n_met += n - n_fresh;
+    return n_fresh;
+}
+
 static struct sc_error *claim_slots(struct sc_groups *g, struct block *b) {
-    const uint32_t row_bytes = g->rows.layout->row_bytes;
-    unsigned char *rows[BLOCK];
+    unsigned char *rows[BLOCK], *room;
     uint64_t hash[BLOCK];
     uint32_t sel[BLOCK], fit;
-    for (uint32_t k = 0, n; k < b->n_open;) {
-        unsigned char *room;
+    for (uint32_t from = 0; from < b->n_open; from += fit) {
         SC_TRY(sc_rows_room(&g->rows, &room, &fit));
         SC_TRY(note_pages(g));
-        uint32_t id = id_of(g->rows.open_page, (size_t)(room - sc_rows_first(&g->rows, g->rows.open_page)));
-        for (n = 0; k < b->n_open && n < fit; k++) {
-            const uint32_t i = b->open[k];
-            uint32_t *slot = claim(g, b, i);
-            if (*slot) {
-                b->out[i] = sc_hash_row(g->table.pages, *slot);
-                b->met[b->n_met++] = i;
-                continue;
-            }
-            *slot = id;
-            id += row_bytes / 8;
-            b->out[i] = rows[n] = room;
-            room += row_bytes;
-            hash[n] = b->hash ? b->hash[i] : 0;
-            sel[n++] = b->sel[i];
+        fit = SC_MIN(fit, b->n_open - from);
+        const uint32_t id = id_of(g->rows.open_page, (size_t)(room - sc_rows_first(&g->rows, g->rows.open_page)));
+        const uint32_t n = g->table.mode == SC_HASH_ARRAY ? claim(g, b, true, b->open + from, fit, id, sel)
+                                                          : claim(g, b, false, b->open + from, fit, id, sel);
+        for (uint32_t k = 0; k < n; k++) {
+            rows[k] = b->out[sel[k]];
+            hash[k] = b->hash ? b->hash[sel[k]] : 0;
+            sel[k] = b->sel[sel[k]];
         }
         if (!b->hash)
             hash_keys(g, b->keys, sel, n, hash);
-        SC_TRY(add_groups(g, b->keys, sel, hash, rows, n));
+        if (n)
+            SC_TRY(add_groups(g, b->keys, sel, hash, rows, n));
     }
     b->n_open = 0;
     return NULL;
@@ -337,6 +353,7 @@ static struct sc_error *claim_slots(struct sc_groups *g, struct block *b) {
 
 /* *ret = false: memory is tight. Some of the block's groups may have been made all the same. */
 static struct sc_error *find_block(struct sc_groups *g, struct block *b, bool *ret) {
+    const uint64_t old = g->n;
     look_up(g, b);
     *ret = !b->n_open || !is_tight(g, b->n_open);
     for (bool restarts = true; b->n_open && *ret; restarts = false) {
@@ -353,6 +370,7 @@ static struct sc_error *find_block(struct sc_groups *g, struct block *b, bool *r
         SC_TRY(claim_slots(g, b));
         compare_met(g, b);
     }
+    g->finds_few = (g->n - old) * 2 > b->n;
     return NULL;
 }
 

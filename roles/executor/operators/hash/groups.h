@@ -23,6 +23,7 @@ struct sc_groups {
     struct sc_hash_table table;
     uint32_t array_key;   /* of an array */
     uint32_t shared_keys; /* the first so many are known to have a value in several groups */
+    bool finds_few;       /* the last block made many groups, so that the next had better claim slots at once */
     uint64_t n;
     bool listed;                    /* groups came by sc_groups_append: slots are made when one must be found */
     bool must_grow;                 /* emptying it would not help, so memory is never just tight: it grows or fails */

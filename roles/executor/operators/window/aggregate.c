@@ -51,6 +51,19 @@ struct sc_error *sc_win_add(struct sc_winfn_state *s, struct sc_win_reader *r, v
     return NULL;
 }
 
+void sc_win_settle(struct sc_winfn_state *s) {
+    struct sc_win_steps *steps = &s->agg->steps;
+    if (steps->n) s->fn->agg.extend(steps->from, steps->to, steps->reader->args.b.cols, steps->rows, steps->n);
+    steps->n = 0;
+}
+
+struct sc_error *sc_win_extend_now(struct sc_winfn_state *s, struct sc_win_reader *r, const void *from, void *to, uint64_t row) {
+    sc_win_settle(s);
+    s->agg->steps.reader = s->fn->agg.extend && s->fn->args[0] != SC_SORT_NOWHERE ? r : NULL;
+    memmove(to, from, s->fn->agg.state_size);
+    return sc_win_add(s, r, &to, row, row + 1);
+}
+
 /* ---- the thread's part ---- */
 
 struct sc_error *sc_win_agg_open(struct sc_winfn_state *s) {
@@ -63,6 +76,12 @@ struct sc_error *sc_win_agg_open(struct sc_winfn_state *s) {
     SC_TRY(reader_open(s, &a->add));
     SC_TRY(reader_open(s, &a->del));
     SC_TRY_ALLOC(a->state = sc_arena_alloc(s->mem, size));
+    SC_TRY_ALLOC(a->steps.from = SC_NEW_N(s->mem, const void *, s->cap));
+    SC_TRY_ALLOC(a->steps.to = SC_NEW_N(s->mem, void *, s->cap));
+    SC_TRY_ALLOC(a->steps.rows = SC_NEW_N(s->mem, uint32_t, s->cap));
+    void *empty = sc_arena_zalloc(s->mem, 1, size);
+    SC_TRY_ALLOC(a->empty = empty);
+    f->init(empty);
     SC_TRY_ALLOC(a->less = sc_arena_alloc(s->mem, size));
     SC_TRY_ALLOC(a->snaps = sc_arena_alloc(s->mem, size * s->cap));
     SC_TRY_ALLOC(a->snap = SC_NEW_N(s->mem, void *, s->cap));
@@ -262,6 +281,26 @@ static struct sc_error *finish_lists(struct sc_winfn_state *s, uint32_t n, struc
     return NULL;
 }
 
+/* From row *at of the block on, as long as each frame is the one before it with one more row, or has only one. */
+static struct sc_error *grow_frames(struct sc_winfn_state *s, const struct sc_win_places *p, uint32_t *at) {
+    struct sc_win_agg *a = s->agg;
+    const size_t size = sc_win_state_bytes(&s->fn->agg);
+    const void *state = a->state;
+    for (uint32_t i = *at; i < p->n; *at = ++i) {
+        const uint64_t from = s->from[i], to = s->to[i];
+        const bool is_first = to == from + 1;
+        if (!(is_first | (a->any & (from == a->from) & (to == a->to + 1)))) break;
+        SC_TRY(sc_win_extend(s, &a->add, is_first ? a->empty : state, a->snap[i] = a->snaps + size * i, to - 1));
+        state = a->snap[i];
+        a->from = from;
+        a->to = to;
+        a->any = true;
+    }
+    sc_win_settle(s);
+    memmove(a->state, state, size);
+    return NULL;
+}
+
 struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places *p, struct sc_frame *out, uint32_t c) {
     const struct sc_agg_fn *f = &s->fn->agg;
     struct sc_win_agg *a = s->agg;
@@ -271,7 +310,10 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
     if (s->fn->plan->algorithm == SC_ALGORITHM_SLIDING_MULTISET) return sc_win_by_bag(s, p, out, c);
     SC_TRY(sc_frame_heap(out, c, &heap));
     SC_TRY(clear_up(s));
+    const bool grows = f->extend && s->fn->plan->algorithm == SC_ALGORITHM_RUNNING_AGGREGATE;
     for (uint32_t i = 0; i < p->n; i++) {
+        if (grows) SC_TRY(grow_frames(s, p, &i));
+        if (i == p->n) break;
         uint64_t from = s->from[i], to = s->to[i];
         bool new_part = p->at + i == p->part[i];
         if (new_part) {
@@ -283,6 +325,7 @@ struct sc_error *sc_win_agg(struct sc_winfn_state *s, const struct sc_win_places
             SC_TRY(sc_win_by_suffixes(s, from, to, p->part[i], a->snap[i]));
             continue;
         }
+        if (a->has_suffixes) SC_TRY(sc_win_suffixes_merge(s));
         bool moved = !a->any || from != a->from || to != a->to;
         if (i && !moved) {
             a->values[i] = a->values[i - 1];

@@ -13,7 +13,8 @@ struct sc_win_sliding {
     struct sc_arena mem;
     unsigned char *suffixes; /* state i has the rows from first + i up to pivot */
     uint64_t capacity, first, pivot;
-    unsigned char *behind; /* states that are yet to be merged into `targets` */
+    unsigned char
+        *behind; /* states that are yet to be merged into `targets`; the last one stands for sc_win_agg.state */
     void *sources[MERGED_STATES], *targets[MERGED_STATES];
     uint32_t n_pending;
 };
@@ -85,12 +86,15 @@ static struct sc_error *take_suffixes(struct sc_winfn_state *s, uint64_t from, u
     f->init(w->suffixes + (to - from) * size);
     for (uint64_t row = to; row-- > from;) {
         unsigned char *state = w->suffixes + (row - from) * size;
-        if (row < r->at || row >= r->at + r->n)
+        if (row < r->at || row >= r->at + r->n) {
+            sc_win_settle(s);
             SC_TRY(sc_win_reader_load(s, r, row - SC_MIN(row - from, block_rows - 1)));
-        memcpy(state, state + size, f->state_size);
-        SC_TRY(sc_win_add(s, r, &(void *){state}, row, row + 1));
-        sc_agg_prefer_row(f, state, r->args.b.cols, (uint32_t)(row - r->at));
+        }
+        SC_TRY(sc_win_extend(s, r, state + size, state, row));
+        if (!f->extend)
+            sc_agg_prefer_row(f, state, r->args.b.cols, (uint32_t)(row - r->at));
     }
+    sc_win_settle(s);
     w->first = from;
     w->pivot = s->agg->to = to;
     f->init(s->agg->state);
@@ -105,6 +109,8 @@ struct sc_error *sc_win_suffixes_merge(struct sc_winfn_state *s) {
     w->n_pending = 0;
     if (!n)
         return NULL;
+    sc_win_settle(s);
+    memcpy(a->state, w->sources[n - 1], f->state_size);
     for (uint32_t c = 0; c < f->n_cols; c++)
         SC_TRY(sc_frame_full(&a->saved, c));
     SC_TRY(sc_agg_save_states(f, w->sources, n, &a->heap.mem, a->saved.b.cols));
@@ -127,14 +133,24 @@ struct sc_error *sc_win_by_suffixes(struct sc_winfn_state *s, uint64_t from, uin
     struct sc_win_sliding *w = a->sliding;
     const size_t size = sc_win_state_bytes(f);
     const uint64_t pivot = pivot_of(from, to, partition);
-    if (!a->has_suffixes || pivot != w->pivot || from < w->first || to < a->to)
+    if (!a->has_suffixes || pivot != w->pivot || from < w->first || to < a->to) {
+        SC_TRY(sc_win_suffixes_merge(s));
         SC_TRY(take_suffixes(s, from, pivot));
-    SC_TRY(sc_win_add(s, &a->add, a->states, a->to, to));
+    }
+    const void *last = w->n_pending ? w->sources[w->n_pending - 1] : a->state;
+    void *behind = w->sources[w->n_pending] = w->behind + w->n_pending * size;
+    if (to == a->to + 1) {
+        SC_TRY(sc_win_extend(s, &a->add, last, behind, a->to));
+    } else {
+        sc_win_settle(s);
+        memcpy(a->state, last, f->state_size);
+        SC_TRY(sc_win_add(s, &a->add, a->states, a->to, to));
+        memcpy(behind, a->state, f->state_size);
+    }
     a->to = to;
     a->has_suffixes = true;
     a->any = false;
-    memcpy(ret, w->suffixes + (from - w->first) * size, f->state_size);
-    w->sources[w->n_pending] = memcpy(w->behind + w->n_pending * size, a->state, f->state_size);
+    sc_row_copy(ret, w->suffixes + (from - w->first) * size, size);
     w->targets[w->n_pending++] = ret;
     return w->n_pending == MERGED_STATES ? sc_win_suffixes_merge(s) : NULL;
 }

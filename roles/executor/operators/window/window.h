@@ -145,6 +145,13 @@ struct sc_win_agg {
     void **snap;                   /* per row */
     uint64_t from, to;             /* that `state` has */
     bool any;                      /* it has */
+    struct sc_win_steps {          /* sc_win_extend: not yet taken */
+        const void **from;
+        void **to;
+        uint32_t *rows, n;
+        struct sc_win_reader *reader;
+    } steps;
+    const void *empty;             /* a state without rows */
     struct sc_agg_arena heap;      /* of the state */
     struct sc_frame saved;         /* one state as columns */
     struct sc_win_tree *tree;
@@ -163,6 +170,18 @@ static inline size_t sc_win_state_bytes(const struct sc_agg_fn *f) { return (f->
 struct sc_error *sc_win_reader_load(struct sc_winfn_state *s, struct sc_win_reader *r, uint64_t at);
 /* Adds rows [from, to) to the state that `states` repeats. */
 struct sc_error *sc_win_add(struct sc_winfn_state *s, struct sc_win_reader *r, void *const *states, uint64_t from, uint64_t to);
+/* Makes the state `to` that of `from` with one more row. That may wait until sc_win_settle, which must come before either state or the
+ * reader is used otherwise. */
+struct sc_error *sc_win_extend_now(struct sc_winfn_state *s, struct sc_win_reader *r, const void *from, void *to, uint64_t row);
+void sc_win_settle(struct sc_winfn_state *s);
+static inline struct sc_error *sc_win_extend(struct sc_winfn_state *s, struct sc_win_reader *r, const void *from, void *to, uint64_t row) {
+    struct sc_win_steps *steps = &s->agg->steps;
+    if (steps->reader != r || row - r->at >= r->n || steps->n == s->cap) return sc_win_extend_now(s, r, from, to, row);
+    steps->from[steps->n] = from;
+    steps->to[steps->n] = to;
+    steps->rows[steps->n++] = (uint32_t)(row - r->at);
+    return NULL;
+}
 
 /* ---- sliding.c ---- */
 struct sc_error *sc_win_sliding_open(struct sc_winfn_state *s);
