@@ -27,10 +27,13 @@ struct sc_file {
     char path[]; /* as the caller wrote it, for messages */
 };
 
+#define WRITEBACK_BYTES ((off_t)4 << 20)
+
 struct sc_sink {
     int fd;
     int dir; /* folder of both files: a rename of it in between harms nothing */
     char *name, *temp;
+    off_t written, started; /* bytes; of those, on their way to the disk */
     char path[];
 };
 
@@ -361,11 +364,16 @@ struct sc_error *sc_storage_create_restricted(const struct sc_file_modes *modes,
 static struct sc_error *local_write(void *self, struct sc_sink *s, const void *buf, size_t n) {
     (void)self;
     for (const char *from = buf; n;) {
-        ssize_t put = SC_WAIT(DISK, write(s->fd, from, n));
+        ssize_t put = SC_WAIT(DISK, write(s->fd, from, SC_MIN(n, (size_t)WRITEBACK_BYTES)));
         if (put < 0 && errno == EINTR) continue;
         if (put < 0) return io_error("write", s->path, errno);
         from += put;
         n -= (size_t)put;
+        s->written += put;
+        if (s->written - s->started < WRITEBACK_BYTES) continue;
+        /* The disk works meanwhile, and leaves little for the commit to wait for. That also reports any error. */
+        (void)SC_WAIT(DISK, sync_file_range(s->fd, s->started, s->written - s->started, SYNC_FILE_RANGE_WRITE));
+        s->started = s->written;
     }
     return NULL;
 }

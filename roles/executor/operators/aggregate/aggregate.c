@@ -22,6 +22,7 @@ struct agg_state {
     uint32_t *heads, *run;   /* of equal keys; or rows without a group yet, and combinations of codes */
     unsigned char **found;
     uint32_t no_runs;        /* batches for which it is not worth while to look for runs */
+    uint64_t rows;           /* since the table was empty */
     bool has_runs;           /* the last batch had */
     /* Streaming. */
     void *result;            /* a state of sc_aggregate_source */
@@ -200,6 +201,7 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
     uint32_t missing = 0, done = 0;
     const struct sc_numbering *known = &s->w->numbers;
     bool given = known->in == in && s->op->first_columns && known->cols == s->op->n_groups;
+    c->pause |= s->table->listed; /* integers may rise */
     *ret = given ? sc_codes_given(c, known->of, known->n, sel, n, s->run) : sc_codes_of(c, s->keys, s->op->n_groups, sel, n, s->run);
     if (!*ret) return NULL;
     unsigned char **rows = m->rows, *const *groups = c->groups;
@@ -250,6 +252,7 @@ static struct sc_error *find_groups(struct agg_state *s, const uint32_t *look, u
 /* The table has been emptied. */
 static void forget(struct agg_state *s) {
     s->codes.n = 0;
+    s->rows = 0;
 }
 
 static struct sc_error *save(struct agg_state *s) {
@@ -298,10 +301,12 @@ static struct sc_error *push_hash(struct agg_state *s, const struct sc_batch *in
     return NULL;
 }
 
+#define HOT_ROWS 8u /* for each group: then most rows are of a few groups, which stay in the cache */
+
 /* Rows that come in runs of equal keys miss the cache only once for each. */
 static bool waits(const struct agg_state *s) {
     const struct sc_agg_buffer *b = s->op->buffers ? &s->op->buffers[s->w->thread] : NULL;
-    return b && (b->is_on || (!s->has_runs && sc_agg_buffer_pays(b, s->table, s->op->spills[s->w->thread].used)));
+    return b && (b->is_on || (!s->has_runs && s->rows < s->table->n * HOT_ROWS && sc_agg_buffer_pays(b, s->table, s->op->spills[s->w->thread].used)));
 }
 
 static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum sc_flow *flow) {
@@ -324,6 +329,7 @@ static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum 
         const bool by_value = op->n_groups == 1 && s->table->table.mode == SC_HASH_ARRAY;
         if (!done && !by_value) SC_TRY(push_codes(s, in, sel, n, &done));
         if (!done) SC_TRY(push_hash(s, in, sel, n));
+        s->rows += n;
         if (sc_agg_swells(s->table)) SC_TRY(save(s));
     } else { /* one group for all */
         uint32_t one = 1;

@@ -104,12 +104,15 @@ static uint32_t next_rows(const struct sc_agg_buffer *b, uint32_t part, uint32_t
         unsigned char *row = c->first + *at * row_bytes;
         for (uint32_t i = 0; i < k; i++, row += row_bytes)
             rows[n + i] = row;
+        for (const unsigned char *line = row - k * row_bytes; line < row; line += 64)
+            sc_touch(line);
         n += k;
         *at += k;
         if (k < left)
             break;
     }
-    sc_rows_fetch(b->rows.layout, b->rows.layout->n, rows, n);
+    if (b->rows.n_heap)
+        sc_rows_fetch(b->rows.layout, b->rows.layout->n, rows, n);
     return n;
 }
 

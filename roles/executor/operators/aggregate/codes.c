@@ -2,6 +2,45 @@
 
 #include "roles/executor/memory/each.h"
 
+#define PAUSE_BATCHES 32u
+
+static bool is_integer(const struct sc_vec *v) { return v->form == SC_FLAT && (v->phys == SC_P_I16 || v->phys == SC_P_I32 || v->phys == SC_P_I64); }
+
+#define BY_WIDTH(LOOP)                    \
+    switch (v->phys) {                    \
+    case SC_P_I16: LOOP(int16_t); break;  \
+    case SC_P_I32: LOOP(int32_t); break;  \
+    case SC_P_I64: LOOP(int64_t); break;  \
+    default: LOOP(uint8_t); break;        \
+    }
+
+#define RANGE(T)                                                                       \
+    do {                                                                               \
+        const T *x = v->data;                                                          \
+        for (uint32_t i = 0; i < n; i++) {                                             \
+            const uint32_t row = sel ? sel[i] : i;                                     \
+            if (v->valid && !sc_bit(v->valid, row)) continue;                          \
+            min = SC_MIN(min, (int64_t)x[row]), max = SC_MAX(max, (int64_t)x[row]);    \
+        }                                                                              \
+    } while (0)
+
+#define OUTSIDE(T)                                                                                       \
+    do {                                                                                                 \
+        const T *x = v->data;                                                                            \
+        for (uint32_t i = 0; i < n; i++) outside |= (uint64_t)(int64_t)x[sel ? sel[i] : i] - *id >= size - 1; \
+    } while (0)
+
+/* The values from *id on, with those that it had before if `size` is not 0. */
+static uint32_t integer_domain(const struct sc_vec *v, const uint32_t *sel, uint32_t n, uint32_t size, uint64_t *id) {
+    int64_t min = size ? (int64_t)*id : INT64_MAX, max = size ? min + (size - 2) : INT64_MIN;
+    bool outside = !size || v->valid;
+    if (!outside) BY_WIDTH(OUTSIDE)
+    if (!outside) return size;
+    BY_WIDTH(RANGE)
+    *id = (uint64_t)min;
+    return min <= max && (uint64_t)max - (uint64_t)min < SC_CODES_MAX ? (uint32_t)(max - min) + 2 : 0;
+}
+
 /* Possible values of a key, null included; 0: too many, or unknown. */
 static uint32_t domain(const struct sc_vec *v, uint64_t *id) {
     *id = 0;
@@ -13,17 +52,20 @@ static uint32_t domain(const struct sc_vec *v, uint64_t *id) {
     return v->phys == SC_P_BOOL ? 3 : v->phys == SC_P_I8 ? 257 : 0;
 }
 
-static void add_codes(const struct sc_vec *v, uint32_t size, uint32_t stride, const uint32_t *sel, uint32_t n, uint32_t *at) {
-    const uint8_t *bytes = v->data;
-    if (v->form == SC_DICT)
-        for (uint32_t i = 0; i < n; i++) at[i] += v->codes[sel ? sel[i] : i] * stride;
-    else
-        for (uint32_t i = 0; i < n; i++) at[i] += bytes[sel ? sel[i] : i] * stride;
-    if (!v->valid) return;
-    for (uint32_t i = 0; i < n; i++) {
-        uint32_t row = sel ? sel[i] : i, code = v->form == SC_DICT ? v->codes[row] : bytes[row];
-        if (!sc_bit(v->valid, row)) at[i] += (size - 1 - code) * stride;
-    }
+#define ADD(T)                                                                                                         \
+    do {                                                                                                               \
+        const T *x = v->form == SC_DICT ? (const void *)v->codes : v->data;                                            \
+        for (uint32_t i = 0; i < n && !valid; i++) at[i] += ((uint32_t)x[sel ? sel[i] : i] - min) * stride;            \
+        for (uint32_t i = 0; i < n && valid; i++) {                                                                    \
+            const uint32_t row = sel ? sel[i] : i;                                                                     \
+            at[i] += (sc_bit(valid, row) ? (uint32_t)x[row] - min : size - 1) * stride;                                \
+        }                                                                                                              \
+    } while (0)
+
+static void add_codes(const struct sc_vec *v, uint32_t min, uint32_t size, uint32_t stride, const uint32_t *sel, uint32_t n, uint32_t *at) {
+    const uint64_t *valid = v->valid;
+    if (v->form == SC_DICT) ADD(uint32_t);
+    else BY_WIDTH(ADD)
 }
 
 /* No group is known for any of n combinations. */
@@ -50,20 +92,29 @@ bool sc_codes_given(struct sc_codes *c, const uint32_t *numbers, uint32_t size, 
 
 bool sc_codes_of(struct sc_codes *c, const struct sc_vec *keys, uint32_t n_keys, const uint32_t *sel, uint32_t n, uint32_t *at) {
     uint64_t all = 1, id;
+    bool has_integers = false;
     if (c->is_given) c->n = 0;
     c->is_given = false;
     if (n_keys > SC_CODES_KEYS) return false;
     for (uint32_t k = 0; k < n_keys; k++) {
-        uint32_t size = domain(&keys[k], &id);
+        const bool by_value = n_keys > 1 && is_integer(&keys[k]); /* a single one has the table's array */
+        if (by_value && c->pause) return c->pause--, false;
+        id = c->ids[k];
+        const uint32_t size = by_value ? integer_domain(&keys[k], sel, n, c->by_value[k] ? c->sizes[k] : 0, &id) : domain(&keys[k], &id);
         all *= size;
-        if (!size || all > SC_CODES_MAX) return false;
-        if (c->n && (id != c->ids[k] || size != c->sizes[k])) c->n = 0;
+        has_integers |= by_value;
+        if (!size || all > SC_CODES_MAX) {
+            c->pause = has_integers ? PAUSE_BATCHES : 0;
+            return false;
+        }
+        if (id != c->ids[k] || size != c->sizes[k] || by_value != c->by_value[k]) c->n = 0;
+        c->by_value[k] = by_value;
         c->ids[k] = id;
         c->sizes[k] = size;
     }
     if (!c->n && !begin(c, (uint32_t)all)) return false;
     memset(at, 0, n * sizeof *at);
-    for (uint32_t k = 0, stride = 1; k < n_keys; stride *= c->sizes[k++]) add_codes(&keys[k], c->sizes[k], stride, sel, n, at);
+    for (uint32_t k = 0, stride = 1; k < n_keys; stride *= c->sizes[k++]) add_codes(&keys[k], c->by_value[k] ? (uint32_t)c->ids[k] : 0, c->sizes[k], stride, sel, n, at);
     return true;
 }
 

@@ -1,4 +1,4 @@
-/* Ways round the hash table. Keys with few possible values (dictionary codes, booleans, bytes) number the groups themselves: a row's
+/* Ways round the hash table. Keys with few possible values (dictionary codes, booleans, integers that lie close together) number the groups themselves: a row's
  * group is found by its codes once one row with them has been looked up. Where equal keys follow each other, one look-up
  * serves the whole run. And where they rise, as in tables stored by their key, every run is a new group without a look. */
 #ifndef SC_EXECUTOR_CODES_H
@@ -11,11 +11,13 @@
 #define SC_CODES_GIVEN_MAX ((uint32_t)1 << 18) /* when the input's rows are numbered */
 
 struct sc_codes {
-    uint64_t ids[SC_CODES_KEYS];   /* of the dictionaries that `groups` is for */
+    uint64_t ids[SC_CODES_KEYS];   /* of the dictionaries that `groups` is for, or the least values of integers */
     uint32_t sizes[SC_CODES_KEYS]; /* possible values, null the last */
+    bool by_value[SC_CODES_KEYS];
     unsigned char **groups;        /* by combination; NULL: none looked up yet */
     uint32_t n;                    /* combinations; 0: groups are not valid */
     uint32_t cap;                  /* of groups */
+    uint32_t pause; /* batches for which it is not worth while to look at integers */
     bool is_given; /* `groups` goes by the numbers of sc_codes_given */
 };
 
