@@ -49,15 +49,6 @@ struct sc_exec {
     struct sc_cancel cancel; /* set by the first error; child of the caller's */
 };
 
-/* What a source knows of the batch that it gave out last: rows with the same number have the same values in the first `cols` columns,
- * and others have not. Who groups by these needs no look at them, if `in` is the batch it got. */
-struct sc_numbering {
-    const struct sc_batch *in;
-    const uint32_t *of; /* by row */
-    uint32_t n;         /* numbers are below; they mean the same in every batch of the pipeline */
-    uint32_t cols;
-};
-
 /* A thread at work in a pipeline. */
 struct sc_worker {
     struct sc_exec *exec;
@@ -66,7 +57,6 @@ struct sc_worker {
     uint64_t order; /* place of the current morsel among all that the sink gets: rises within a thread, never used by two */
     uint64_t partition; /* what spark_partition_id() is and rand() is seeded by: the morsel, or the task (pipeline.h) */
     uint64_t united;    /* TaskContext.partitionId: its number in the last union of the pipeline; else as `partition` */
-    struct sc_numbering numbers;
 };
 
 struct sc_node;

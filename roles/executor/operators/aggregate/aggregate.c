@@ -3,7 +3,6 @@
 #include "buffer.h"
 #include "cells.h"
 #include "codes.h"
-#include "pairs.h"
 #include "roles/executor/memory/each.h"
 
 struct agg_state {
@@ -199,10 +198,8 @@ static struct sc_error *push_codes(struct agg_state *s, const struct sc_batch *i
     struct sc_agg_mover *m = &s->mover;
     struct sc_codes *c = &s->codes;
     uint32_t missing = 0, done = 0;
-    const struct sc_numbering *known = &s->w->numbers;
-    bool given = known->in == in && s->op->first_columns && known->cols == s->op->n_groups;
     c->pause |= s->table->listed; /* integers may rise */
-    *ret = given ? sc_codes_given(c, known->of, known->n, sel, n, s->run) : sc_codes_of(c, s->keys, s->op->n_groups, sel, n, s->run);
+    *ret = sc_codes_of(c, s->keys, s->op->n_groups, sel, n, s->run);
     if (!*ret) return NULL;
     unsigned char **rows = m->rows, *const *groups = c->groups;
     uint32_t *miss = m->order;
@@ -321,13 +318,12 @@ static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum 
     sc_arena_reset(s->key_heap);
     for (uint32_t c = 0; c < op->n_groups; c++) SC_TRY(sc_vec_fit(&s->vals[c], in->sel, n, true, s->key_buf[c], s->key_heap, &s->keys[c]));
     if (op->n_groups) {
-        SC_TRY(sc_pairs_push(op, s->w->thread, m, s->keys, sel, n, &(struct sc_pairs_scratch){s->heads, s->run, s->found}, &done));
-        if (!done && waits(s)) {
+        if (waits(s)) {
             sc_node_uses(&op->node, SC_ALGORITHM_NO_PREAGGREGATION);
             return sc_agg_buffer_add(m, s->w->thread, s->keys, s->vals, in->sel, n);
         }
         const bool by_value = op->n_groups == 1 && s->table->table.mode == SC_HASH_ARRAY;
-        if (!done && !by_value) SC_TRY(push_codes(s, in, sel, n, &done));
+        if (!by_value) SC_TRY(push_codes(s, in, sel, n, &done));
         if (!done) SC_TRY(push_hash(s, in, sel, n));
         s->rows += n;
         if (sc_agg_swells(s->table)) SC_TRY(save(s));
@@ -383,7 +379,6 @@ static struct sc_error *try_streaming(struct sc_exec *x, struct sc_aggregate *op
 
 static void release(struct sc_node *node) {
     struct sc_aggregate *op = (struct sc_aggregate *)node;
-    sc_pairs_free(op);
     sc_agg_buffers_free(op);
     free(op->dead);
     op->dead = NULL;
@@ -493,9 +488,6 @@ struct sc_error *sc_aggregate_new(struct sc_exec *x, const struct sc_plan *p, co
     for (size_t i = 0; i < op->cells.selectors.n; i++) exprs[op->n_exprs++] = op->cells.selectors.v[i];
     SC_TRY(layouts_new(x, op, p, tail));
     SC_TRY(try_streaming(x, op, p));
-    if (!op->owned) SC_TRY(sc_pairs_new(x, op));
-    op->first_columns = true;
-    for (uint32_t g = 0; g < op->n_groups; g++) op->first_columns &= exprs[g]->kind == SC_X_COLUMN && exprs[g]->col == g;
     for (uint32_t i = 0; op->from_states && i < op->n_saved; i++) { /* the input's columns behind the keys */
         const struct sc_type *t = op->saved_types[op->n_groups + i];
         SC_TRY_ALLOC(exprs[op->n_exprs++] = sc_expr_column(&x->arena, op->n_groups + i, t, true, (struct sc_str){0}));

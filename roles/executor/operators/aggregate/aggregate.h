@@ -11,7 +11,6 @@
  *   FROM_BUFFERS rows still wait: likewise, but a morsel groups the tables' groups and the waiting rows in a new table.
  *   FROM_LISTS   several whose single keys rose all the way, as in a table stored by its key that threads read by turns: hardly a
  *                group is in two of them (lists.c). Those few are merged, and a morsel is a page of any table.
- *   FROM_PAIRS   nobody made groups: pairs.h.
  *   FROM_SPILLS  somebody saved groups: everybody does; a morsel groups one partition's saved rows anew. When that does not
  *                fit memory either, it saves them over finer partitions and goes on with those one by one.
  *
@@ -56,7 +55,6 @@ struct sc_aggregate {
     uint32_t n_groups, n_aggs, n_saved; /* columns of keys, aggregates, state columns */
     struct sc_agg_call *aggs;
     bool from_states, to_states;
-    bool first_columns;             /* the keys are the input's first columns */
     struct sc_program *program; /* keys, then arguments (or state columns) */
     uint32_t n_exprs;
     struct sc_cells cells; /* their selectors are the program's last results */
@@ -80,9 +78,8 @@ struct sc_aggregate {
     struct sc_agg_buffer *buffers;  /* NULL: rows cannot wait */
     struct sc_groups *tables;
     struct sc_agg_spill *spills;
-    struct sc_pairs_op *pairs;      /* NULL: none */
     /* The result: result.c. */
-    enum { SC_FROM_TABLE, SC_FROM_TABLES, SC_FROM_BUFFERS, SC_FROM_LISTS, SC_FROM_PAIRS, SC_FROM_SPILLS } how;
+    enum { SC_FROM_TABLE, SC_FROM_TABLES, SC_FROM_BUFFERS, SC_FROM_LISTS, SC_FROM_SPILLS } how;
     uint32_t n_parts;
     uint32_t page_morsels; /* FROM_TABLE, FROM_LISTS: into how many a page is cut */
     struct sc_agg_sorted {

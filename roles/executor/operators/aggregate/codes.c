@@ -70,31 +70,16 @@ static void add_codes(const struct sc_vec *v, uint32_t min, uint32_t size, uint3
 
 /* No group is known for any of n combinations. */
 static bool begin(struct sc_codes *c, uint32_t n) {
-    if (c->cap < n) {
-        free(c->groups);
-        c->cap = SC_MAX(n, SC_CODES_MAX);
-        c->groups = malloc(c->cap * sizeof *c->groups);
-        if (!c->groups) c->cap = 0;
-    }
+    if (!c->groups) c->groups = malloc(SC_CODES_MAX * sizeof *c->groups);
     if (!c->groups) return false;
     memset(c->groups, 0, n * sizeof *c->groups);
     c->n = n;
     return true;
 }
 
-bool sc_codes_given(struct sc_codes *c, const uint32_t *numbers, uint32_t size, const uint32_t *sel, uint32_t n, uint32_t *at) {
-    if (!c->is_given) c->n = 0;
-    c->is_given = true;
-    if (size > SC_CODES_GIVEN_MAX || (!c->n && !begin(c, size))) return false;
-    for (uint32_t i = 0; i < n; i++) at[i] = numbers[sel[i]];
-    return true;
-}
-
 bool sc_codes_of(struct sc_codes *c, const struct sc_vec *keys, uint32_t n_keys, const uint32_t *sel, uint32_t n, uint32_t *at) {
     uint64_t all = 1, id;
     bool has_integers = false;
-    if (c->is_given) c->n = 0;
-    c->is_given = false;
     if (n_keys > SC_CODES_KEYS) return false;
     for (uint32_t k = 0; k < n_keys; k++) {
         const bool by_value = n_keys > 1 && is_integer(&keys[k]); /* a single one has the table's array */

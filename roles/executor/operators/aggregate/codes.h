@@ -8,7 +8,6 @@
 
 #define SC_CODES_KEYS 8u
 #define SC_CODES_MAX 16384u /* combinations */
-#define SC_CODES_GIVEN_MAX ((uint32_t)1 << 18) /* when the input's rows are numbered */
 
 struct sc_codes {
     uint64_t ids[SC_CODES_KEYS];   /* of the dictionaries that `groups` is for, or the least values of integers */
@@ -16,16 +15,11 @@ struct sc_codes {
     bool by_value[SC_CODES_KEYS];
     unsigned char **groups;        /* by combination; NULL: none looked up yet */
     uint32_t n;                    /* combinations; 0: groups are not valid */
-    uint32_t cap;                  /* of groups */
     uint32_t pause; /* batches for which it is not worth while to look at integers */
-    bool is_given; /* `groups` goes by the numbers of sc_codes_given */
 };
 
 /* at[i] = the combination of row sel[i] (NULL: i). False when the keys are not of that kind. */
 bool sc_codes_of(struct sc_codes *c, const struct sc_vec *keys, uint32_t n_keys, const uint32_t *sel, uint32_t n, uint32_t *at);
-
-/* As above for rows whose keys have numbers already, below `size`; the same ones in every batch. */
-bool sc_codes_given(struct sc_codes *c, const uint32_t *numbers, uint32_t size, const uint32_t *sel, uint32_t n, uint32_t *at);
 
 /* Runs of equal keys: heads[0 …) = the rows with which they begin, run[i] = the run of row sel[i]. Returns their number; n when the
  * keys have nulls, or are of a kind that is not compared here. */

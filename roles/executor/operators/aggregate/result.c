@@ -1,7 +1,6 @@
 /* The second half: from the threads' tables to the result. See aggregate.h for the ways. */
 #include "buffer.h"
 #include "roles/common/column/sizes.h"
-#include "pairs.h"
 
 #define THREAD_MORSELS 4u  /* with many_morsels: some to spare, since groups differ in size */
 
@@ -31,15 +30,9 @@ struct sc_error *sc_aggregate_finish(struct sc_node *node, uint32_t round, uint6
     struct sc_aggregate *op = (struct sc_aggregate *)node;
     uint32_t width = node->exec->width, full = 0;
     uint64_t groups = 0;
-    bool spilled = false, waits = false, pairs;
+    bool spilled = false, waits = false;
     *ret_jobs = 0;
     if (round) return NULL;
-    SC_TRY(sc_pairs_finish(op, &pairs, &op->n_parts));
-    if (pairs) {
-        sc_node_uses(node, SC_ALGORITHM_DISTINCT_PAIRS);
-        op->how = SC_FROM_PAIRS;
-        return NULL;
-    }
     for (uint32_t i = 0; i < width; i++) {
         struct sc_groups *g = &op->tables[i];
         full += g->n > 0;
@@ -143,7 +136,6 @@ struct result_state {
     struct sc_groups table; /* slots over others' rows, or groups made anew */
     uint64_t last_groups;   /* of the partition before */
     struct later *later;
-    struct sc_pairs_out pairs;
     const struct sc_owned *owned; /* streaming: only such groups of the cursor come out */
     struct {                      /* the groups that came out last, if their states have blocks */
         unsigned char **rows;
@@ -198,7 +190,6 @@ static void clear(struct result_state *s) {
 static void close(void *state) {
     struct result_state *s = state;
     clear(s);
-    sc_pairs_out_free(s->op, &s->pairs);
     for (struct later *t = s->later, *next; t; t = next) {
         next = t->next;
         later_free(t);
@@ -373,7 +364,6 @@ static struct sc_error *morsel(void *state, uint64_t part) {
     struct sc_aggregate *op = s->op;
     uint32_t width = op->node.exec->width;
     clear(s);
-    if (op->how == SC_FROM_PAIRS) return sc_pairs_merge(op, (uint32_t)part, &s->pairs);
     if (op->how == SC_FROM_BUFFERS) return merge_buffers(s, (uint32_t)part);
     s->few = s->out.cap;
     for (uint32_t i = 0; i < width && op->how == SC_FROM_TABLES; i++) s->few = SC_MIN(s->few, sc_agg_few(&op->tables[i].rows, s->out.cap));
@@ -561,7 +551,6 @@ static struct sc_error *next_groups(struct result_state *s, uint32_t *ret_n) {
     uint32_t n = 0;
     SC_TRY(next_block(s, ret_n));
     if (*ret_n) return NULL;
-    if (s->op->how == SC_FROM_PAIRS) return sc_pairs_next(s->op, &s->mover, s->w, &s->pairs, &s->out, ret_n);
     if (s->list) {
         *ret_n = (uint32_t)SC_MIN(s->list_n - s->list_at, s->few);
         sc_rows_fetch(s->op->layout, s->op->node.bound ? 0 : n_used_keys(s->op), s->list + s->list_at, *ret_n);
