@@ -7,10 +7,9 @@
 #define NOWHERE UINT32_MAX
 #define SLOT_BYTES 16u      /* of a group, about */
 #define GROUP_HEAP_MAX 256u /* bytes that count for a group: a row touches no more of a long state */
-#define TABLE_RATIO 2       /* a buffer may take so many times the memory of its groups */
+#define TABLE_RATIO 4       /* a buffer may take so many times the memory of its groups */
 #define SHARE_PARTS 4u      /* a buffer, or a table beside it, may take one of so many parts of the thread's memory */
-#define WIDE_ROW_BYTES 64u  /* copying such a row costs about as much as finding its group in a large table … */
-#define REPEAT_RATIO 1.25   /* … where groups have so many rows early on */
+#define WIDE_ROW_BYTES 64u  /* copying such a row costs about as much as finding its group in a large table */
 #define SKEW_RATIO 4u
 
 #define CHUNK_BYTES 4096u
@@ -311,10 +310,7 @@ static struct sc_error *flush_if_full(struct sc_agg_mover *m, uint32_t thread) {
     const double group_bytes = g->n ? (double)table_bytes(g) / (double)g->n : op->layout->row_bytes;
     const double wanted = b->groups * group_bytes;
     const size_t share = (sc_mem_share(x->pool) / x->width + bytes + table_bytes(g)) / SHARE_PARTS;
-    const size_t least = SC_SIZE(GROUP_BUFFER_BYTES, 0);
-    const bool is_futile = bytes <= 2 * least && bytes > b->rows.n * WIDE_ROW_BYTES && !b->has_flushed &&
-                           (double)b->n > b->groups * REPEAT_RATIO;
-    const double most = SC_MAX(is_futile ? 0 : wanted * TABLE_RATIO, (double)least);
+    const double most = SC_MAX(wanted * TABLE_RATIO, (double)SC_SIZE(GROUP_BUFFER_BYTES, 0));
     if (bytes <= share && (double)bytes <= most && !sc_mem_is_overdrawn(x->pool))
         return NULL;
     b->has_flushed = true;
@@ -323,8 +319,8 @@ static struct sc_error *flush_if_full(struct sc_agg_mover *m, uint32_t thread) {
         return sc_agg_buffer_spill(m, thread);
     for (uint32_t part = 0; part < SC_GROUP_PARTS; part++)
         SC_TRY(sc_agg_buffer_group(m, b, part, g, &op->spills[thread]));
+    b->is_on = bytes <= b->rows.n * WIDE_ROW_BYTES;
     empty(op, b);
-    b->is_on = !is_futile;
     return NULL;
 }
 

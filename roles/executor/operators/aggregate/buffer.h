@@ -4,9 +4,10 @@
  * the keys and arguments of its rows, in small chunks for each part of groups.h, and they are grouped part by part,
  * when the groups of one are in the cache. Within a part rows stay in their order.
  *
- * A buffer takes about as much memory as its groups would, by a HyperLogLog estimate of their number. A full one is
- * grouped into the thread's table or, if that cannot hold the groups, moved to disk as it is. What is left when all
- * rows have come is grouped for all threads at once (result.c). One thread fills a buffer; then any may read it. */
+ * A buffer takes at most a few times the memory that its groups would, by a HyperLogLog estimate of their number. A
+ * full one is grouped into the thread's table or, if that cannot hold the groups, moved to disk as it is. What is left
+ * when all rows have come is grouped for all threads at once (result.c). One thread fills a buffer; then any may read
+ * it. */
 #ifndef SC_EXECUTOR_AGGREGATE_BUFFER_H
 #define SC_EXECUTOR_AGGREGATE_BUFFER_H
 
