@@ -9,7 +9,6 @@
 
 #define DIRECT_VALUES_FREE ((uint64_t)1 << 16)
 #define DIRECT_SPREAD 8u /* values per row that an array may have */
-#define CACHED_ROW_BYTES ((size_t)1 << 20)
 
 struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page) {
     const struct sc_join_page p = {sc_rows_first(r, page), r->pages[page].n};
@@ -59,7 +58,7 @@ struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_join *j, cons
     const uint64_t span = (uint64_t)max - (uint64_t)min;
     const bool direct = min <= max && span < SC_MIN(pages->rows * DIRECT_SPREAD + DIRECT_VALUES_FREE, SC_HASH_ARRAY_MAX);
     bool fits;
-    *d = (struct sc_join_dir){.table.mem = &j->node.mem, .is_large = pages->rows * j->layout->row_bytes > CACHED_ROW_BYTES};
+    *d = (struct sc_join_dir){.table.mem = &j->node.mem, .is_large = pages->rows * j->layout->row_bytes > SC_SIZE(CACHED_JOIN_BYTES, 0)};
     sc_node_uses(&j->node, direct ? SC_ALGORITHM_ARRAY_LOOKUP : SC_ALGORITHM_HASH_TABLE);
     SC_TRY(sc_hash_table_reserve_pages(&d->table, pages->n));
     for (size_t i = 0; i < pages->n; i++) sc_hash_table_add_page(&d->table, pages->v[i].first);

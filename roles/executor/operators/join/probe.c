@@ -2,13 +2,12 @@
  * order of the probe rows, keeps those that match, and puts them out. Where every probe row has at most one match the
  * columns of the probe side are passed on as they are, and build columns are written beside them; else both are gathered.
  * What depends on a row having no match, or any, comes out after the last round. */
+#include "chains.h"
 #include "merge.h"
 #include "search.h"
 #include "roles/executor/memory/each.h"
 
 #define COPIED_ROW_BYTES 128u
-#define WARM_CHAINS 128u
-#define WARM_ROWS 2048u /* of those chains, at most */
 
 struct sc_join_probe {
     struct sc_join *op;
@@ -24,6 +23,7 @@ struct sc_join_probe {
     /* Probe rows whose chains are not at their end, and where they stand. */
     uint32_t *open_rows, n_open, open_at, burst;
     unsigned char **open_heads;
+    struct sc_chains *chains; /* made when needed */
     struct sc_join_codes codes;
     void *cursors[2]; /* by search */
     struct sc_merge_probe *merge;
@@ -249,26 +249,27 @@ static void next_few_pairs(struct sc_join_probe *p, const uint64_t *done) {
     p->over = !open;
 }
 
-/* Each row of a chain is a cache miss that waits for the one before. Going through several chains side by side makes them overlap. */
-static void warm_chains(const struct sc_layout *l, unsigned char *const *heads, uint32_t n) {
-    unsigned char *next[WARM_CHAINS];
-    memcpy(next, heads, n * sizeof *next);
-    for (uint32_t fetched = 0; n && fetched < WARM_ROWS; fetched += n) {
-        uint32_t more = 0;
-        for (uint32_t i = 0; i < n; i++) {
-            unsigned char *b = next[more] = sc_join_next(next[i]);
-            more += b != NULL;
-        }
-        sc_rows_fetch(l, l->n, next, n = more);
+static struct sc_error *next_far_pairs(struct sc_join_probe *p) {
+    if (!p->chains) SC_TRY_ALLOC(p->chains = SC_NEW(&p->mem, struct sc_chains));
+    struct sc_chains *c = p->chains;
+    if (!p->started) c->at = c->n = 0;
+    for (p->n = 0; p->n < p->cap && (c->at < c->n || p->open_at < p->n_open);) {
+        if (c->at == c->n) p->open_at += sc_chains_walk(c, p->open_rows + p->open_at, p->open_heads + p->open_at, p->n_open - p->open_at);
+        const uint32_t n = SC_MIN(c->n - c->at, p->cap - p->n);
+        memcpy(p->rows + p->n, c->rows + c->at, n * sizeof *p->rows);
+        memcpy(p->ptrs + p->n, c->ptrs + c->at, n * sizeof *p->ptrs);
+        c->at += n;
+        p->n += n;
     }
+    p->over = c->at == c->n && p->open_at == p->n_open;
+    sc_rows_fetch(p->op->layout, p->op->layout->n, p->ptrs, p->n);
+    return NULL;
 }
 
 static void next_pairs(struct sc_join_probe *p) {
     bool searches = p->dir->index != NULL;
-    const bool warms = !searches && p->dir->chained && p->dir->is_large;
     uint32_t n = 0, i = p->open_at;
     for (; i < p->n_open && n < p->cap; i++) {
-        if (warms && i % WARM_CHAINS == 0) warm_chains(p->op->layout, p->open_heads + i, SC_MIN(p->n_open - i, WARM_CHAINS));
         unsigned char *b = p->open_heads[i];
         for (; b && n < p->cap; b = follow(p, searches, p->open_rows[i], b), n++) {
             p->rows[n] = p->open_rows[i];
@@ -514,6 +515,8 @@ static struct sc_error *next_round(struct sc_join_probe *p, struct sc_batch **ou
         SC_TRY(next_loop_pairs(p));
     else if (one_is_enough(op->type) || p->overtaken)
         next_few_pairs(p, p->overtaken ? p->overtaken : p->found);
+    else if (p->dir->is_large)
+        SC_TRY(next_far_pairs(p));
     else
         next_pairs(p);
     p->started = true;
