@@ -92,8 +92,9 @@ struct sc_error *sc_rows_pin_all(struct sc_rows *r); /* sealed ones; undone by s
 uint32_t sc_rows_page(const struct sc_rows *r, uint64_t row); /* that has this row */
 static inline unsigned char *sc_rows_first(const struct sc_rows *r, uint32_t page) { return r->pages[page].page->mem; }
 
-/* Brings a byte into the cache. For bursts of many addresses, of which the processor would drop prefetches. */
-static inline void sc_touch(const void *p) { (void)*(const volatile char *)p; }
+/* Brings a byte into the cache. For bursts of many addresses, of which the processor would drop prefetches.
+ * Other threads may write the byte, since its value is not used. */
+__attribute__((no_sanitize("thread"))) static inline void sc_touch(const void *p) { (void)*(const volatile char *)p; }
 
 /* memcpy for a multiple of 8 bytes, without a call. */
 static inline unsigned char *sc_row_copy(unsigned char *to, const unsigned char *from, size_t bytes) {
