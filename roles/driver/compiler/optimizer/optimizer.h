@@ -14,6 +14,12 @@
 #include "roles/driver/compiler/compile.h"
 #include "roles/driver/compiler/logical.h"
 
+/* A set of attribute ids. */
+struct sc_ids {
+    uint64_t *w;
+    uint32_t n; /* words */
+};
+
 struct sc_opt {
     struct sc_arena *a;
     const struct sc_compile_env *env;
@@ -24,6 +30,7 @@ struct sc_opt {
     bool has_references;     /* to shared subplans, when sc_opt_init saw the plan */
     bool has_watermark;      /* likewise */
     bool has_window;         /* likewise */
+    struct sc_ids unnested;  /* the first column of each subquery that has become a join */
     uint64_t n_copied;       /* nodes that sc_opt_fresh has made */
 };
 
@@ -48,10 +55,6 @@ bool sc_opt_is_excluded(const struct sc_compile_env *env, const char *rule); /* 
 #define SC_OPT_DEPTH_MAX 2000u
 
 /* ---- sets of attribute ids (ids.c) ---- */
-struct sc_ids {
-    uint64_t *w;
-    uint32_t n; /* words */
-};
 static inline bool sc_ids_has(const struct sc_ids *s, uint32_t id) { return id / 64 < s->n && s->w[id / 64] >> (id % 64) & 1; }
 SC_NODISCARD bool sc_ids_add(struct sc_arena *a, struct sc_ids *s, uint32_t id); /* false: out of memory */
 SC_NODISCARD bool sc_ids_add_all(struct sc_arena *a, struct sc_ids *s, const struct sc_ids *more);

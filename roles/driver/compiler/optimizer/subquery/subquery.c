@@ -213,6 +213,19 @@ static const struct sc_expr *value_of(struct rewrite *w, const struct sc_subquer
 
 /* ---- expressions ---- */
 
+/* One subquery may stand in several places, as in (SELECT …) BETWEEN 1 AND 2. Each needs columns of its own. */
+static struct sc_subquery occurrence(struct sc_opt *o, const struct sc_expr *e) {
+    struct sc_subquery s = *e->sub;
+    const struct sc_logical *n = s.plan;
+    while (!n->n_out && n->n_children)
+        n = n->children[0];
+    if (n->n_out && sc_ids_has(&o->unnested, n->out[0].id))
+        s.plan = sc_make_fresh(o, s.plan);
+    else if (n->n_out)
+        sc_opt_has_memory(o, sc_ids_add(o->a, &o->unnested, n->out[0].id));
+    return s;
+}
+
 /* coalesce(x, false): the analyzer puts it around IN in a select list. */
 static bool null_is_false(const struct sc_expr *e) {
     return sc_expr_is_call(e, SC_F_COALESCE) && e->n_args == 2 && sc_opt_is_false(e->args[1]) &&
@@ -232,7 +245,7 @@ static const struct sc_expr *rewrite_expr(struct rewrite *w, const struct sc_exp
         x.filter = e->filter ? rewrite_expr(w, e->filter, true) : NULL;
         return sc_make_with_arguments(w->o, &x, &args);
     }
-    struct sc_subquery s = *e->sub;
+    struct sc_subquery s = occurrence(w->o, e);
     if (s.kind == SC_SUB_SCALAR)
         return value_of(w, &s);
     if (s.kind == SC_SUB_EXISTS) {
@@ -262,10 +275,10 @@ static const struct sc_expr *rewrite_conjunct(struct rewrite *w, const struct sc
     if (!is_join)
         return rewrite_expr(w, e, true);
     if (test->sub->kind == SC_SUB_IN) {
-        keep_in(w, *test->sub, is_negated);
+        keep_in(w, occurrence(w->o, test), is_negated);
         return sc_make_bool(w->o, true);
     }
-    const struct right_side r = exists(w, test->sub->plan);
+    const struct right_side r = exists(w, occurrence(w->o, test).plan);
     if (r.plan)
         join(w, is_negated ? SC_JOIN_ANTI : SC_JOIN_SEMI, r);
     return sc_make_bool(w->o, r.plan || !is_negated);
