@@ -3,8 +3,8 @@
  *     PINNED --unpin--> IDLE (in the LRU list) --evict--> WRITING --> ON_DISK --pin--> READING --> PINNED
  *
  * WRITING and READING belong to one thread that does the I/O without the lock; others wait on `changed`. Memory counts
- * in `used` from PINNED to the end of WRITING. Cached blocks (regions.h) are given back to the kernel before anything is evicted,
- * and by a thread of the manager once they have not been needed for SC_MEM_IDLE_MS.
+ * in `used` from PINNED to the end of WRITING. Cached blocks (regions.h) are given back to the kernel when they do not
+ * fit under the limit, and by a thread of the manager once they have not been needed for SC_MEM_IDLE_MS.
  *
  * All threads of the process share the lock, so it guards only lists and counters: no system call runs under it.
  * A function that is "called with the lock" may therefore release it in between. */

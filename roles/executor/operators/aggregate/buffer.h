@@ -53,7 +53,7 @@ struct sc_error *sc_agg_buffer_level(struct sc_agg_mover *m, uint32_t thread);
 struct sc_error *sc_agg_buffer_group(struct sc_agg_mover *m, const struct sc_agg_buffer *b, uint32_t part,
                                      struct sc_groups *g, struct sc_agg_spill *to);
 /* The same for rows of a buffer that were moved to a spill. */
-struct sc_error *sc_agg_group_waiting(struct sc_agg_mover *m, struct sc_rows *rows, struct sc_groups *g,
+struct sc_error *sc_agg_group_waiting(struct sc_agg_mover *m, struct sc_rows *from, struct sc_groups *g,
                                       struct sc_agg_spill *to);
 
 #endif

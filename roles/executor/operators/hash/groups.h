@@ -38,16 +38,16 @@ struct sc_error *sc_groups_init(struct sc_groups *g, const struct sc_layout *l, 
                                 uint32_t fresh_bytes, struct sc_account *mem);
 void sc_groups_free(struct sc_groups *g); /* zeroed is fine */
 
-/* ret_rows[i] = the group of row sel[i] (NULL: i), made when new. Keys are fitted (sc_vec_fit). hash[i] belongs to
+/* out[i] = the group of row sel[i] (NULL: i), made when new. Keys are fitted (sc_vec_fit). hash[i] belongs to
  * sel[i]; with NULL, keys are hashed as far as need be. *ret_done < n when memory is tight: the rest is for after the
  * table was emptied. */
 struct sc_error *sc_groups_find(struct sc_groups *g, const struct sc_vec *keys, const uint64_t *hash,
-                                const uint32_t *sel, uint32_t n, unsigned char **ret_rows, uint32_t *ret_done);
+                                const uint32_t *sel, uint32_t n, unsigned char **out, uint32_t *ret_done);
 
 /* As sc_groups_find for keys that are known to be new and different, until the first sc_groups_find.
  * `sel` is not NULL. */
 struct sc_error *sc_groups_append(struct sc_groups *g, const struct sc_vec *keys, const uint32_t *sel, uint32_t n,
-                                  unsigned char **ret_rows, uint32_t *ret_done);
+                                  unsigned char **out, uint32_t *ret_done);
 
 /* Gives an empty table buckets for about n groups. */
 struct sc_error *sc_groups_expect(struct sc_groups *g, uint64_t n);
@@ -56,7 +56,7 @@ struct sc_error *sc_groups_expect(struct sc_groups *g, uint64_t n);
 struct sc_error *sc_groups_begin_adopting(struct sc_groups *g, uint64_t n);
 /* As sc_groups_find for rows of other tables with the same layout: from[i] becomes the group itself when its key is
  * new. */
-void sc_groups_adopt(struct sc_groups *g, unsigned char *const *from, uint32_t n, unsigned char **ret_rows);
+void sc_groups_adopt(struct sc_groups *g, unsigned char *const *from, uint32_t n, unsigned char **out);
 /* The g->n rows that have become groups. */
 static inline unsigned char *const *sc_groups_adopted(const struct sc_groups *g) {
     return g->table.pages + 1;

@@ -28,7 +28,7 @@ void sc_hash_table_free(struct sc_hash_table *t) {
 }
 
 size_t sc_hash_table_bytes(uint64_t keys) {
-    return (keys / BUCKET_KEYS + 1) * sizeof(struct sc_hash_bucket);
+    return (keys / BUCKET_KEYS + 1) * sizeof(struct sc_tag_bucket);
 }
 
 uint64_t sc_hash_table_capacity(const struct sc_hash_table *t) {
@@ -62,9 +62,9 @@ struct sc_error *sc_hash_table_use_array(struct sc_hash_table *t, int64_t min, u
 
 /* A bucket's tags go to neighbouring ones, so they are counted instead of being searched for room. */
 static void move_buckets(const struct sc_hash_table *from, struct sc_hash_table *to) {
-    struct sc_hash_bucket *buckets = to->buckets;
+    struct sc_tag_bucket *buckets = to->buckets;
     const uint64_t n = to->n;
-    for (const struct sc_hash_bucket *b = from->buckets; b < from->buckets + from->n; b++) {
+    for (const struct sc_tag_bucket *b = from->buckets; b < from->buckets + from->n; b++) {
         const uint32_t used = (uint32_t)__builtin_ctz(sc_hash_candidates(b, 0) | 1u << SC_HASH_SLOTS);
         for (uint32_t i = 0; i < used; i++) {
             uint64_t at = sc_hash_home(n, b->tags[i]);
@@ -76,7 +76,7 @@ static void move_buckets(const struct sc_hash_table *from, struct sc_hash_table 
             buckets[at].ids[slot] = b->ids[i];
         }
     }
-    for (struct sc_hash_bucket *b = buckets; b < buckets + n; b++)
+    for (struct sc_tag_bucket *b = buckets; b < buckets + n; b++)
         b->ids[SC_HASH_SLOTS - 1] = b->tags[SC_HASH_SLOTS - 1] ? b->ids[SC_HASH_SLOTS - 1] : 0;
 }
 
@@ -141,7 +141,7 @@ static void find_in_array(const struct sc_hash_table *t, const struct sc_vec *ke
 }
 
 void sc_hash_table_fetch(const struct sc_hash_table *t, const uint64_t *hash, uint32_t n) {
-    const struct sc_hash_bucket *buckets = t->buckets;
+    const struct sc_tag_bucket *buckets = t->buckets;
     const uint64_t n_buckets = is_large(t) ? t->n : 0;
     for (uint32_t i = 0; i < n && n_buckets; i++) {
         const volatile uint32_t *tags = buckets[sc_hash_home(n_buckets, sc_hash_tag(hash[i]))].tags;
@@ -152,19 +152,19 @@ void sc_hash_table_fetch(const struct sc_hash_table *t, const uint64_t *hash, ui
 static inline __attribute__((always_inline)) void find_in_buckets(const struct sc_hash_table *t, bool prefetches,
                                                                   const uint64_t *hash, uint32_t n,
                                                                   uint32_t *restrict ids) {
-    const struct sc_hash_bucket *buckets = t->buckets, *homes[SC_HASH_BLOCK_ROWS + AHEAD];
+    const struct sc_tag_bucket *buckets = t->buckets, *homes[SC_HASH_BLOCK_ROWS];
     const uint64_t n_buckets = t->n;
     unsigned char *const *pages = t->pages;
-    for (uint32_t i = 0; prefetches && i < n + AHEAD; i++) {
-        homes[i] = buckets + (i < n ? sc_hash_home(n_buckets, sc_hash_tag(hash[i])) : 0);
+    for (size_t i = 0; prefetches && i < n; i++) {
+        homes[i] = buckets + sc_hash_home(n_buckets, sc_hash_tag(hash[i]));
         if (i < AHEAD)
             __builtin_prefetch(homes[i]);
     }
     for (size_t i = 0; i < n; i++) {
         const uint32_t tag = sc_hash_tag(hash[i]);
-        const struct sc_hash_bucket *b = prefetches ? homes[i] : buckets + sc_hash_home(n_buckets, tag);
+        const struct sc_tag_bucket *b = prefetches ? homes[i] : buckets + sc_hash_home(n_buckets, tag);
         uint32_t bits;
-        if (prefetches)
+        if (prefetches && i + AHEAD < n)
             __builtin_prefetch(homes[i + AHEAD]);
         while (SC_UNLIKELY(!(bits = sc_hash_candidates(b, tag))))
             b = b + 1 < buckets + n_buckets ? b + 1 : buckets;
@@ -189,7 +189,7 @@ uint32_t *sc_hash_table_claim_shared(struct sc_hash_table *t, uint32_t tag, uint
     for (;;) {
         const uint64_t at = sc_hash_home(t->n, tag) + *skip / SC_HASH_SLOTS;
         const uint32_t first = *skip % SC_HASH_SLOTS;
-        struct sc_hash_bucket *b = &t->buckets[at < t->n ? at : at - t->n], copy;
+        struct sc_tag_bucket *b = &t->buckets[at < t->n ? at : at - t->n], copy;
         uint64_t words[SC_HASH_SLOTS / 2];
         _Pragma("GCC unroll 4") for (uint32_t i = 0; i < SC_COUNTOF(words); i++) words[i] =
             __atomic_load_n((const uint64_t *)(const void *)b->tags + i, __ATOMIC_RELAXED);

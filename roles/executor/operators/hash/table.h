@@ -28,7 +28,7 @@
 #define SC_HASH_ARRAY_MAX ((uint64_t)1 << 31) /* values */
 _Static_assert(SC_PAGE_BYTES == (size_t)8 << SC_HASH_OFFSET_BITS, "an ID reaches all of a page");
 
-struct sc_hash_bucket {
+struct sc_tag_bucket {
     uint32_t tags[SC_HASH_SLOTS]; /* 0: empty, as are those behind it */
     uint32_t ids[SC_HASH_SLOTS];
 };
@@ -39,7 +39,7 @@ struct sc_hash_table {
     enum { SC_HASH_NONE, SC_HASH_ARRAY, SC_HASH_BUCKETS } mode;
     union {
         uint32_t *array; /* by value - min; then one that stays empty, and that of null */
-        struct sc_hash_bucket *buckets;
+        struct sc_tag_bucket *buckets;
     };
     uint64_t n; /* values, or buckets */
     int64_t min;
@@ -89,7 +89,7 @@ static inline uint64_t sc_hash_home(uint64_t buckets, uint32_t tag) {
 }
 
 /* A bit for each slot that has the tag or is empty. */
-static inline uint32_t sc_hash_candidates(const struct sc_hash_bucket *b, uint32_t tag) {
+static inline uint32_t sc_hash_candidates(const struct sc_tag_bucket *b, uint32_t tag) {
 #ifdef __x86_64__
     const __m128i wanted = _mm_set1_epi32((int)tag), zero = _mm_setzero_si128();
     const __m128i low = _mm_loadu_si128((const void *)b->tags), high = _mm_loadu_si128((const void *)(b->tags + 4));
@@ -107,10 +107,10 @@ static inline uint32_t sc_hash_candidates(const struct sc_hash_bucket *b, uint32
 
 /* The bucket of the first slot that has the tag or is empty, past the first `*skip` slots from the tag's own bucket on.
  * *skip then includes that slot, which is thus number (*skip - 1) % SC_HASH_SLOTS. */
-static inline struct sc_hash_bucket *sc_hash_table_seek(const struct sc_hash_table *t, uint32_t tag, uint32_t *skip) {
+static inline struct sc_tag_bucket *sc_hash_table_seek(const struct sc_hash_table *t, uint32_t tag, uint32_t *skip) {
     uint64_t at = sc_hash_home(t->n, tag) + *skip / SC_HASH_SLOTS;
     for (uint32_t first = *skip % SC_HASH_SLOTS;; at++, *skip += SC_HASH_SLOTS - first, first = 0) {
-        struct sc_hash_bucket *b = &t->buckets[at < t->n ? at : at - t->n];
+        struct sc_tag_bucket *b = &t->buckets[at < t->n ? at : at - t->n];
         const uint32_t bits = sc_hash_candidates(b, tag) >> first;
         if (SC_UNLIKELY(!bits))
             continue;
@@ -121,7 +121,7 @@ static inline struct sc_hash_bucket *sc_hash_table_seek(const struct sc_hash_tab
 
 /* That slot's ID. An empty slot is given the tag, and the caller gives it an ID. */
 static inline uint32_t *sc_hash_table_claim(struct sc_hash_table *t, uint32_t tag, uint32_t *skip) {
-    struct sc_hash_bucket *b = sc_hash_table_seek(t, tag, skip);
+    struct sc_tag_bucket *b = sc_hash_table_seek(t, tag, skip);
     const uint32_t slot = (*skip - 1) % SC_HASH_SLOTS;
     b->tags[slot] = tag;
     return &b->ids[slot];

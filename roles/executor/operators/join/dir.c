@@ -165,7 +165,7 @@ static unsigned char *look_further(const struct sc_join_dir *d, const struct sc_
     uint64_t hash;
     for (uint32_t k = 0; k < j->n_keys; k++) sc_vec_hash(&keys[k], &row, 1, k > 0, &hash);
     for (uint32_t skip = 0;;) {
-        const struct sc_hash_bucket *b = sc_hash_table_seek(&d->table, sc_hash_tag(hash), &skip);
+        const struct sc_tag_bucket *b = sc_hash_table_seek(&d->table, sc_hash_tag(hash), &skip);
         unsigned char *head = row_or_null(d->table.pages, b->ids[(skip - 1) % SC_HASH_SLOTS]);
         if (!head || sc_join_compare(j, keys, &row, &head, 1, &(bool){false})) return head;
     }
