@@ -23,6 +23,8 @@
 #define MADV_POPULATE_WRITE 23
 #endif
 
+#define KEPT_HEAP_BYTES ((size_t)8 << 20)
+#define KEPT_HEAP_PARTS 64u /* of the limit, of which that is at most one */
 #define WAIT_MS 20
 #define WAITS 500u /* ten seconds for other tasks to give back memory */
 #define SMALL_TABLE SC_PAGE_BYTES /* smaller ones come from malloc */
@@ -70,12 +72,20 @@ struct sc_pool {
     atomic_uint threads;
 };
 
+/* glibc keeps twice as much free heap as the largest mapped block that it has freed (mallopt(3)). Until that is large, each statement
+ * gives its arenas back to the kernel and the next one waits for fresh pages. mallopt itself would stop the limit from growing further. */
+static void keep_freed_heap(size_t limit_bytes) {
+    void *volatile block = malloc(SC_MIN(limit_bytes / KEPT_HEAP_PARTS, KEPT_HEAP_BYTES));
+    free(block);
+}
+
 static void *release_idle_blocks(void *arg);
 
 struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret) {
     struct sc_memory *m = calloc(1, sizeof *m);
     SC_TRY_ALLOC(m);
     if (!limit_bytes) limit_bytes = (size_t)sysconf(_SC_PHYS_PAGES) / 4 * 3 * (size_t)sysconf(_SC_PAGESIZE);
+    keep_freed_heap(limit_bytes);
     m->budget = m->limit = limit_bytes;
     m->statm = -1;
     pthread_mutex_init(&m->lock, NULL);
