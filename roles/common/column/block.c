@@ -9,6 +9,7 @@
 
 #define CHECKSUM_AT 24u
 #define ZSTD_LEVEL 1
+#define AHEAD 16u /* strings that are prefetched, since those of a partition lie far apart */
 #define COMPRESSED_BYTES_MIN 512u /* fewer hardly shrink, and a codec takes longer to start than to read them */
 
 enum { ONE = 1, VALID = 2, DICT = 4, NULLS = 8 };
@@ -124,6 +125,10 @@ static void put_strings(struct sc_buf *b, const struct sc_vec *v, const struct r
     for (uint32_t i = 0; i < r->n; i++) total += lengths[i];
     unsigned char *o = sc_buf_reserve(b, total + SC_STRV_INLINE); /* short strings are copied with their padding */
     for (uint32_t i = 0; o && i < r->n; o += lengths[i++]) {
+        if (v->form == SC_FLAT && !r->sel && i + AHEAD < r->n && lengths[i + AHEAD] > SC_STRV_INLINE) {
+            __builtin_prefetch(x[i + AHEAD].ptr);
+            __builtin_prefetch(x[i + AHEAD].ptr + lengths[i + AHEAD] - 1);
+        }
         if (!lengths[i]) continue;
         const struct sc_strv *s = &x[sc_vec_index(v, at(r, i))];
         if (lengths[i] <= SC_STRV_INLINE) memcpy(o, (const char *)s + offsetof(struct sc_strv, prefix), SC_STRV_INLINE);

@@ -24,16 +24,19 @@ static struct sc_error *write_error(int fd, const char *path, int err) {
     return SC_ERR(IO, {"action", "write"}, {"path", path}, {"reason", strerror(err)});
 }
 
-struct sc_error *sc_file_append(int fd, const char *path, const void *p, size_t n) {
-    const char *at = p;
-    while (n) {
-        ssize_t put = SC_WAIT(DISK, write(fd, at, n));
-        if (put < 0 && errno == EINTR) continue;
-        if (put <= 0) return write_error(fd, path, put ? errno : EIO);
-        at += put;
-        n -= (size_t)put;
+struct sc_error *sc_file_append_pieces(int fd, const char *path, struct iovec *pieces, size_t n) {
+    for (size_t done = 0;;) {
+        for (; n && done >= pieces->iov_len; n--) done -= pieces++->iov_len;
+        if (!n) return NULL;
+        *pieces = (struct iovec){(char *)pieces->iov_base + done, pieces->iov_len - done};
+        ssize_t put = SC_WAIT(DISK, writev(fd, pieces, (int)n));
+        if (!put || (put < 0 && errno != EINTR)) return write_error(fd, path, put ? errno : EIO);
+        done = (size_t)SC_MAX(put, 0);
     }
-    return NULL;
+}
+
+struct sc_error *sc_file_append(int fd, const char *path, const void *p, size_t n) {
+    return sc_file_append_pieces(fd, path, &(struct iovec){(void *)(uintptr_t)p, n}, 1);
 }
 
 const char *sc_file_read(int fd, void *to, size_t n, uint64_t offset) {

@@ -2,10 +2,14 @@
 #ifndef SC_SHUFFLE_FILES_H
 #define SC_SHUFFLE_FILES_H
 
+#include <sys/uio.h>
+
 #include "base/error.h"
 
 /* Writes all of it; DISK_FULL and IO name the path. NULL stands for a file of sc_file_temporary: they name its directory. */
 struct sc_error *sc_file_append(int fd, const char *path, const void *p, size_t n);
+/* The same for at most IOV_MAX pieces, which it changes. */
+struct sc_error *sc_file_append_pieces(int fd, const char *path, struct iovec *pieces, size_t n);
 /* Reads exactly n bytes. NULL, or in a few constant words why not. */
 const char *sc_file_read(int fd, void *to, size_t n, uint64_t offset);
 /* Copies [off, off + len) of one file to the end of another. */

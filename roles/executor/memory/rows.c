@@ -9,8 +9,6 @@ typedef struct {
     uint64_t a, b;
 } pair16; /* 16 bytes that are aligned to 8 only */
 
-static bool is_packed(const struct sc_type *t) { return t->id >= SC_T_ARRAY && t->id <= SC_T_STRUCT; }
-
 struct sc_error *sc_layout_new(struct sc_arena *a, const struct sc_type *const *types, const uint8_t *phys, uint32_t n,
                                uint32_t head, uint32_t tail, const struct sc_layout **ret) {
     struct sc_layout *l = SC_NEW(a, struct sc_layout);
@@ -19,7 +17,7 @@ struct sc_error *sc_layout_new(struct sc_arena *a, const struct sc_type *const *
     l->cols = SC_NEW_N(a, struct sc_rowcol, n);
     SC_TRY_ALLOC(l->cols);
     for (uint32_t i = 0; i < n; i++) {
-        l->cols[i] = (struct sc_rowcol){.type = types[i], .phys = is_packed(types[i]) ? SC_P_STR : phys ? phys[i] : (uint8_t)sc_phys_of(types[i])};
+        l->cols[i] = (struct sc_rowcol){.type = types[i], .phys = sc_type_is_packed(types[i]) ? SC_P_STR : phys ? phys[i] : (uint8_t)sc_phys_of(types[i])};
     }
     uint32_t off = head;
     for (uint32_t size = 16; size; size /= 2) /* widest first: no gaps */
@@ -192,6 +190,13 @@ static struct sc_error *dict_hold(struct sc_rows *r, struct sc_dict *d) {
     SC_TRY_ALLOC(p);
     r->dicts = p;
     r->dicts[r->n_dicts++] = sc_dict_ref(d);
+    return NULL;
+}
+
+struct sc_error *sc_rows_keep_strings(struct sc_rows *r, const struct sc_vec *from, struct sc_strv *strings, uint32_t n) {
+    if (from->form == SC_DICT) return dict_hold(r, from->dict);
+    for (uint32_t i = 0; i < n; i++)
+        if (strings[i].n > SC_STRV_INLINE) SC_TRY(keep_string(r, &strings[i]));
     return NULL;
 }
 

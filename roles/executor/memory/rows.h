@@ -78,6 +78,8 @@ void sc_rows_refer(struct sc_rows *r, uint32_t c, const struct sc_vec *v, const 
 struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uint32_t n, unsigned char **ptrs);
 /* Bytes in the heap, those at p or (NULL) any; NULL when memory is exhausted. */
 struct sc_error *sc_rows_keep(struct sc_rows *r, const char *p, uint32_t n, const char **ret);
+/* Makes n strings, which were taken from `from`, last as long as the rows. */
+struct sc_error *sc_rows_keep_strings(struct sc_rows *r, const struct sc_vec *from, struct sc_strv *strings, uint32_t n);
 /* No more rows come: the last pages are unpinned too, unless pages are kept. */
 void sc_rows_seal(struct sc_rows *r);
 /* Moves the pages of `from` behind those of r, and leaves it empty. Both are sealed, keep no pages, and were filled by sc_rows_copy. */
@@ -147,7 +149,8 @@ void sc_row_cursor_end(struct sc_row_cursor *c); /* any time; again is fine */
 void sc_rows_get(const struct sc_rowcol *c, unsigned char *const *ptrs, uint32_t n, const uint32_t *at, struct sc_vec *out);
 
 /* Is it an array, map or struct, which rows keep as a string? */
-static inline bool sc_rowcol_packed(const struct sc_rowcol *c) { return c->type->id >= SC_T_ARRAY && c->type->id <= SC_T_STRUCT; }
+static inline bool sc_type_is_packed(const struct sc_type *t) { return t->id >= SC_T_ARRAY && t->id <= SC_T_STRUCT; }
+static inline bool sc_rowcol_packed(const struct sc_rowcol *c) { return sc_type_is_packed(c->type); }
 /* sc_rows_get for these: makes the vector in memory of `a`. With `at` it has `total` rows, and those that are not named are null. */
 struct sc_error *sc_rows_unpack(const struct sc_rowcol *c, unsigned char *const *ptrs, uint32_t n, const uint32_t *at, uint32_t total, struct sc_arena *a,
                                 struct sc_vec *out);

@@ -8,10 +8,10 @@
 
 #define NULL_MARK 0x9e3779b97f4a7c15ULL
 
-static uint64_t add_value(uint64_t hash, const struct sc_rowcol *column, const unsigned char *row, size_t size) {
-    const void *value = row + column->off;
+static uint64_t add_value(uint64_t hash, const struct sc_chunk_column *column, uint32_t row, size_t size) {
+    const void *value = (const char *)column->values + row * size;
     uint64_t word = 0;
-    if (sc_row_null(column, row))
+    if (column->has_null && !column->is_valid[row])
         return sc_mix64(sc_mix64(hash) + NULL_MARK);
     if (column->phys == SC_P_STR)
         return XXH3_64bits_withSeed(sc_strv_ptr(value), ((const struct sc_strv *)value)->n, hash);
@@ -24,15 +24,15 @@ static uint64_t add_value(uint64_t hash, const struct sc_rowcol *column, const u
     return sc_mix64(hash ^ word) + 1;
 }
 
-uint64_t sc_shuffle_checksum(const struct sc_layout *layout, unsigned char *const *rows, const uint32_t *partitions,
-                             uint32_t n, uint64_t *scratch) {
+uint64_t sc_shuffle_checksum(const struct sc_shuffle_chunk *c, uint32_t from, uint64_t *scratch) {
+    const uint32_t n = c->n - from;
     uint64_t sum = 0;
     for (uint32_t i = 0; i < n; i++)
-        scratch[i] = sc_mix64(partitions[i] + NULL_MARK);
-    for (const struct sc_rowcol *column = layout->cols; column < layout->cols + layout->n; column++) {
+        scratch[i] = sc_mix64(c->partitions[from + i] + NULL_MARK);
+    for (const struct sc_chunk_column *column = c->cols; column < c->cols + c->n_cols; column++) {
         const size_t size = sc_phys_size((enum sc_phys)column->phys);
         for (uint32_t i = 0; i < n; i++)
-            scratch[i] = add_value(scratch[i], column, rows[i], size);
+            scratch[i] = add_value(scratch[i], column, from + i, size);
     }
     for (uint32_t i = 0; i < n; i++)
         sum += scratch[i];
