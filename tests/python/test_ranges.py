@@ -53,6 +53,7 @@ KEYS = [
     "CAST(id AS DECIMAL(10, 0)) * 100000000000000000000",
     "CAST(id AS DECIMAL(5, 0)) * CAST(id AS DECIMAL(20, 0))",
     "concat('a prefix that is longer than a word ', id % 500)",
+    "if(id % 97 = 0, element_at(array('', 'http', 'http://', 'http;', 'é'), int(id % 5) + 1), 'http://' || id)",
     "concat(if(id % 2 = 0, 'k', 'K'), id % 51) COLLATE UTF8_LCASE",
     "array(concat(if(id % 2 = 0, 'k', 'K'), id % 51) COLLATE UTF8_LCASE)",
     "binary(string(id))",

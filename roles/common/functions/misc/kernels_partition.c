@@ -7,6 +7,12 @@
 #include "roles/common/expr/eval/nested.h"
 
 #define SIGN_BIT ((uint64_t)1 << 63)
+#define BLOCK_ROWS 256u
+
+struct range_bounds {
+    struct sc_str shared; /* what all strings among the first key's bounds begin with, which prefixes leave out */
+    uint64_t *prefixes;
+};
 
 static bool is_literal(const struct sc_expr *e) {
     return e->kind == SC_X_LITERAL && !e->value->null;
@@ -36,33 +42,51 @@ static uint64_t float_prefix(double value) {
     return bits & SIGN_BIT ? ~bits : bits | SIGN_BIT;
 }
 
-static uint64_t string_prefix(struct sc_str s) {
+static uint64_t string_prefix(struct sc_str shared, struct sc_str s) {
+    const int sign = shared.n ? memcmp(s.p, shared.p, SC_MIN(s.n, shared.n)) : 0;
     uint64_t prefix = 0;
-    for (size_t i = 0; i < sizeof prefix; i++)
-        prefix = prefix << 8 | (i < s.n ? (unsigned char)s.p[i] : 0u);
-    return prefix;
+    if (sign || s.n <= shared.n)
+        return sign > 0 ? UINT64_MAX : 0;
+    if (s.n - shared.n >= sizeof prefix)
+        memcpy(&prefix, s.p + shared.n, sizeof prefix);
+    else
+        memcpy(&prefix, s.p + shared.n, s.n - shared.n);
+    return __builtin_bswap64(prefix);
 }
 
-static uint64_t value_prefix(const struct sc_vec *v, uint32_t row) {
+static inline uint64_t value_prefix(struct sc_str shared, const struct sc_vec *v, uint32_t row) {
     if (v->phys == SC_P_F32)
         return float_prefix((double)((const float *)sc_vec_values(v))[sc_vec_index(v, row)]);
     if (v->phys == SC_P_F64)
         return float_prefix(((const double *)sc_vec_values(v))[sc_vec_index(v, row)]);
     if (v->phys == SC_P_STR)
-        return string_prefix(sc_strv_str((const struct sc_strv *)sc_vec_values(v) + sc_vec_index(v, row)));
+        return string_prefix(shared, sc_vec_str(v, row));
     if (v->phys < SC_P_I8 || v->phys > SC_P_I128)
         return 0;
     sc_i128 value = sc_int_at(sc_vec_values(v), v->phys, sc_vec_index(v, row));
     return (uint64_t)SC_MAX(SC_MIN(value, (sc_i128)INT64_MAX), (sc_i128)INT64_MIN) ^ SIGN_BIT;
 }
 
-static uint64_t key_prefix(char digit, const struct sc_vec *v, uint32_t row) {
+static inline uint64_t key_prefix(char digit, struct sc_str shared, const struct sc_vec *v, uint32_t row) {
     if (sc_vec_is_null(v, row))
         return (digit - '0') & SC_KEY_NULLS_LAST ? UINT64_MAX : 0;
-    return (digit - '0') & SC_KEY_DESCENDING ? ~value_prefix(v, row) : value_prefix(v, row);
+    return (digit - '0') & SC_KEY_DESCENDING ? ~value_prefix(shared, v, row) : value_prefix(shared, v, row);
 }
 
-/* The state is the prefix of each bound. */
+static struct sc_str shared_start(const struct sc_vec *v, uint32_t n) {
+    struct sc_str shared = {0};
+    for (uint32_t i = 0; v->phys == SC_P_STR && i < n; i++) {
+        if (sc_vec_is_null(v, i))
+            continue;
+        const struct sc_str s = sc_vec_str(v, i);
+        size_t k = shared.p ? 0 : s.n;
+        while (k < SC_MIN(shared.n, s.n) && shared.p[k] == s.p[k])
+            k++;
+        shared = (struct sc_str){s.p, k};
+    }
+    return shared;
+}
+
 static struct sc_error *prepare(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env,
                                 const void **ret) {
     struct sc_vec list;
@@ -71,22 +95,25 @@ static struct sc_error *prepare(struct sc_arena *a, const struct sc_expr *e, str
         return SC_ERR(INVALID_ARGUMENT, {"what", "Invalid range partitioning"},
                       {"reason", "each key requires an order and a constant array of bounds of its type"});
     const struct sc_expr *bounds = e->args[2];
-    uint64_t *prefixes = SC_NEW_N(a, uint64_t, bounds->value->n_items);
-    SC_TRY_ALLOC(*ret = prefixes);
+    struct range_bounds *b = SC_NEW(a, struct range_bounds);
+    SC_TRY_ALLOC(*ret = b);
+    SC_TRY_ALLOC(b->prefixes = SC_NEW_N(a, uint64_t, bounds->value->n_items));
     SC_TRY(sc_literal_vec(a, bounds->type, &bounds->value, 1, &list));
+    b->shared = shared_start(&list.child[0], bounds->value->n_items);
     for (uint32_t i = 0; i < bounds->value->n_items; i++)
-        prefixes[i] = key_prefix(e->args[0]->value->s.p[0], &list.child[0], i);
+        b->prefixes[i] = key_prefix(e->args[0]->value->s.p[0], b->shared, &list.child[0], i);
     return NULL;
 }
 
 /* ---- searching ---- */
 
-/* Without branches, which a search mispredicts half of the time. */
-static uint32_t count_smaller(const uint64_t *sorted, uint32_t n, uint64_t prefix) {
-    uint32_t low = 0;
-    for (; n > 1; n -= n / 2)
-        low += (sorted[low + n / 2 - 1] < prefix) * (n / 2);
-    return low + (n && sorted[low] < prefix);
+/* For many prefixes side by side, since each step of one search waits for the last. */
+static void count_smaller(const uint64_t *sorted, uint32_t n_sorted, const uint64_t *prefixes, uint32_t n,
+                          uint32_t *counts) {
+    memset(counts, 0, n * sizeof *counts);
+    for (uint32_t left = n_sorted + 1, half; (half = left / 2); left -= half)
+        for (uint32_t i = 0; i < n; i++)
+            counts[i] += half & -(uint32_t)(sorted[counts[i] + half - 1] < prefixes[i]);
 }
 
 static bool follows_bound(const struct sc_call *c, struct sc_str order, uint32_t row, uint32_t bound) {
@@ -99,22 +126,36 @@ static bool follows_bound(const struct sc_call *c, struct sc_str order, uint32_t
     return false;
 }
 
+/* `low` is the first bound that has the row's prefix. */
+static uint32_t break_tie(const struct sc_call *c, struct sc_str order, uint32_t row, uint32_t low) {
+    const uint64_t *prefixes = ((const struct range_bounds *)c->state)->prefixes, prefix = prefixes[low];
+    for (uint32_t high = c->e->args[2]->value->n_items; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (prefixes[middle] == prefix && follows_bound(c, order, row, middle))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 static struct sc_error *k_range_partition_id(struct sc_call *c) {
-    struct sc_str order = c->e->args[0]->value->s;
-    uint32_t n_bounds = c->e->args[2]->value->n_items;
-    const uint64_t *prefixes = c->state;
-    SC_EACH(c, i) {
-        uint64_t prefix = key_prefix(order.p[0], &c->args[1], i);
-        uint32_t low = count_smaller(prefixes, n_bounds, prefix);
-        uint32_t high = low < n_bounds && prefixes[low] == prefix ? n_bounds : low;
-        while (low < high) {
-            uint32_t middle = low + (high - low) / 2;
-            if (prefixes[middle] == prefix && follows_bound(c, order, i, middle))
-                low = middle + 1;
-            else
-                high = middle;
+    const struct sc_str order = c->e->args[0]->value->s;
+    const uint32_t n_bounds = c->e->args[2]->value->n_items;
+    const struct range_bounds b = *(const struct range_bounds *)c->state;
+    const struct sc_vec key = c->args[1];
+    uint64_t prefixes[BLOCK_ROWS];
+    uint32_t lows[BLOCK_ROWS];
+    for (uint32_t from = 0; from < c->n; from += BLOCK_ROWS) {
+        const uint32_t n = SC_MIN(c->n - from, BLOCK_ROWS);
+        for (uint32_t i = 0; i < n; i++)
+            prefixes[i] = key_prefix(order.p[0], b.shared, &key, c->rows ? c->rows[from + i] : from + i);
+        count_smaller(b.prefixes, n_bounds, prefixes, n, lows);
+        for (uint32_t i = 0; i < n; i++) {
+            const uint32_t row = c->rows ? c->rows[from + i] : from + i, low = lows[i];
+            const bool ties = low < n_bounds && b.prefixes[low] == prefixes[i];
+            ((int32_t *)c->out)[row] = (int32_t)(ties ? break_tie(c, order, row, low) : low);
         }
-        ((int32_t *)c->out)[i] = (int32_t)low;
     }
     return NULL;
 }
