@@ -41,9 +41,7 @@ static struct sc_error *partial_out(struct sc_planner *p, const struct sc_logica
     return NULL;
 }
 
-/* Do footers tell how many values the keys have? A guess is too high for most expressions and text files, and without a partial
- * aggregate all rows of a few groups would go to a few tasks. */
-static bool keys_are_counted(const struct sc_plan *n, const struct sc_expr *const *groups, uint32_t n_groups) {
+bool sc_physical_keys_are_counted(const struct sc_plan *n, const struct sc_expr *const *groups, uint32_t n_groups) {
     for (uint32_t i = 0; i < n_groups; i++) {
         const struct sc_plan *at = groups[i]->kind == SC_X_COLUMN ? n : NULL;
         uint32_t col = groups[i]->col;
@@ -144,7 +142,7 @@ struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_log
         enum sc_sharing sharing;
         SC_TRY(sc_physical_share_shuffle(p, p->aggregate, n, groups, f, &sharing));
         together = sharing == SC_SHARING_TOGETHER;
-        if (sharing == SC_SHARING_NONE && (p->seed || keys_are_counted(f->root, groups, n_groups))) {
+        if (sharing == SC_SHARING_NONE && (p->seed || sc_physical_keys_are_counted(f->root, groups, n_groups))) {
             SC_TRY(sc_exchange_hash(p, f, groups, n->exprs.exprs, n_groups, sc_exchange_parts(p, f->bytes)));
             together = true;
         }

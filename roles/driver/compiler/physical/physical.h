@@ -91,6 +91,9 @@ struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logica
 struct sc_error *sc_physical_aggregate(struct sc_planner *p, const struct sc_logical *n, struct sc_frag *ret);
 /* The groups of the aggregate n within each task, with their states. */
 struct sc_error *sc_physical_partial(struct sc_planner *p, const struct sc_logical *n, double rows, struct sc_frag *ret);
+/* Do footers tell how many values the keys have? A guess is too high for most expressions and text files, and if rows are not grouped
+ * or ranked before a shuffle, all those of a few keys go to a few tasks. */
+bool sc_physical_keys_are_counted(const struct sc_plan *n, const struct sc_expr *const *groups, uint32_t n_groups);
 
 /* grouping_sets.c: where the aggregate n reads an Expand that can repeat groups instead of rows, makes f its input as keys and
  * states, and returns its functions, bound. Else *ret_calls is NULL and nothing is lowered. */

@@ -139,7 +139,7 @@ static struct sc_error *add_window(struct sc_planner *p, const struct sc_logical
 }
 
 /* Are only the first rows of each partition wanted, and may they be a small part of what a task has? Each task keeps as many. */
-static bool pays_to_cut_early(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f, double *ret_rows) {
+static bool pays_to_cut_early(struct sc_planner *p, const struct sc_logical *n, const struct sc_frag *f, bool is_counted, double *ret_rows) {
     const struct sc_expr *rank = n->window.fns[0];
     const struct sc_expr *const *partition = rank->args + rank->window->n_args;
     double kept = (double)n->window.most;
@@ -147,7 +147,7 @@ static bool pays_to_cut_early(struct sc_planner *p, const struct sc_logical *n, 
         return false;
     for (uint32_t i = 0; i < rank->window->n_partition; i++) {
         const struct sc_attr_stats *s = partition[i]->kind == SC_X_COLUMN ? sc_stats_attr(sc_stats_of(&p->o, n), partition[i]->col) : NULL;
-        if (s && s->known && s->distinct < s->of_rows) /* else the estimate is only the row count */
+        if (s && (is_counted || (s->known && s->distinct < s->of_rows))) /* else the estimate is only the row count */
             kept *= s->distinct;
     }
     const struct sc_volume all = sc_frag_volume(f), cut = {SC_MIN(kept * sc_physical_tasks(p), all.rows), all.row_bytes};
@@ -181,7 +181,9 @@ struct sc_error *sc_physical_window(struct sc_planner *p, const struct sc_logica
     const struct sc_expr *const *partition = n->window.fns[0]->args + w->n_args;
     SC_TRY(sc_physical_lower(p, n->children[0], f));
     double kept;
-    if (pays_to_cut_early(p, n, f, &kept))
+    const struct sc_expr **keys;
+    SC_TRY(sc_physical_bind_all(p, partition, w->n_partition, f, &keys));
+    if (pays_to_cut_early(p, n, f, sc_physical_keys_are_counted(f->root, keys, w->n_partition), &kept))
         SC_TRY(cut_early(p, n, kept, f));
     uint32_t n_out = f->root->out.n + n->window.n;
     if (!sc_frag_is_one(f))
