@@ -74,7 +74,7 @@ static struct sc_error *take_plan(struct sc_executor *x, const Sc__StagePlan *m)
     p->stage_attempt = m->stage_attempt;
     p->time_zone = zone ? sc_arena_strdup(&p->mem, zone) : NULL;
     p->batch_rows = batch && sc_parse_bytes(sc_str_c(batch), 1, &rows) && rows > 0 && rows <= SC_BATCH_ROWS_MAX ? (uint32_t)rows : SC_BATCH_ROWS;
-    p->compress = !compress || strcmp(compress, "false") != 0;
+    p->compress = compress ? strcmp(compress, "false") != 0 : !m->is_on_one_host;
     p->fetch = fetch_limits(x, m);
     p->bytes = sc_arena_str(&p->mem, (struct sc_str){(char *)m->plan.data, m->plan.len});
     p->n_to_download = m->plan_size;

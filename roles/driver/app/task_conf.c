@@ -15,9 +15,11 @@ struct sc_error *sc_app_task_conf(const struct sc_app *a, struct wait *w) {
         SC_TRY(view->remote->settings(view->self, &w->mem, a->o.master != NULL, &settings, &n));
     SC_TRY_ALLOC(w->task_conf = SC_NEW_N(&w->mem, struct sc_option, SC_COUNTOF(keys) + n));
     for (size_t i = 0; i < SC_COUNTOF(keys); i++) {
-        const char *value = sc_conf_str(w->conf, keys[i]);
+        const char *key = sc_conf_info(keys[i])->key;
+        const char *value =
+            keys[i] == SC_K_SHUFFLE_COMPRESS ? sc_conf_explicit(w->conf, key) : sc_conf_str(w->conf, keys[i]);
         if (value)
-            w->task_conf[w->n_task_conf++] = (struct sc_option){sc_str_c(sc_conf_info(keys[i])->key), sc_str_c(value)};
+            w->task_conf[w->n_task_conf++] = (struct sc_option){sc_str_c(key), sc_str_c(value)};
     }
     for (size_t i = 0; i < n; i++) {
         const char *key = sc_arena_printf(&w->mem, SC_TASK_STORAGE_PREFIX SC_STR_FMT, SC_STR_ARG(settings[i].key));

@@ -3,6 +3,16 @@
 #include "roles/common/proto/messages.h"
 #include "state.h"
 
+static bool is_on_one_host(const struct sc_sched *s, const char *host) {
+    size_t n = 0;
+    for (const struct executor *x = s->execs.v; x < s->execs.v + s->execs.n; x++) {
+        if (x->up && strcmp(x->host, host) != 0)
+            return false;
+        n += x->up;
+    }
+    return n > 1;
+}
+
 void sc_sched_send_plan(struct sc_sched *s, const struct job *j, struct stage *st, uint32_t exec) {
     Sc__StagePlan m = SC__STAGE_PLAN__INIT;
     m.job = j->id;
@@ -11,6 +21,7 @@ void sc_sched_send_plan(struct sc_sched *s, const struct job *j, struct stage *s
     m.hash = (ProtobufCBinaryData){sizeof st->hash, st->hash};
     m.conf = j->conf;
     m.n_conf = j->n_conf;
+    m.is_on_one_host = is_on_one_host(s, s->execs.v[exec].host);
     if (st->is_barrier)
         m.barrier_addresses = (char *)(uintptr_t)st->barrier.addresses;
     if (st == &j->stages[j->n_stages - 1]) {
