@@ -115,6 +115,14 @@ def joins():
     for key in "k", "s":
         build = f"(SELECT * FROM t WHERE id < {1.1 * KEYS} AND id % 10 > 1)"
         yield digested("a.id + 3 * b.id", f"t a JOIN {build} b USING ({key})"), pairs
+    # The build side has chains of all lengths up to 131,072 rows, and each is met twice.
+    length = "if(id < 262144, int(log2(id + 1)), id DIV 40)"
+    chains = collections.defaultdict(list)
+    for i in range(ROWS):
+        chains[(i + 1).bit_length() - 1 if i < 262144 else i // 40].append(i)
+    build, probe = f"(SELECT id, {length} AS k FROM range({ROWS}))", "(SELECT id, id % 10000 AS k FROM range(20000))"
+    pairs = f"(SELECT /*+ BROADCAST(b) */ a.id + 3 * b.id AS p FROM {probe} a JOIN {build} b USING (k))"
+    yield digested("p", pairs), digest(a + 3 * b for a in range(20000) for b in chains.get(a % 10000, ()))
 
 
 def windows():

@@ -104,6 +104,7 @@ void sc_join_probe_free(struct sc_join_probe *p) {
     if (!p) return;
     loop_unpin(p);
     sc_join_codes_free(&p->codes);
+    sc_chains_forget(p->chains);
     for (uint32_t i = 0; i < SC_COUNTOF(p->cursors) && p->cursors[i]; i++) p->op->searches[i]->close(p->cursors[i]);
     sc_merge_probe_free(p->merge);
     sc_run_free(p->keys_run);
@@ -115,6 +116,7 @@ void sc_join_probe_free(struct sc_join_probe *p) {
 void sc_join_probe_pass(struct sc_join_probe *p, const struct sc_join_dir *d, uint64_t *found, bool last) {
     p->dir = d;
     p->codes.id = 0;
+    sc_chains_forget(p->chains);
     p->found = found;
     p->own_found = false;
     p->last = last;
@@ -252,14 +254,11 @@ static void next_few_pairs(struct sc_join_probe *p, const uint64_t *done) {
 static struct sc_error *next_far_pairs(struct sc_join_probe *p) {
     if (!p->chains) SC_TRY_ALLOC(p->chains = SC_NEW(&p->mem, struct sc_chains));
     struct sc_chains *c = p->chains;
+    c->mem = &p->op->node.mem;
     if (!p->started) c->at = c->n = 0;
     for (p->n = 0; p->n < p->cap && (c->at < c->n || p->open_at < p->n_open);) {
-        if (c->at == c->n) p->open_at += sc_chains_walk(c, p->open_rows + p->open_at, p->open_heads + p->open_at, p->n_open - p->open_at);
-        const uint32_t n = SC_MIN(c->n - c->at, p->cap - p->n);
-        memcpy(p->rows + p->n, c->rows + c->at, n * sizeof *p->rows);
-        memcpy(p->ptrs + p->n, c->ptrs + c->at, n * sizeof *p->ptrs);
-        c->at += n;
-        p->n += n;
+        if (c->at == c->n) SC_TRY(sc_chains_walk(c, p->open_rows + p->open_at, p->open_heads + p->open_at, p->n_open - p->open_at, &p->open_at));
+        p->n += sc_chains_take(c, p->cap - p->n, p->rows + p->n, p->ptrs + p->n);
     }
     p->over = c->at == c->n && p->open_at == p->n_open;
     sc_rows_fetch(p->op->layout, p->op->layout->n, p->ptrs, p->n);
