@@ -41,6 +41,7 @@ struct sc_row_filter {
     uint32_t (*values)(const struct sc_row_filter *f, int64_t *out, uint32_t most);
     /* So many rows of which this is known are in the table; told before they are read. */
     void (*learn)(const struct sc_row_filter *f, const struct sc_col_stats *s, uint64_t rows);
+    bool is_costly; /* picking takes about half as long as what it spares a row */
 };
 
 struct sc_reader_env {

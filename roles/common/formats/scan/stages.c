@@ -129,7 +129,7 @@ static struct sc_error *judge(const struct sc_scan_stage *st, const struct sc_ba
 static void select_rows(struct sc_scan_stage *st, struct sc_batch *b, const uint32_t *to, uint32_t n) {
     st->in += sc_batch_count(b);
     st->passed += n;
-    if (st->row_filter && st->in > TRIAL_ROWS && st->passed > st->in / 10 * 9) st->is_off = true;
+    if (st->row_filter && st->in > TRIAL_ROWS && st->passed > st->in / 10 * (st->row_filter->is_costly ? 6 : 9)) st->is_off = true;
     b->sel = n == b->rows ? NULL : to;
     b->n_sel = n;
 }

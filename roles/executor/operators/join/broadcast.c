@@ -87,11 +87,12 @@ static struct sc_error *fill(struct sc_node *join) {
         join->sink->close(sink);
     if (source)
         read->source->close(source);
-    uint64_t jobs = 0;
-    if (!e)
-        e = join->sink->finish(join, 0, &jobs);
-    for (uint64_t i = 0; i < jobs && !e; i++)
-        e = join->sink->job(join, &w, 0, i);
+    uint64_t jobs = 1;
+    for (uint32_t round = 0; jobs && !e; round++) {
+        e = join->sink->finish(join, round, &jobs);
+        for (uint64_t i = 0; i < jobs && !e; i++)
+            e = join->sink->job(join, &w, round, i);
+    }
     return e;
 }
 

@@ -1,5 +1,6 @@
 /* Building a join's operator and its right side. The protocol is in join.h. */
 #include "merge.h"
+#include "radix.h"
 #include "search.h"
 #include "roles/executor/memory/each.h"
 
@@ -167,7 +168,7 @@ static struct sc_error *fill_filters(struct sc_join *op) {
         struct sc_rows *r = &op->sides[t].rows;
         for (uint32_t p = 0; p < r->n_pages; p++) {
             SC_TRY(sc_rows_pin(r, p));
-            sc_join_filters_fill_page(op, r, p);
+            sc_join_filters_fill_page(op, r, p, SC_FILL_ALL | SC_FILL_ALONE);
             sc_rows_unpin(r, p, false);
         }
         sc_rows_free(r);
@@ -176,7 +177,7 @@ static struct sc_error *fill_filters(struct sc_join *op) {
 }
 
 static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
-    uint32_t width = op->node.exec->width;
+    uint32_t width = op->node.exec->width, page_rows = 0;
     size_t bytes = 0;
     int64_t min = INT64_MAX, max = INT64_MIN;
     *ret_jobs = 0;
@@ -185,6 +186,7 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         if (!s->rows.layout) continue;
         sc_rows_seal(&s->rows);
         op->rows += s->rows.n;
+        page_rows = s->rows.per_page;
         op->null_key |= s->null_keys > 0;
         op->any |= s->rows.n || s->null_keys;
         bytes += sc_rows_bytes(&s->rows);
@@ -213,13 +215,18 @@ static struct sc_error *prepare(struct sc_join *op, uint64_t *ret_jobs) {
         *ret_jobs += (op->sides[t].rows.n_pages + JOB_PAGES - 1) / JOB_PAGES;
     }
     bool direct = op->n_keys == 1 && op->integer[0] && !op->null_safe;
-    return make_directory(op, direct ? min : 1, direct ? max : 0);
+    SC_TRY(make_directory(op, direct ? min : 1, direct ? max : 0));
+    SC_TRY(sc_join_radix_new(&op->dir, *ret_jobs, JOB_PAGES * page_rows, op->rows));
+    *ret_jobs += sc_join_has_bloom(op);
+    return NULL;
 }
 
 static struct sc_error *finish(struct sc_node *node, uint32_t round, uint64_t *ret_jobs) {
     struct sc_join *op = (struct sc_join *)node;
     *ret_jobs = 0;
     if (!round) return prepare(op, ret_jobs);
+    if (op->dir.radix && round > 1) sc_join_radix_finish(&op->dir, op);
+    if (op->dir.radix) *ret_jobs = sc_join_radix_ranges(&op->dir);
     if (!op->dir.merge) return NULL;
     SC_TRY(sc_merge_decide(op));
     if (!op->dir.merge) *ret_jobs = node->exec->width; /* partitions after all */
@@ -265,8 +272,17 @@ struct sc_error *sc_join_spread(struct sc_join *op, uint32_t t) {
 static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t round, uint64_t i) {
     struct sc_join *op = (struct sc_join *)node;
     (void)w;
-    (void)round;
     if (op->ways) return op->dir.merge ? sc_merge_survey(op, (uint32_t)i) : sc_join_spread(op, (uint32_t)i);
+    if (round) {
+        sc_join_radix_insert(&op->dir, op, (uint32_t)i);
+        return NULL;
+    }
+    if (sc_join_has_bloom(op) && !i--) { /* the longest job comes first */
+        for (const struct sc_join_side *side = op->sides; side < op->sides + node->exec->width; side++)
+            for (uint32_t p = 0; p < side->rows.n_pages; p++) sc_join_filters_fill_page(op, &side->rows, p, SC_FILL_BLOOM | SC_FILL_ALONE);
+        return NULL;
+    }
+    const uint64_t number = i;
     for (uint32_t t = 0, before = 0;; before += op->sides[t++].rows.n_pages) {
         struct sc_rows *r = &op->sides[t].rows;
         uint64_t jobs = (r->n_pages + JOB_PAGES - 1) / JOB_PAGES;
@@ -274,10 +290,12 @@ static struct sc_error *job(struct sc_node *node, struct sc_worker *w, uint32_t 
             i -= jobs;
             continue;
         }
-        for (uint32_t p = (uint32_t)i * JOB_PAGES; p < r->n_pages && p < (i + 1) * JOB_PAGES; p++) {
-            sc_join_filters_fill_page(op, r, p);
-            if (!op->dir.index) sc_join_dir_insert(&op->dir, op, before + p, r->pages[p].n, node->exec->width > 1);
+        const uint32_t first = (uint32_t)i * JOB_PAGES, end = SC_MIN(first + JOB_PAGES, r->n_pages);
+        for (uint32_t p = first; p < end; p++) {
+            sc_join_filters_fill_page(op, r, p, SC_FILL_EXACT);
+            if (!op->dir.index && !op->dir.radix) sc_join_dir_insert(&op->dir, op, before + p, r->pages[p].n, node->exec->width > 1);
         }
+        if (op->dir.radix) sc_join_radix_sort(&op->dir, op, number, r->pages + first, end - first, before + first);
         return NULL;
     }
 }

@@ -5,9 +5,11 @@
 #include "roles/common/column/sizes.h"
 #include "base/vec.h"
 #include "merge.h"
+#include "radix.h"
 #include "search.h"
 
 #define DIRECT_VALUES_FREE ((uint64_t)1 << 16)
+#define NO_SLOT 1u /* no row has this ID */
 #define DIRECT_SPREAD 8u /* values per row that an array may have */
 
 struct sc_error *sc_join_pages_add(struct sc_arena *a, struct sc_join_pages *to, const struct sc_rows *r, uint32_t page) {
@@ -66,18 +68,12 @@ struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_join *j, cons
 }
 
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem) {
+    sc_join_radix_free(d);
     sc_hash_table_free(&d->table);
     if (d->index) sc_mem_free(mem, d->index, d->index->bytes);
     sc_merge_free(d->merge);
     d->merge = NULL;
     d->index = NULL;
-}
-
-/* A null in a key that is not null-safe: never found. */
-static bool never_found(const struct sc_join *j, const unsigned char *row) {
-    for (uint32_t k = 0; k < j->n_keys; k++)
-        if (j->has_null[k] && sc_row_null(&j->layout->cols[k], row) && !(j->null_safe && j->null_safe[k])) return true;
-    return false;
 }
 
 static inline unsigned char *row_or_null(unsigned char *const *pages, uint32_t id) { return id ? sc_hash_row(pages, id) : NULL; }
@@ -89,68 +85,90 @@ static inline uint32_t exchange(uint32_t *slot, uint32_t id, bool shared) {
     return old;
 }
 
-static inline uint32_t *claim(struct sc_hash_table *t, uint64_t hash, uint32_t *skip, bool shared) {
-    return shared ? sc_hash_table_claim_shared(t, sc_hash_tag(hash), skip) : sc_hash_table_claim(t, sc_hash_tag(hash), skip);
+/* NULL: it might lie in the bucket `end` or beyond. */
+static inline uint32_t *claim(struct sc_hash_table *t, uint32_t tag, uint32_t *skip, uint64_t end, bool shared) {
+    if (shared) return sc_hash_table_claim_shared(t, tag, skip);
+    const uint64_t at = sc_hash_home(t->n, tag) + *skip / SC_HASH_SLOTS;
+    while (end != SC_JOIN_ANY_BUCKET && at < end && t->buckets[end - 1].tags[SC_HASH_SLOTS - 1]) end--;
+    return at < end ? sc_hash_table_claim(t, tag, skip) : NULL;
 }
 
-/* Gives an empty slot the ID. Returns what it had. */
+/* Gives an empty slot the ID. Returns what it had, or NO_SLOT. */
 static inline uint32_t occupy(uint32_t *slot, uint32_t id, bool shared) {
     uint32_t old = 0;
+    if (!slot) return NO_SLOT;
     if (shared) __atomic_compare_exchange_n(slot, &old, id, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED);
     else if (!(old = *slot)) *slot = id;
     return old;
 }
 
-/* In both, ids[i] is that of rows[i], and becomes that of the next row of its chain. */
-static void insert_by_value(struct sc_hash_table *t, const struct sc_join *j, unsigned char *const *rows, uint32_t *ids, uint32_t n, bool shared) {
+/* In both, next[i] becomes the ID of the next row of the chain of entry i. */
+static void insert_by_value(struct sc_hash_table *t, const struct sc_join *j, const struct sc_join_entry *entries, uint32_t *next, uint32_t n, bool shared) {
     uint32_t *slots[SC_HASH_BLOCK_ROWS];
-    for (uint32_t i = 0; i < n; i++) slots[i] = sc_hash_table_slot(t, &j->layout->cols[0], rows[i]);
-    for (uint32_t i = 0; i < n; i++) (void)__atomic_load_n((volatile uint32_t *)slots[i], __ATOMIC_RELAXED);
-    for (uint32_t i = 0; i < n; i++) ids[i] = exchange(slots[i], ids[i], shared);
+    for (uint32_t i = 0; i < n; i++) slots[i] = sc_hash_table_slot(t, &j->layout->cols[0], sc_hash_row(t->pages, entries[i].id));
+    for (uint32_t i = 0; i < n; i++) sc_touch(slots[i]);
+    for (uint32_t i = 0; i < n; i++) next[i] = exchange(slots[i], entries[i].id, shared);
 }
 
-static void insert_by_hash(struct sc_hash_table *t, const struct sc_join *j, unsigned char *const *rows, uint32_t *ids, uint32_t n, bool shared) {
-    uint64_t hash[SC_HASH_BLOCK_ROWS];
-    uint32_t *slots[SC_HASH_BLOCK_ROWS], skip[SC_HASH_BLOCK_ROWS] = {0}, open[SC_HASH_BLOCK_ROWS], own[SC_HASH_BLOCK_ROWS], n_open = 0;
-    unsigned char *met[SC_HASH_BLOCK_ROWS];
-    if (!n) return;
-    for (uint32_t i = 0; i < n; i++) memcpy(&hash[i], rows[i], sizeof *hash);
-    sc_hash_table_fetch(t, hash, n);
+static void insert_by_hash(struct sc_hash_table *t, const struct sc_join *j, const struct sc_join_entry *entries, uint32_t *next, uint32_t n, uint64_t end,
+                           bool shared) {
+    uint32_t *slots[SC_HASH_BLOCK_ROWS], skip[SC_HASH_BLOCK_ROWS] = {0}, open[SC_HASH_BLOCK_ROWS], n_open = 0;
+    unsigned char *pairs[2 * SC_HASH_BLOCK_ROWS];
+    for (uint32_t i = 0; i < n && end == SC_JOIN_ANY_BUCKET; i++) sc_touch(&t->buckets[sc_hash_home(t->n, entries[i].tag)]);
     for (uint32_t i = 0; i < n; i++) {
-        slots[i] = claim(t, hash[i], &skip[i], shared);
-        ids[i] = occupy(slots[i], own[i] = ids[i], shared);
-        met[n_open] = sc_hash_row(t->pages, ids[i]);
+        slots[i] = claim(t, entries[i].tag, &skip[i], end, shared);
+        next[i] = occupy(slots[i], entries[i].id, shared);
         open[n_open] = i;
-        n_open += ids[i] != 0;
+        n_open += next[i] > NO_SLOT;
     }
-    sc_rows_fetch(j->layout, j->n_keys, met, n_open);
-    for (uint32_t k = 0; k < n_open; k++) {
+    for (size_t k = 0; k < n_open; k++) {
+        pairs[2 * k] = sc_hash_row(t->pages, next[open[k]]);
+        pairs[2 * k + 1] = sc_hash_row(t->pages, entries[open[k]].id);
+    }
+    if (n_open) sc_rows_fetch(j->layout, j->n_keys, pairs, 2 * n_open);
+    for (size_t k = 0; k < n_open; k++) {
         const uint32_t i = open[k];
-        while (ids[i] && !sc_rows_same(j->layout, j->n_keys, sc_hash_row(t->pages, ids[i]), rows[i])) {
-            slots[i] = claim(t, hash[i], &skip[i], shared);
-            ids[i] = occupy(slots[i], own[i], shared);
+        while (next[i] > NO_SLOT && !sc_rows_same(j->layout, j->n_keys, sc_hash_row(t->pages, next[i]), pairs[2 * k + 1])) {
+            slots[i] = claim(t, entries[i].tag, &skip[i], end, shared);
+            next[i] = occupy(slots[i], entries[i].id, shared);
         }
-        if (ids[i]) ids[i] = exchange(slots[i], own[i], shared);
+        if (next[i] > NO_SLOT) next[i] = exchange(slots[i], entries[i].id, shared);
     }
+}
+
+uint32_t sc_join_dir_entries(const struct sc_join_dir *d, const struct sc_join *j, uint64_t page, uint32_t from, uint32_t end, struct sc_join_entry *ret) {
+    const uint32_t row_bytes = j->layout->row_bytes;
+    uint32_t id = ((uint32_t)(page + 1) << SC_HASH_OFFSET_BITS) + from * (row_bytes / 8), n = 0;
+    unsigned char *row = sc_hash_row(d->table.pages, id);
+    for (uint32_t left = SC_MIN(end - from, SC_HASH_BLOCK_ROWS); left; left--, id += row_bytes / 8, row += row_bytes) {
+        ret[n] = (struct sc_join_entry){sc_hash_tag(sc_join_hash(row)), id};
+        n += !sc_join_is_never_found(j, row);
+        *(unsigned char **)(void *)row = NULL;
+    }
+    return n;
+}
+
+uint32_t sc_join_dir_add(struct sc_join_dir *d, const struct sc_join *j, struct sc_join_entry *entries, uint32_t n, uint64_t end, bool shared) {
+    unsigned char *const *pages = d->table.pages;
+    uint32_t next[SC_HASH_BLOCK_ROWS], others[SC_HASH_BLOCK_ROWS], n_others = 0, left = 0;
+    if (sc_join_dir_is_direct(d)) insert_by_value(&d->table, j, entries, next, n, shared);
+    else insert_by_hash(&d->table, j, entries, next, n, end, shared);
+    for (uint32_t i = 0; i < n; i++) {
+        others[n_others] = i;
+        n_others += next[i] != 0;
+    }
+    for (const uint32_t *i = others; i < others + n_others; i++) {
+        if (next[*i] == NO_SLOT) entries[left++] = entries[*i];
+        else *(unsigned char **)(void *)sc_hash_row(pages, entries[*i].id) = sc_hash_row(pages, next[*i]);
+    }
+    if (n_others > left && !__atomic_load_n(&d->chained, __ATOMIC_RELAXED)) __atomic_store_n(&d->chained, true, __ATOMIC_RELAXED);
+    return left;
 }
 
 void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, uint64_t page, uint32_t n, bool shared) {
-    unsigned char *const *pages = d->table.pages, *rows[SC_HASH_BLOCK_ROWS];
-    uint32_t ids[SC_HASH_BLOCK_ROWS], id = (uint32_t)(page + 1) << SC_HASH_OFFSET_BITS, chained = 0;
-    while (n) {
-        uint32_t k = 0;
-        for (; n && k < SC_HASH_BLOCK_ROWS; n--, id += j->layout->row_bytes / 8) {
-            ids[k] = id;
-            rows[k] = sc_hash_row(pages, id);
-            k += !never_found(j, rows[k]);
-        }
-        (sc_join_dir_is_direct(d) ? insert_by_value : insert_by_hash)(&d->table, j, rows, ids, k, shared);
-        for (uint32_t i = 0; i < k; i++) {
-            *(unsigned char **)(void *)rows[i] = row_or_null(pages, ids[i]);
-            chained |= ids[i];
-        }
-    }
-    if (chained) __atomic_store_n(&d->chained, true, __ATOMIC_RELAXED);
+    struct sc_join_entry entries[SC_HASH_BLOCK_ROWS];
+    for (uint32_t from = 0; from < n; from += SC_HASH_BLOCK_ROWS)
+        sc_join_dir_add(d, j, entries, sc_join_dir_entries(d, j, page, from, n, entries), SC_JOIN_ANY_BUCKET, shared);
 }
 
 uint32_t sc_join_compare(const struct sc_join *j, const struct sc_vec *keys, const uint32_t *rows, unsigned char *const *heads, uint32_t n, bool *differs) {

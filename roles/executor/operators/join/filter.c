@@ -157,6 +157,7 @@ struct sc_error *sc_join_filters_init(struct sc_join *j) {
         f->min = min;
         f->max = max;
         f->bloom = !j->integer[f->key] || (min <= max && (uint64_t)max - (uint64_t)min >= BITS_MAX);
+        f->base.is_costly = f->bloom && !j->filter_only;
         f->n = f->bloom ? 64 : min <= max ? (uint64_t)max - (uint64_t)min + 1 : 0;
         while (f->bloom && f->n < j->rows * BLOOM_KEY_BITS) f->n *= 2;
         /* Without its filter a join still drops the rows, but a runtime filter would let all of them into a shuffle. */
@@ -172,7 +173,7 @@ static void set_bits(uint64_t *word, uint64_t bits) {
     if (~__atomic_load_n(word, __ATOMIC_RELAXED) & bits) __atomic_fetch_or(word, bits, __ATOMIC_RELAXED);
 }
 
-static void fill_bloom(struct sc_key_filter *f, const struct sc_rowcol *c, unsigned char *const *rows, uint32_t n) {
+static void fill_bloom(struct sc_key_filter *f, const struct sc_rowcol *c, unsigned char *const *rows, uint32_t n, bool shared) {
     sc_i128 data[SC_JOIN_FILTER_ROWS];
     uint64_t hash[SC_JOIN_FILTER_ROWS];
     unsigned char *known[SC_JOIN_FILTER_ROWS];
@@ -183,29 +184,45 @@ static void fill_bloom(struct sc_key_filter *f, const struct sc_rowcol *c, unsig
     if (!k) return;
     sc_rows_get(c, known, k, NULL, &v);
     sc_vec_hash(&v, NULL, k, false, hash);
-    for (uint32_t i = 0; i < k; i++) (void)__atomic_load_n((volatile uint64_t *)bloom_word(f, hash[i]), __ATOMIC_RELAXED); /* misses overlap */
-    for (uint32_t i = 0; i < k; i++) set_bits(bloom_word(f, hash[i]), bloom_bits(hash[i]));
+    for (uint32_t i = 0; i < k; i++) sc_touch(bloom_word(f, hash[i]));
+    for (uint32_t i = 0; i < k; i++) {
+        if (shared) set_bits(bloom_word(f, hash[i]), bloom_bits(hash[i]));
+        else *bloom_word(f, hash[i]) |= bloom_bits(hash[i]);
+    }
+}
+
+static void fill_exact(const struct sc_join *j, struct sc_key_filter *f, unsigned char *const *rows, uint32_t n) {
+    const struct sc_rowcol *c = &j->layout->cols[f->key];
+    for (uint32_t i = 0; i < n; i++) {
+        if (j->has_null[f->key] && sc_row_null(c, rows[i])) continue;
+        uint64_t at = (uint64_t)sc_row_integer(c, rows[i]) - (uint64_t)f->min;
+        set_bits(&f->bits[at >> 6], (uint64_t)1 << (at & 63));
+    }
 }
 
 void sc_join_filters_fill(struct sc_join *j, unsigned char *const *rows, uint32_t n) {
     for (struct sc_key_filter *f = j->filters; f; f = f->next_of_join) {
-        const struct sc_rowcol *c = &j->layout->cols[f->key];
-        if (f->bits && f->bloom) fill_bloom(f, c, rows, n);
-        for (uint32_t i = 0; i < n && f->bits && !f->bloom; i++) {
-            if (j->has_null[f->key] && sc_row_null(c, rows[i])) continue;
-            uint64_t at = (uint64_t)sc_row_integer(c, rows[i]) - (uint64_t)f->min;
-            set_bits(&f->bits[at >> 6], (uint64_t)1 << (at & 63));
+        if (f->bits && f->bloom) fill_bloom(f, &j->layout->cols[f->key], rows, n, true);
+        else if (f->bits) fill_exact(j, f, rows, n);
+    }
+}
+
+void sc_join_filters_fill_page(struct sc_join *j, const struct sc_rows *r, uint32_t page, unsigned how) {
+    for (struct sc_key_filter *f = j->filters; f; f = f->next_of_join) {
+        unsigned char *rows[SC_JOIN_FILTER_ROWS], *row = sc_rows_first(r, page);
+        for (uint32_t left = f->bits && how & (f->bloom ? SC_FILL_BLOOM : SC_FILL_EXACT) ? r->pages[page].n : 0, k; left; left -= k) {
+            k = SC_MIN(left, (uint32_t)SC_COUNTOF(rows));
+            for (uint32_t i = 0; i < k; i++, row += j->layout->row_bytes) rows[i] = row;
+            if (f->bloom) fill_bloom(f, &j->layout->cols[f->key], rows, k, !(how & SC_FILL_ALONE));
+            else fill_exact(j, f, rows, k);
         }
     }
 }
 
-void sc_join_filters_fill_page(struct sc_join *j, const struct sc_rows *r, uint32_t page) {
-    unsigned char *rows[SC_JOIN_FILTER_ROWS], *row = sc_rows_first(r, page);
-    for (uint32_t left = r->pages[page].n, k; left && j->filters; left -= k) {
-        k = SC_MIN(left, (uint32_t)SC_COUNTOF(rows));
-        for (uint32_t i = 0; i < k; i++, row += j->layout->row_bytes) rows[i] = row;
-        sc_join_filters_fill(j, rows, k);
-    }
+bool sc_join_has_bloom(const struct sc_join *j) {
+    const struct sc_key_filter *f = j->filters;
+    while (f && !(f->bits && f->bloom)) f = f->next_of_join;
+    return f != NULL;
 }
 
 void sc_join_filters_free(struct sc_join *j) {

@@ -5,7 +5,7 @@
  *  1. Build (build.c). Threads collect rows of the build side, each in pages of its own: hash, keys, the columns that anyone
  *     needs. Full pages are unpinned, so a build side larger than memory is on disk by the time it is complete.
  *  2. When all have come, one thread decides. Fits memory: pages are pinned, a directory is made and threads insert the
- *     rows of a few pages at a time into its chains, by atomic exchange. Does not fit: threads spread the rows over
+ *     rows of a few pages at a time into its chains, by atomic exchange, or range by range (radix.h). Does not fit: threads spread the rows over
  *     partitions by hash, and no directory is made. Either way keys are noted as bits by value or by hash (filter.c): scans that
  *     the probe side begins with wait for them, and leave out rows that look for nothing.
  *  3. Probe (probe.c). The table is read-only but for one byte a row, "has met a match", which joins that keep rows of the
@@ -45,6 +45,7 @@ struct sc_join_dir {
     struct sc_hash_table table;
     bool chained;      /* some slot has several rows */
     bool is_large;     /* its rows exceed the core's cache */
+    struct sc_join_radix *radix; /* while it is filled; may be NULL */
     struct sc_join_index *index; /* instead of all the above (search.h); or NULL */
     struct sc_merge *merge;      /* likewise */
 };
@@ -122,6 +123,14 @@ struct sc_error *sc_join_dir_of_condition(struct sc_join *j, const struct sc_joi
 struct sc_error *sc_join_dir_init(struct sc_join_dir *d, struct sc_join *j, const struct sc_join_pages *pages, int64_t min, int64_t max);
 void sc_join_dir_free(struct sc_join_dir *d, struct sc_account *mem);
 static inline bool sc_join_dir_is_direct(const struct sc_join_dir *d) { return d->table.mode == SC_HASH_ARRAY; }
+struct sc_join_entry {
+    uint32_t tag, id;
+};
+/* Those of a page's rows [from, end) that can be found, for one block of them. Returns how many. Each row is a chain of its own then. */
+uint32_t sc_join_dir_entries(const struct sc_join_dir *d, const struct sc_join *j, uint64_t page, uint32_t from, uint32_t end, struct sc_join_entry *ret);
+/* Inserts a block of them. Those that would reach the bucket `end` move to the front instead; returns how many. */
+#define SC_JOIN_ANY_BUCKET UINT64_MAX
+uint32_t sc_join_dir_add(struct sc_join_dir *d, const struct sc_join *j, struct sc_join_entry *entries, uint32_t n, uint64_t end, bool shared);
 /* Inserts the n rows of a page, which is the table's with this number, from 0. `shared`: other threads do so, too. */
 void sc_join_dir_insert(struct sc_join_dir *d, const struct sc_join *j, uint64_t page, uint32_t n, bool shared);
 /* For each i < n, at most SC_HASH_BLOCK_ROWS, whose key is there: rows[k] = sel[i], heads[k] = its first row, which is in the cache then. Returns how many. */
@@ -130,6 +139,15 @@ uint32_t sc_join_dir_look(const struct sc_join_dir *d, const struct sc_join *j, 
 
 /* Compares the keys of n pairs. Returns the first that differs, or n. */
 uint32_t sc_join_compare(const struct sc_join *j, const struct sc_vec *keys, const uint32_t *rows, unsigned char *const *heads, uint32_t n, bool *differs);
+
+static inline uint64_t sc_join_hash(const unsigned char *row) { return *(const uint64_t *)(const void *)row; } /* until it is inserted */
+
+/* A null in a key that is not null-safe. */
+static inline bool sc_join_is_never_found(const struct sc_join *j, const unsigned char *row) {
+    for (uint32_t k = 0; k < j->n_keys; k++)
+        if (j->has_null[k] && sc_row_null(&j->layout->cols[k], row) && !(j->null_safe && j->null_safe[k])) return true;
+    return false;
+}
 
 static inline unsigned char *sc_join_next(const unsigned char *row) { /* of its chain */
     return (unsigned char *)(uintptr_t) * (const uint64_t *)(const void *)row;
@@ -153,7 +171,10 @@ uint32_t sc_join_codes_look(struct sc_join_codes *c, const struct sc_join_dir *d
 #define SC_JOIN_FILTER_ROWS 256u
 struct sc_error *sc_join_filters_init(struct sc_join *j);
 void sc_join_filters_fill(struct sc_join *j, unsigned char *const *rows, uint32_t n);
-void sc_join_filters_fill_page(struct sc_join *j, const struct sc_rows *r, uint32_t page); /* which is pinned */
+/* Of a pinned page. ALONE: no other thread fills a Bloom filter, where atomic operations would take most of the time. */
+enum { SC_FILL_EXACT = 1, SC_FILL_BLOOM = 2, SC_FILL_ALL = 3, SC_FILL_ALONE = 4 };
+void sc_join_filters_fill_page(struct sc_join *j, const struct sc_rows *r, uint32_t page, unsigned how);
+bool sc_join_has_bloom(const struct sc_join *j);
 void sc_join_filters_free(struct sc_join *j);
 
 /* ---- probe.c ---- */

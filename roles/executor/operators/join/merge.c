@@ -83,7 +83,7 @@ struct sc_error *sc_merge_survey(struct sc_join *j, uint32_t thread) {
         if (!e) e = sc_rows_pin(rows, page);
         if (e) break;
         e = survey_page(j, thread, page, &s);
-        sc_join_filters_fill_page(j, rows, page);
+        sc_join_filters_fill_page(j, rows, page, SC_FILL_ALL);
         sc_rows_unpin(rows, page, false);
     }
     j->dir.merge->of[thread] = s;
