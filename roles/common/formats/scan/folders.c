@@ -246,7 +246,7 @@ static struct sc_error *part_row_filters(struct reader *r, const struct sc_reade
     r->env.n_row_filters = r->rest_env.n_row_filters = 0;
     for (uint32_t i = 0; i < env->n_row_filters; i++) {
         const struct sc_row_filter *f = env->row_filters[i];
-        moved[i] = (struct moved){{r->number[f->col], pick_moved, moved_is_idle, moved_may_pass, moved_values, moved_learn}, f};
+        moved[i] = (struct moved){{r->number[f->col], pick_moved, moved_is_idle, moved_may_pass, moved_values, moved_learn, f->is_costly}, f};
         if (r->number[f->col] == UINT32_MAX) rest[r->rest_env.n_row_filters++] = f;
         else files[r->env.n_row_filters++] = &moved[i].base;
     }

@@ -4,7 +4,7 @@
 
 #define BUCKET_KEYS 5u /* on average, at most; then one key in 40 overflows */
 #define BUCKETS_MAX ((uint64_t)1 << 30)
-#define CACHED_BYTES ((size_t)512 << 10)
+#define CACHED_BYTES ((size_t)256 << 10)
 
 #define AHEAD 32u /* buckets that are prefetched. Processors drop prefetches that come in longer bursts */
 
