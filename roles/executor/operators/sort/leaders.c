@@ -4,7 +4,8 @@
 #include "roles/executor/operators/hash/groups.h"
 
 #define MOST_MAX 128u                  /* words of a partition are kept in order by moving them */
-#define CACHED_BYTES ((size_t)4 << 20) /* a larger table has to refuse half of the rows */
+#define CACHED_BYTES ((size_t)4 << 20) /* a larger table has to refuse some of the rows, */
+#define LARGE_BYTES ((size_t)16 << 20) /* and one of this size half of them */
 #define TRIAL_ROWS 65536u              /* over which that is measured */
 #define RUNS_RETRY_BATCHES 32u
 
@@ -117,7 +118,8 @@ static bool still_pays(struct sc_leaders *l) {
         return false;
     if (l->seen < TRIAL_ROWS)
         return true;
-    bool pays = has_nested_columns(l->op->layout) || bytes <= CACHED_BYTES || l->passed <= l->seen / 2;
+    const uint64_t wanted = bytes <= CACHED_BYTES ? 0 : l->seen * SC_MIN(bytes, LARGE_BYTES) / LARGE_BYTES / 2;
+    const bool pays = has_nested_columns(l->op->layout) || l->seen - l->passed >= wanted;
     l->seen = l->passed = 0;
     return pays;
 }
