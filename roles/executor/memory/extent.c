@@ -18,9 +18,7 @@ void sc_extent_seal(const struct sc_pool *p, struct sc_buf *part, uint64_t posit
 struct sc_error *sc_extent_write(struct sc_account *a, const void *bytes, size_t n, struct sc_extent *ret) {
     struct sc_spill *s = sc_pool_spill(a->pool);
     struct sc_error *e = NULL;
-    const uint32_t first = sc_spill_turn(s, n);
-    for (uint32_t k = 0; k < s->n; k++) {
-        const uint32_t i = (first + k) % s->n;
+    for (uint32_t k = 0, i = sc_spill_turn(s, n); k < s->n; k++, i = sc_spill_next(s, i)) {
         *ret = (struct sc_extent){.file = i, .bytes = (uint32_t)n};
         struct sc_error *failure = sc_spill_take(s, i, space_for(n), &ret->offset);
         if (!failure && (failure = sc_spill_write(s, i, ret->offset, bytes, n)) != NULL)

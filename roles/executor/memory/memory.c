@@ -259,10 +259,10 @@ const struct sc_cipher *sc_pool_cipher(const struct sc_pool *p) { return p->m->e
 static void populate(const struct sc_page *p) { madvise(p->mem, p->bytes, MADV_POPULATE_WRITE); }
 
 static struct sc_error *read_back(const struct sc_memory *m, struct sc_spill *s, struct sc_page *p) {
-    populate(p);
     SC_TRY(sc_spill_read(s, (uint32_t)p->file, p->file_off, p->mem, p->bytes));
-    if (!m->encrypts || sc_cipher_decrypt(&m->cipher, p->mem, p->bytes, p->file_off, &p->seal)) return NULL;
-    return sc_spill_tag_error(s, (uint32_t)p->file);
+    if (m->encrypts && !sc_cipher_decrypt(&m->cipher, p->mem, p->bytes, p->file_off, &p->seal)) return sc_spill_tag_error(s, (uint32_t)p->file);
+    if (p->move.relocate) p->move.relocate(p, p->written_at);
+    return NULL;
 }
 
 /* Writes a WRITING page to the place that it has, or else to the next folder that has room. */
@@ -270,8 +270,7 @@ static struct sc_error *page_write(const struct sc_memory *m, struct sc_page *p)
     struct sc_spill *s = &p->account->pool->spill;
     const uint32_t first = p->file >= 0 ? (uint32_t)p->file : sc_spill_turn(s, p->bytes);
     struct sc_error *e = NULL;
-    for (uint32_t k = 0; k < s->n; k++) {
-        const uint32_t i = (first + k) % s->n;
+    for (uint32_t k = 0, i = first; k < s->n; k++, i = sc_spill_next(s, i)) {
         struct sc_error *failure = p->file < 0 ? sc_spill_take(s, i, p->bytes, &p->file_off) : NULL;
         if (!failure) {
             p->file = (int16_t)i;
@@ -279,6 +278,7 @@ static struct sc_error *page_write(const struct sc_memory *m, struct sc_page *p)
         }
         if (!failure) {
             sc_error_free(e);
+            p->written_at = (uintptr_t)p->mem;
             atomic_fetch_add_explicit(&p->account->spilled, p->bytes, memory_order_relaxed);
             return NULL;
         }
@@ -301,17 +301,26 @@ static void stop_huge_pages(struct sc_memory *m) {
     pthread_mutex_lock(&m->lock);
 }
 
+/* Takes the memory of a page that is on disk. That of a fixed one has gone back to the kernel. Called with the lock. */
+static void vacate(struct sc_memory *m, struct sc_page *p) {
+    use(p->account->pool, p->bytes, false);
+    if (!p->move.relocate) return;
+    sc_mark(SC_MARK_FREED, p->mem, p->bytes);
+    sc_regions_give(&m->regions, p->mem, p->bytes, true);
+    p->mem = NULL;
+}
+
 /* Moves a page of the LRU list to disk. Called with the lock. */
 static struct sc_error *evict(struct sc_memory *m, struct sc_page *p) {
     lru_remove(m, p);
     p->state = WRITING;
     m->writing++;
-    stop_huge_pages(m);
+    if (!p->move.relocate) stop_huge_pages(m);
     pthread_mutex_unlock(&m->lock);
     sc_mark(SC_MARK_ACCESSIBLE, p->mem, p->bytes);
     struct sc_error *e = p->clean ? NULL : page_write(m, p);
     sc_mark(SC_MARK_NO_ACCESS, p->mem, p->bytes);
-    if (!e) madvise(p->mem, p->bytes, MADV_DONTNEED);
+    if (!e && !p->move.relocate) madvise(p->mem, p->bytes, MADV_DONTNEED);
     pthread_mutex_lock(&m->lock);
     if (e) {
         p->state = IDLE;
@@ -319,7 +328,7 @@ static struct sc_error *evict(struct sc_memory *m, struct sc_page *p) {
     } else {
         p->clean = true;
         p->state = ON_DISK;
-        use(p->account->pool, p->bytes, false);
+        vacate(m, p);
     }
     m->writing--;
     announce_change(m);
@@ -514,10 +523,35 @@ void sc_page_free(struct sc_page *p) {
     if (p->state == IDLE && pool->spill.n) lru_remove(m, p);
     *(p->prev ? &p->prev->next : &pool->pages) = p->next;
     if (p->next) p->next->prev = p->prev;
-    recycle(pool, p->mem, p->bytes, p->state != ON_DISK);
+    if (p->mem) recycle(pool, p->mem, p->bytes, p->state != ON_DISK);
     pthread_mutex_unlock(&m->lock);
     if (p->file >= 0) sc_spill_give(&pool->spill, (uint32_t)p->file, p->file_off, p->bytes);
     free(p);
+}
+
+/* Of a READING page. Called with the lock. */
+static struct sc_error *bring_back(struct sc_memory *m, struct sc_page *p) {
+    struct sc_pool *pool = p->account->pool;
+    bool ok, faults = true;
+    SC_TRY(take(pool, p->bytes, true, &ok));
+    if (p->move.relocate) {
+        const struct sc_span s = place(m, p->bytes);
+        if (!s.region) {
+            use(pool, p->bytes, false);
+            return sc_error_no_memory();
+        }
+        p->mem = s.mem;
+        faults = m->is_short && sc_span_has_empty_blocks(&s);
+        sc_mark(SC_MARK_ACCESSIBLE, p->mem, p->bytes);
+    }
+    trim(m);
+    pthread_mutex_unlock(&m->lock);
+    if (faults) populate(p);
+    struct sc_error *e = read_back(m, &pool->spill, p);
+    if (e && !p->move.relocate) madvise(p->mem, p->bytes, MADV_DONTNEED); /* the blocks of a page on disk are empty */
+    pthread_mutex_lock(&m->lock);
+    if (e) vacate(m, p);
+    return e;
 }
 
 struct sc_error *sc_page_pin(struct sc_page *p) {
@@ -527,22 +561,13 @@ struct sc_error *sc_page_pin(struct sc_page *p) {
     pthread_mutex_lock(&m->lock);
     while (p->state == WRITING || p->state == READING) await_change(m);
     const bool reads = p->state == ON_DISK;
-    if (!p->pins) sc_mark(SC_MARK_ACCESSIBLE, p->mem, p->bytes);
+    if (!p->pins && p->mem) sc_mark(SC_MARK_ACCESSIBLE, p->mem, p->bytes);
     if (p->state == IDLE) {
         if (pool->spill.n) lru_remove(m, p);
         p->state = PINNED;
     } else if (p->state == ON_DISK && !(e = sc_cancel_check(pool->cancel))) {
-        bool ok;
         p->state = READING;
-        e = take(pool, p->bytes, true, &ok);
-        if (!e) {
-            trim(m);
-            pthread_mutex_unlock(&m->lock);
-            e = read_back(m, &pool->spill, p);
-            if (e) madvise(p->mem, p->bytes, MADV_DONTNEED); /* the blocks of a page on disk are empty */
-            pthread_mutex_lock(&m->lock);
-            if (e) use(pool, p->bytes, false);
-        }
+        e = bring_back(m, p);
         p->state = e ? ON_DISK : PINNED;
     }
     if (!e) p->pins++;

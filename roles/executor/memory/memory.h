@@ -3,7 +3,8 @@
  * Pages are 256 KiB and aligned to their size. The memory of freed pages and tables is used again (regions.h). While a page is pinned it is in memory. Any thread that needs memory
  * beyond the limit evicts unpinned pages, oldest first, whoever owns them: they are written as they are to the owner's
  * spill file and read back by the next pin. A page keeps its address while it is on disk, so rows may hold plain pointers
- * into pages of the same collection; they are followed only while those pages are pinned.
+ * into pages of the same collection; they are followed only while those pages are pinned. A movable page instead leaves its
+ * memory to others and comes back anywhere, which saves the kernel from freeing and clearing that memory twice.
  *
  * A limit binds in two steps. Operators ask (sc_mem_try_alloc, sc_mem_available) before they take much and fall back to
  * partitions on disk. What they cannot do without, a page to write to or a read buffer, is granted up to SC_MEM_SLACK
@@ -62,7 +63,14 @@ struct sc_account {
 struct sc_page {
     unsigned char *mem; /* SC_PAGE_BYTES-aligned; its content counts only while pinned */
     size_t bytes;       /* a multiple of SC_PAGE_BYTES */
+    struct {            /* set by the owner while it is pinned */
+        /* Not NULL: the page is movable. Called when it has been read back, with the address at which it was written. */
+        void (*relocate)(const struct sc_page *p, uintptr_t old);
+        const void *layout;
+        uint32_t rows;
+    } move;
     /* The rest is the manager's. */
+    uintptr_t written_at;
     struct sc_account *account;
     struct sc_page *next, *prev;         /* among the pool's pages */
     struct sc_page *lru_next, *lru_prev; /* among the unpinned in memory */

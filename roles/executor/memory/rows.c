@@ -4,6 +4,7 @@
 #include "each.h"
 
 #define PAGE_HEAP ((size_t)1 << 20) /* of strings that a page's rows refer to: they are in memory with it */
+#define OWN_STRINGS_MAX 4096u       /* bytes of a copied row that lie in its own page */
 
 typedef struct {
     uint64_t a, b;
@@ -75,6 +76,23 @@ static void *grow(void *p, uint32_t n, uint32_t *cap, size_t each) {
     return q;
 }
 
+/* NULL unless the column is a string that lies outside the row. */
+static inline struct sc_strv *long_string(const struct sc_rowcol *c, unsigned char *row) {
+    struct sc_strv *s = (struct sc_strv *)(void *)(row + c->off);
+    return c->phys == SC_P_STR && !sc_row_null(c, row) && s->n > SC_STRV_INLINE ? s : NULL;
+}
+
+static void relocate(const struct sc_page *page, uintptr_t old) {
+    const struct sc_layout *l = page->move.layout;
+    for (uint32_t c = 0; page->move.rows && c < l->n; c++) {
+        const struct sc_rowcol col = l->cols[c];
+        for (size_t i = 0; col.phys == SC_P_STR && i < page->move.rows; i++) {
+            struct sc_strv *s = long_string(&col, page->mem + i * l->row_bytes);
+            if (s && (uintptr_t)s->ptr - old < SC_PAGE_BYTES) s->ptr = (const char *)page->mem + ((uintptr_t)s->ptr - old);
+        }
+    }
+}
+
 static struct sc_error *page_add(struct sc_rows *r) {
     void *p = grow(r->pages, r->n_pages, &r->cap_pages, sizeof *r->pages);
     SC_TRY_ALLOC(p);
@@ -84,7 +102,9 @@ static struct sc_error *page_add(struct sc_rows *r) {
     const struct sc_rowpage *last = r->n_pages ? &r->pages[r->n_pages - 1] : NULL;
     r->uneven |= last && last->n < r->per_page;
     r->pages[r->n_pages++] = (struct sc_rowpage){page, 0, last ? last->at + last->n : 0, r->n_heap ? r->n_heap - 1 : 0, r->n_heap};
-    r->page_heap = 0;
+    r->page_heap = r->page_tail = 0;
+    page->move.relocate = r->keep ? NULL : relocate;
+    page->move.layout = r->layout;
     return NULL;
 }
 
@@ -119,9 +139,9 @@ static void clear_nulls(const struct sc_layout *l, unsigned char *first, uint32_
 struct sc_error *sc_rows_extend(struct sc_rows *r, uint32_t n, unsigned char **ptrs) {
     const struct sc_layout *l = r->layout;
     if (r->n_pages) let_go(r, r->n_pages - 1, r->n_heap ? r->n_heap - 1 : 0);
-    r->open_page = r->n_pages - !is_full(r);
+    r->open_page = r->n_pages - !(is_full(r) || r->page_tail);
     for (uint32_t i = 0; i < n;) {
-        if (is_full(r)) {
+        if (is_full(r) || r->page_tail) {
             SC_TRY(page_add(r));
             continue;
         }
@@ -138,7 +158,7 @@ struct sc_error *sc_rows_extend(struct sc_rows *r, uint32_t n, unsigned char **p
 }
 
 struct sc_error *sc_rows_room(struct sc_rows *r, unsigned char **ret, uint32_t *ret_room) {
-    if (!r->n_pages || r->pages[r->n_pages - 1].n == r->per_page) {
+    if (!r->n_pages || r->pages[r->n_pages - 1].n == r->per_page || r->page_tail) {
         if (r->n_pages) let_go(r, r->n_pages - 1, r->n_heap ? r->n_heap - 1 : 0);
         SC_TRY(page_add(r));
     }
@@ -306,21 +326,45 @@ void sc_rows_refer(struct sc_rows *r, uint32_t col, const struct sc_vec *vec, co
     }
 }
 
+/* Copies a row behind the last, and its strings to the end of the same page unless they are large. */
+static inline struct sc_error *copy_with_strings(struct sc_rows *r, const struct sc_rowcol *first, const struct sc_rowcol *end, unsigned char *from,
+                                                 unsigned char **ret) {
+    const size_t row_bytes = r->layout->row_bytes;
+    size_t bytes = 0;
+    for (const struct sc_rowcol *c = first; c < end; c++) bytes += long_string(c, from) ? long_string(c, from)->n : 0;
+    const size_t own = bytes <= SC_MIN(OWN_STRINGS_MAX, SC_PAGE_BYTES - row_bytes) ? bytes : 0;
+    if (SC_UNLIKELY(is_full(r) || (r->pages[r->n_pages - 1].n + 1) * row_bytes + r->page_tail + own > SC_PAGE_BYTES)) SC_TRY(page_add(r));
+    struct sc_rowpage *p = &r->pages[r->n_pages - 1];
+    unsigned char *row = *ret = sc_row_copy(p->page->mem + p->n++ * row_bytes, from, row_bytes);
+    char *to = (char *)p->page->mem + SC_PAGE_BYTES - (r->page_tail += own);
+    r->n++;
+    r->tails += own;
+    p->page->move.rows = p->n;
+    for (const struct sc_rowcol *c = first; c < end; c++) {
+        struct sc_strv *s = long_string(c, row);
+        if (s && own) to = sc_move_string(s, to);
+        else if (s) SC_TRY(keep_string(r, s));
+    }
+    p->heap_to = bytes > own ? r->n_heap : p->heap_to;
+    return NULL;
+}
+
 struct sc_error *sc_rows_copy(struct sc_rows *r, unsigned char *const *from, uint32_t n, unsigned char **ptrs) {
     const struct sc_layout *l = r->layout;
-    SC_TRY(sc_rows_extend(r, n, ptrs));
-    for (uint32_t i = 0; i < n; i++) sc_row_copy(ptrs[i], from[i], l->row_bytes);
+    const struct sc_rowcol *first = l->cols, *end = l->cols + l->n;
+    while (first < end && first->phys != SC_P_STR) first++;
+    while (first < end && end[-1].phys != SC_P_STR) end--;
+    SC_TRY(sc_rows_extend(r, first < end ? 0 : n, ptrs));
+    for (uint32_t i = 0; i < n; i++) {
+        if (first < end) SC_TRY(copy_with_strings(r, first, end, from[i], &ptrs[i]));
+        else sc_row_copy(ptrs[i], from[i], l->row_bytes);
+    }
     for (uint32_t c = 0; c < l->n; c++) {
         const struct sc_rowcol col = l->cols[c];
         bool has_null = r->has_null[c];
         for (uint32_t i = 0; i < n && !has_null; i++) has_null = sc_row_null(&col, ptrs[i]);
         r->has_null[c] = has_null;
-        for (uint32_t i = 0; i < n && col.phys == SC_P_STR; i++) {
-            struct sc_strv *s = (struct sc_strv *)(void *)(ptrs[i] + col.off);
-            if (!sc_row_null(&col, ptrs[i]) && s->n > SC_STRV_INLINE) SC_TRY(keep_string(r, s));
-        }
     }
-    for (uint32_t i = r->open_page; i < r->n_pages; i++) r->pages[i].heap_to = r->n_heap;
     return NULL;
 }
 
@@ -343,6 +387,8 @@ struct sc_error *sc_rows_concatenate(struct sc_rows *r, struct sc_rows *from) {
     r->done_pages = r->n_pages;
     r->done_heap = r->n_heap;
     r->uneven = true;
+    r->page_tail = from->page_tail;
+    r->tails += from->tails;
     from->n = from->n_pages = from->n_heap = from->done_pages = from->done_heap = 0;
     return NULL;
 }

@@ -1,9 +1,10 @@
 /* Row pages: where joins, aggregates and sorts keep rows.
  *
  * A row is `head` bytes of its owner's, the columns, one null bit a column and `tail` bytes of its owner's (aggregate
- * states), all in fixed places; long strings lie in heap pages of the same collection. Rows never move, so owners keep
- * pointers to them. A collection that keeps its pages pinned is a table in memory; any other one unpins each page once it
- * is full, so that the memory manager may write it to disk, and is read page by page.
+ * states), all in fixed places; long strings lie in heap pages of the same collection, or those of copied rows at the end of
+ * their own page. A collection that keeps its pages pinned is a table in memory, and owners keep pointers to its rows. Any other
+ * one unpins each page once it is full, so that the memory manager may write it to disk, and is read page by page: its rows and
+ * strings may have other addresses after each pin.
  *
  * One thread appends; when that is over any threads may read. */
 #ifndef SC_EXECUTOR_ROWS_H
@@ -50,6 +51,7 @@ struct sc_rows {
     uint32_t open_page;             /* first one that the last call of sc_rows_extend gave rows from */
     uint32_t per_page;              /* rows that fit one; pages whose rows have long strings end earlier, when they may be unpinned */
     size_t page_heap;               /* bytes of heap pages since the last page began */
+    size_t page_tail, tails;        /* bytes of strings at the end of the last page, and of all */
     bool uneven;                    /* some page but the last has fewer rows than fit */
     unsigned char *heap_at, *heap_end;
     struct sc_dict **dicts; /* whose strings rows point to: held */

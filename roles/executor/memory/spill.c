@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -11,11 +12,13 @@
 void sc_spill_init(struct sc_spill *s, const char *const *dirs, atomic_uint *next_dir) {
     *s = (struct sc_spill){.dirs = dirs, .next_dir = next_dir};
     pthread_mutex_init(&s->lock, NULL);
-    while (dirs && dirs[s->n] && s->n < SC_SPILL_FILES) s->files[s->n++].fd = -1;
+    while (dirs && dirs[s->n] && s->n < SC_SPILL_FILES) s->n++;
+    s->lanes = s->n ? SC_MIN(SC_SPILL_FILES / s->n, SC_SPILL_LANES) : 0;
+    for (uint32_t i = 0; i < s->n * s->lanes; i++) s->files[i].fd = -1;
 }
 
 void sc_spill_free(struct sc_spill *s) {
-    for (uint32_t i = 0; i < s->n; i++) {
+    for (uint32_t i = 0; i < s->n * s->lanes; i++) {
         if (s->files[i].fd >= 0) close(s->files[i].fd);
         free(s->files[i].free_slots);
     }
@@ -30,18 +33,19 @@ static void begin_turn(struct sc_spill *s, uint32_t file) {
 }
 
 uint32_t sc_spill_turn(struct sc_spill *s, size_t bytes) {
-    if (s->n < 2) return 0;
+    const uint32_t lane = s->n ? (uint32_t)sched_getcpu() % s->lanes : 0;
+    if (s->n < 2) return lane;
     pthread_mutex_lock(&s->lock);
     if (!s->turn_left) begin_turn(s, s->has_begun ? s->turn + 1 : atomic_fetch_add(s->next_dir, 1));
     s->turn_left -= SC_MIN(bytes, s->turn_left);
-    const uint32_t file = s->turn;
+    const uint32_t file = lane * s->n + s->turn;
     pthread_mutex_unlock(&s->lock);
     return file;
 }
 
 void sc_spill_pass_over(struct sc_spill *s, uint32_t i) {
     pthread_mutex_lock(&s->lock);
-    if (s->turn == i) begin_turn(s, i + 1);
+    if (s->turn == i % s->n) begin_turn(s, i + 1);
     pthread_mutex_unlock(&s->lock);
 }
 
@@ -52,7 +56,7 @@ static struct sc_error *io_error(const char *action, const char *dir, int err) {
 }
 
 static struct sc_error *file_open(struct sc_spill *s, uint32_t i) {
-    const char *dir = s->dirs[i];
+    const char *dir = s->dirs[i % s->n];
     int fd = open(dir, O_TMPFILE | O_RDWR | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR || errno == EINVAL)) { /* file systems without O_TMPFILE */
         char path[4096];
@@ -103,7 +107,7 @@ struct sc_error *sc_spill_write(struct sc_spill *s, uint32_t i, uint64_t off, co
     for (const char *from = p; n;) {
         ssize_t r = SC_WAIT(DISK, pwrite(s->files[i].fd, from, n, (off_t)off));
         if (r < 0 && errno == EINTR) continue;
-        if (r <= 0) return io_error("write spilled data in", s->dirs[i], r ? errno : ENOSPC);
+        if (r <= 0) return io_error("write spilled data in", s->dirs[i % s->n], r ? errno : ENOSPC);
         from += r;
         off += (uint64_t)r;
         n -= (size_t)r;
@@ -115,7 +119,7 @@ struct sc_error *sc_spill_read(struct sc_spill *s, uint32_t i, uint64_t off, voi
     for (char *to = p; n;) {
         ssize_t r = SC_WAIT(DISK, pread(s->files[i].fd, to, n, (off_t)off));
         if (r < 0 && errno == EINTR) continue;
-        if (r <= 0) return io_error("read spilled data in", s->dirs[i], r ? errno : EIO);
+        if (r <= 0) return io_error("read spilled data in", s->dirs[i % s->n], r ? errno : EIO);
         to += r;
         off += (uint64_t)r;
         n -= (size_t)r;
@@ -124,6 +128,6 @@ struct sc_error *sc_spill_read(struct sc_spill *s, uint32_t i, uint64_t off, voi
 }
 
 struct sc_error *sc_spill_tag_error(const struct sc_spill *s, uint32_t i) {
-    return SC_ERR(IO, {"action", "read spilled data in"}, {"path", s->dirs[i]},
+    return SC_ERR(IO, {"action", "read spilled data in"}, {"path", s->dirs[i % s->n]},
                   {"reason", "it is corrupt or was modified: its authentication tag is wrong"});
 }

@@ -9,6 +9,7 @@
 #include "base/error.h"
 
 #define SC_SPILL_FILES 64
+#define SC_SPILL_LANES 8u /* files in each folder, at most: the kernel lets one thread at a time write to a file */
 #define SC_SPILL_TURN_BYTES ((size_t)4 << 20) /* that go to one folder before the next one's turn */
 
 struct sc_spill_file {
@@ -20,10 +21,10 @@ struct sc_spill_file {
 
 struct sc_spill {
     const char *const *dirs;
-    uint32_t n;
+    uint32_t n, lanes;     /* folders, and files in each: file i is in folder i % n */
     atomic_uint *next_dir; /* shared by all pools, so that small spills do not all begin in the same folder */
     pthread_mutex_t lock;  /* of the turn, and of the files' ends and free slots */
-    uint32_t turn;         /* a file */
+    uint32_t turn;         /* a folder */
     size_t turn_left;      /* bytes */
     bool has_begun;
     struct sc_spill_file files[SC_SPILL_FILES];
@@ -33,8 +34,10 @@ struct sc_spill {
 void sc_spill_init(struct sc_spill *s, const char *const *dirs, atomic_uint *next_dir);
 void sc_spill_free(struct sc_spill *s);
 
-/* The file to try first for so many bytes; 0 if there is none. */
+/* The file for this thread to try first for so many bytes; 0 if there is none. */
 uint32_t sc_spill_turn(struct sc_spill *s, size_t bytes);
+/* The file to try after file i, in the next folder. */
+static inline uint32_t sc_spill_next(const struct sc_spill *s, uint32_t i) { return i / s->n * s->n + (i + 1) % s->n; }
 /* File i has failed: if it is its turn, that ends. It is tried again in its next one. */
 void sc_spill_pass_over(struct sc_spill *s, uint32_t i);
 

@@ -8,7 +8,7 @@
 static uint64_t used_bytes(const struct sc_rows *r) {
     if (!r->n)
         return 0;
-    uint64_t bytes = r->n * r->layout->row_bytes;
+    uint64_t bytes = r->n * r->layout->row_bytes + r->tails;
     for (uint32_t i = 0; i + 1 < r->n_heap; i++)
         bytes += r->heap[i]->bytes;
     return bytes;

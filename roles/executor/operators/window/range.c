@@ -144,7 +144,7 @@ static struct sc_error *load_runs(struct sc_win_range *r, struct sc_sort_reader 
 
 /* Rows in pages stay in memory while they are looked at, so large ones go in small steps. */
 static void set_step(struct sc_win_range *r) {
-    const double bytes = r->rows.layout && r->rows.n_heap ? (double)sc_rows_bytes(&r->rows) : 0;
+    const double bytes = r->rows.layout && (r->rows.n_heap || r->rows.tails) ? (double)sc_rows_bytes(&r->rows) : 0;
     r->step = bytes > SC_PUSH_BYTES ? (uint64_t)((double)r->n * SC_PUSH_BYTES / bytes) + 1 : r->n;
 }
 

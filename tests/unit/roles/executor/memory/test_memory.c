@@ -140,7 +140,7 @@ static void spill_pages(struct sc_memory *m, const char *const *folders, uint32_
         page->mem[0] = (unsigned char)i;
         sc_page_unpin(page, true);
         ok(sc_page_evict(page));
-        ret_by_folder[page->file]++;
+        ret_by_folder[page->file % 3]++;
         ok(sc_page_pin(page));
         assert_int_equal(page->mem[0], i);
     }
@@ -241,7 +241,7 @@ static void rows_come_back_as_they_were(void **s) {
     uint64_t *valid = SC_NEW_N(&mem, uint64_t, SC_BITS_WORDS(BATCH));
     unsigned char **ptrs = SC_NEW_N(&mem, unsigned char *, BATCH);
     char *text = sc_arena_alloc(&mem, 300 * 1024);
-    memset(text, 'x', 300 * 1024);
+    for (int i = 0; i < 300 * 1024; i++) text[i] = (char)(i % 251);
     struct sc_vec v[] = {{.type = types[0], .phys = SC_P_I64, .data = ints}, {.type = types[1], .phys = SC_P_STR, .data = strs, .valid = valid},
                          {.type = types[2], .phys = SC_P_F64, .data = reals}};
     for (int64_t b = 0; b < BATCHES; b++) {
@@ -249,13 +249,27 @@ static void rows_come_back_as_they_were(void **s) {
             int64_t k = b * BATCH + i;
             ints[i] = k - 1000;
             reals[i] = (double)k / 4;
-            strs[i] = sc_strv_make(text, k == 77778 ? 300 * 1024 : (uint32_t)(k % 50));
+            strs[i] = sc_strv_make(text + (k == 77778 ? 0 : k % 200), k == 77778 ? 300 * 1024 : (uint32_t)(k % 50));
             k % 7 ? sc_bit_set(valid, (uint32_t)i) : sc_bit_clear(valid, (uint32_t)i);
         }
         ok(sc_rows_extend(&rows, BATCH, ptrs));
         for (uint32_t c = 0; c < 3; c++) ok(sc_rows_put(&rows, c, &v[c], NULL, BATCH, ptrs));
     }
     sc_rows_seal(&rows);
+    for (int pass = 0; pass < 2; pass++) { /* copies have their strings in their own page, which moves */
+        struct sc_rows copies;
+        struct sc_row_cursor from = {.rows = &rows, .end = rows.n};
+        unsigned char *to[BATCH];
+        ok(sc_rows_init(&copies, l, &a, false));
+        for (uint32_t n = 1; n;) {
+            ok(sc_row_cursor_next(&from, BATCH, ptrs, &n));
+            ok(sc_rows_copy(&copies, ptrs, n, to));
+        }
+        sc_rows_seal(&copies);
+        sc_rows_free(&rows);
+        rows = copies;
+        assert_int_equal(rows.n_heap, 1);
+    }
     assert_true(atomic_load(&a.spilled) > 0);
     assert_int_equal(rows.n, BATCH * BATCHES);
     struct sc_row_cursor all = {.rows = &rows, .end = rows.n};
@@ -272,7 +286,7 @@ static void rows_come_back_as_they_were(void **s) {
             if (!sc_bit(valid, i)) continue;
             uint32_t len = k + i == 77778 ? 300 * 1024 : (uint32_t)((k + i) % 50);
             assert_int_equal(strs[i].n, len);
-            assert_memory_equal(sc_strv_ptr(&strs[i]), text, len);
+            assert_memory_equal(sc_strv_ptr(&strs[i]), text + (k + i == 77778 ? 0 : (k + i) % 200), len);
         }
     }
     assert_int_equal(k, BATCH * BATCHES);
