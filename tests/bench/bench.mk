@@ -57,7 +57,7 @@ MEMORY ?= $(if $(filter sort,$(SUITE)),160m)
 SQL_ENGINES := sparkc,duckdb,polars,sail,spark
 ifneq ($(filter analyst etl events tpcds clickbench h2o,$(SUITE)),)
 SQL_ENGINES := sparkc,duckdb
-else ifeq ($(SUITE),clicks)
+else ifneq ($(filter clicks payments,$(SUITE)),)
 SQL_ENGINES := sparkc,duckdb,polars,clickhouse,datafusion
 else ifeq ($(SUITE),lakehouse)
 SQL_ENGINES := sparkc,polars,sail,spark
@@ -82,11 +82,12 @@ $(BUILD)/bench-$1-%/ready: tests/bench/suites.py $(BENCH_VENV)/ready $(if $(filt
 	$$(call cached,$$$$(cat $$(filter %.py,$$^) tests/bench/requirements.txt tests/requirements.txt | sha256sum),\
 	    $(BENCH_VENV)/bin/python tests/bench/suites.py $1 "$$$$1" $$* $(BUILD)/tpch-$$*)
 endef
-$(foreach s,h2o clickbench sort csv json parquet shuffled events clicks,$(eval $(call BENCH_SUITE,$s)))
+$(foreach s,h2o clickbench sort csv json parquet shuffled events clicks payments,$(eval $(call BENCH_SUITE,$s)))
 $(eval $(call BENCH_SUITE,etl))
 $(BUILD)/bench-etl-$(SCALE)/ready: tests/bench/etl.py
 $(BUILD)/bench-events-$(SCALE)/ready: tests/bench/events.py
 $(BUILD)/bench-clicks-$(SCALE)/ready: tests/bench/clicks.py
+$(BUILD)/bench-payments-$(SCALE)/ready: tests/bench/payments.py
 $(BUILD)/bench-lakehouse-%/ready: tests/bench/lakehouse.py tests/bench/iceberg_tables.py tests/support/delta_log.py $(BENCH_VENV)/ready $(BUILD)/tpch-%/ready FORCE
 	$(call cached,$$(cat $(filter %.py,$^) tests/sql/tpch/q*.sql tests/bench/requirements.txt tests/requirements.txt | sha256sum),\
 	    $(BENCH_VENV)/bin/python $< "$$1" $(BUILD)/tpch-$*)
@@ -112,7 +113,7 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python programs ml,$(SUITE)),,$(
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|analyst|events|clicks|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|thriftserver|python|programs|jvm|connectors|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS= BRANCHES= ONLY=rdds
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|analyst|events|clicks|payments|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|thriftserver|python|programs|jvm|connectors|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS= BRANCHES= ONLY=rdds
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),thriftserver)

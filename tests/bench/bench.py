@@ -3,7 +3,7 @@
 
 usage: bench.py --build DIR [--suite tpch] [--scale 1] [--runs 3] [--engines sparkc,cluster,duckdb,polars,clickhouse,datafusion,sail,spark] [--queries 1,6] [--small]
 
---suite: tpch, shuffled, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl, events, analyst, clicks. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
+--suite: tpch, shuffled, tpcds, h2o, clickbench, sort, csv, json, parquet (suites.py), etl, events, analyst, clicks, payments. MEMORY=512m in the environment limits sparkc and DuckDB. The engine
 "cluster" is sparkc on EXECUTORS workers (2) of one core: --engines cluster,sparkc tells what that costs. --small: start-up, a cluster's first answer, latency, idle memory, size. Engines take turns, each in a process of its own, on the
 same files and cores (CORES=2 takes the first two); peak memory is that of the engine's largest process.
 """

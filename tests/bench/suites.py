@@ -11,6 +11,7 @@ import analyst  # noqa: E402
 import clicks  # noqa: E402
 import etl  # noqa: E402
 import events  # noqa: E402
+import payments  # noqa: E402
 import tpch  # noqa: E402
 import tpcds  # noqa: E402
 
@@ -33,6 +34,8 @@ def queries(suite, scratch):
         return tpcds.queries()
     if suite == "clicks":
         return clicks.queries(scratch)
+    if suite == "payments":
+        return payments.queries(scratch)
     if suite in ("tpch", "shuffled"):
         return [tpch_query(n) for n in tpch.QUERIES]
     if suite in ("h2o", "clickbench"):
@@ -63,6 +66,8 @@ def tables(suite, data):
         return events.tables(data)
     if suite == "clicks":
         return clicks.tables(data)
+    if suite == "payments":
+        return payments.tables(data)
     if suite in ("tpch", "shuffled", "analyst"):
         return {t: ("parquet", f"{data}/{t}.parquet") for t in tpch.TABLES}
     if suite == "etl":
@@ -152,6 +157,8 @@ def make(suite, out, scale, source):
         events.make(db, out, float(scale))
     elif suite == "clicks":
         clicks.make(out, float(scale))
+    elif suite == "payments":
+        payments.make(db, out, float(scale))
     elif suite == "shuffled":
         shuffled(db, out, source)
     else:
