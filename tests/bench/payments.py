@@ -107,7 +107,8 @@ def make(db: Any, out: Path, scale: float) -> None:
             FROM (SELECT i, skewed(i, 'i', {accounts}) AS account FROM range({n}) t(i))""",
         "accounts": f"""iban_of(i) AS iban, pick(i, 'tier', 8)::int AS tier, 'Holder ' || md5(i::varchar)[:12] AS holder
             FROM range({accounts}) t(i) WHERE i % 20 <> 7""",
-        "merchants": f"merchant_of(i) AS merchant_id, 'trade ' || zipf(i, 'x', 400) AS trade FROM range({merchants}) t(i)",
+        "merchants": f"""merchant_of(i) AS merchant_id, 'trade ' || zipf(i, 'x', 400) AS trade
+            FROM range({merchants}) t(i)""",
         "cards": f"card_of(i)::bigint AS card, 'bank ' || zipf(i, 'b', 150) AS issuer FROM range({cards}) t(i)",
         "disputes": f"""payment_of(pick(i, 'd', {n})) AS payment_id, 'reason ' || zipf(i, 'w', 30) AS reason,
             (draw(i, 'f') * 500)::decimal(12, 2) AS refund FROM range({disputes}) t(i)""",

@@ -176,8 +176,8 @@ def a_master_that_does_not_answer_is_given_up():
         fails(run("master", "--port", port), 1, "[ADDRESS_IN_USE]", str(port))
 
 
-ROWS = "(SELECT id, lpad(CAST(id * 7919 % 600011 AS STRING), 40, 'x') AS s FROM range(600000))"
-LARGE = {  # than 16 MB
+ROWS = "(SELECT id, lpad(CAST(id * 7919 % 600011 AS STRING), 60, 'x') AS s FROM range(600000))"
+LARGE = {  # than 16 MB, the 32 MB of slack beyond that, and a disk of 4 MB
     "HashJoin": f"SELECT count(*), max(b.s) FROM {ROWS} a JOIN {ROWS} b ON a.s = b.s",
     "HashAggregate": f"SELECT count(*), max(n) FROM (SELECT s, count(*) AS n FROM {ROWS} GROUP BY s)",
     "TakeOrdered": f"SELECT count(*), max(s) FROM (SELECT * FROM {ROWS} ORDER BY s LIMIT 599999)",

@@ -92,7 +92,7 @@ static void note_nulls(const struct sc_shuffle_chunk *c, struct sc_chunk_column 
 
 #define ZERO_NULLS(T)                \
     for (uint32_t i = 0; i < n; i++) \
-    ((T *)values)[i] &= (T) - (T)is_valid[i]
+    ((T *)values)[i] &= (T)(0 - (T)is_valid[i])
 
 static void zero_nulls(void *values, size_t size, const uint8_t *is_valid, uint32_t n) {
     if (size == 1)
