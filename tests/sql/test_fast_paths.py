@@ -138,7 +138,8 @@ def late_columns():
     )
     orders = ["WHERE f = 1 ORDER BY k, id DESC LIMIT 3", "ORDER BY k DESC, a LIMIT 2 OFFSET 1", "ORDER BY f, b LIMIT 3"]
     queries = [f"SELECT * FROM parquet.`wide` {order};" for order in [*orders, "ORDER BY n, a LIMIT 3"]]
-    plans = run("".join("EXPLAIN " + q for q in queries)).split(b"== Physical Plan ==")[1:]
+    by_cost = "SET spark.sparkc.testing.distributionSeed = 0;"  # forced distribution would choose at random
+    plans = run(by_cost + "".join("EXPLAIN " + q for q in queries)).split(b"== Physical Plan ==")[1:]
     same("late_where_it_applies", bytes(plan.count(b"Scan parquet") for plan in plans), bytes([2, 2, 1, 1]))
     off = ["SET spark.sql.optimizer.excludedRules = LateMaterialization;"]
     same("late_rows", run("".join(queries)), run("".join(off + queries)).split(b"\n", 1)[1])
