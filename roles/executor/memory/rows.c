@@ -76,18 +76,12 @@ static void *grow(void *p, uint32_t n, uint32_t *cap, size_t each) {
     return q;
 }
 
-/* NULL unless the column is a string that lies outside the row. */
-static inline struct sc_strv *long_string(const struct sc_rowcol *c, unsigned char *row) {
-    struct sc_strv *s = (struct sc_strv *)(void *)(row + c->off);
-    return c->phys == SC_P_STR && !sc_row_null(c, row) && s->n > SC_STRV_INLINE ? s : NULL;
-}
-
 static void relocate(const struct sc_page *page, uintptr_t old) {
     const struct sc_layout *l = page->move.layout;
     for (uint32_t c = 0; page->move.rows && c < l->n; c++) {
         const struct sc_rowcol col = l->cols[c];
         for (size_t i = 0; col.phys == SC_P_STR && i < page->move.rows; i++) {
-            struct sc_strv *s = long_string(&col, page->mem + i * l->row_bytes);
+            struct sc_strv *s = sc_row_long_string(&col, page->mem + i * l->row_bytes);
             if (s && (uintptr_t)s->ptr - old < SC_PAGE_BYTES) s->ptr = (const char *)page->mem + ((uintptr_t)s->ptr - old);
         }
     }
@@ -331,7 +325,7 @@ static inline struct sc_error *copy_with_strings(struct sc_rows *r, const struct
                                                  unsigned char **ret) {
     const size_t row_bytes = r->layout->row_bytes;
     size_t bytes = 0;
-    for (const struct sc_rowcol *c = first; c < end; c++) bytes += long_string(c, from) ? long_string(c, from)->n : 0;
+    for (const struct sc_rowcol *c = first; c < end; c++) bytes += sc_row_long_string(c, from) ? sc_row_long_string(c, from)->n : 0;
     const size_t own = bytes <= SC_MIN(OWN_STRINGS_MAX, SC_PAGE_BYTES - row_bytes) ? bytes : 0;
     if (SC_UNLIKELY(is_full(r) || (r->pages[r->n_pages - 1].n + 1) * row_bytes + r->page_tail + own > SC_PAGE_BYTES)) SC_TRY(page_add(r));
     struct sc_rowpage *p = &r->pages[r->n_pages - 1];
@@ -341,7 +335,7 @@ static inline struct sc_error *copy_with_strings(struct sc_rows *r, const struct
     r->tails += own;
     p->page->move.rows = p->n;
     for (const struct sc_rowcol *c = first; c < end; c++) {
-        struct sc_strv *s = long_string(c, row);
+        struct sc_strv *s = sc_row_long_string(c, row);
         if (s && own) to = sc_move_string(s, to);
         else if (s) SC_TRY(keep_string(r, s));
     }

@@ -122,6 +122,11 @@ static inline char *sc_move_string(struct sc_strv *s, char *to) {
 }
 
 static inline bool sc_row_null(const struct sc_rowcol *c, const unsigned char *row) { return row[c->null_off] & c->null_mask; }
+/* NULL unless the column is a string that lies outside the row. */
+static inline struct sc_strv *sc_row_long_string(const struct sc_rowcol *c, unsigned char *row) {
+    struct sc_strv *s = (struct sc_strv *)(void *)(row + c->off);
+    return c->phys == SC_P_STR && !sc_row_null(c, row) && s->n > SC_STRV_INLINE ? s : NULL;
+}
 static inline bool sc_rowcol_is_integer(const struct sc_rowcol *c) { return c->phys == SC_P_I8 || c->phys == SC_P_I16 || c->phys == SC_P_I32 || c->phys == SC_P_I64; }
 /* Of such a column. */
 static inline int64_t sc_row_integer(const struct sc_rowcol *c, const unsigned char *row) {

@@ -14,17 +14,10 @@ struct sc_error *sc_sort_run_begin(struct sc_sort *op, struct sc_sort_run *run, 
     return sc_rows_init(&run->rows, op->layout, &op->node.mem, false);
 }
 
-/* NULL unless column k is a string that lies outside the row. */
-static struct sc_strv *long_string(const struct sc_sort *op, unsigned char *row, uint32_t k) {
-    const struct sc_rowcol *column = &op->layout->cols[k];
-    struct sc_strv *s = (struct sc_strv *)(void *)(row + column->off);
-    return column->phys == SC_P_STR && !sc_row_null(column, row) && s->n > SC_STRV_INLINE ? s : NULL;
-}
-
 static size_t fence_bytes(const struct sc_sort *op, unsigned char *row) {
     size_t bytes = op->layout->row_bytes;
     for (uint32_t k = 0; k < op->n_keys; k++) {
-        const struct sc_strv *s = long_string(op, row, k);
+        const struct sc_strv *s = sc_row_long_string(&op->layout->cols[k], row);
         bytes += s ? s->n : 0;
     }
     return bytes;
@@ -40,7 +33,7 @@ static struct sc_error *add_fence(const struct sc_sort *op, struct sc_sort_run *
     memcpy(copy, row, op->layout->row_bytes);
     char *heap = (char *)copy + op->layout->row_bytes;
     for (uint32_t k = 0; k < op->n_keys; k++) {
-        struct sc_strv *s = long_string(op, copy, k);
+        struct sc_strv *s = sc_row_long_string(&op->layout->cols[k], copy);
         if (!s)
             continue;
         s->ptr = memcpy(heap, s->ptr, s->n);
@@ -56,7 +49,7 @@ static uint32_t rows_of_copy(const struct sc_sort *op, unsigned char *const *row
     size_t bytes = 0;
     for (uint32_t c = 0; c < op->layout->n; c++) {
         for (uint32_t i = 0; op->layout->cols[c].phys == SC_P_STR && i < n; i++) {
-            const struct sc_strv *s = long_string(op, rows[i], c);
+            const struct sc_strv *s = sc_row_long_string(&op->layout->cols[c], rows[i]);
             bytes += s ? s->n : 0;
         }
     }
