@@ -9,8 +9,8 @@ bench-kernels: $(BUILD)/bench_kernels ## nanoseconds a row of the expression ker
 	$(BUILD)/bench_kernels $(ONLY)
 
 .PHONY: bench-functions
-bench-functions: all ## nanoseconds a row of every SQL function, the slowest first; ONLY=part of a name
-	python3 tests/bench/bench_functions.py $(BIN) $(ONLY)
+bench-functions: all $(BUILD)/bench-venv/ready ## nanoseconds a row of every SQL function and cast beside the peers, the worst first; ONLY=regex of names
+	$(BENCH_VENV)/bin/python tests/bench/function_costs.py $(BIN) '$(ONLY)'
 
 .PHONY: bench-floor
 $(BUILD)/bench_floor: $(BUILD)/obj/tests/bench/bench_floor.o $(LIB_A)
@@ -86,7 +86,7 @@ $(foreach s,h2o clickbench sort csv json parquet shuffled events clicks payments
 $(eval $(call BENCH_SUITE,etl))
 $(BUILD)/bench-etl-$(SCALE)/ready: tests/bench/etl.py
 $(BUILD)/bench-events-$(SCALE)/ready: tests/bench/events.py
-$(BUILD)/bench-clicks-$(SCALE)/ready: tests/bench/clicks.py
+$(BUILD)/bench-clicks-$(SCALE)/ready: tests/bench/clicks.py tests/bench/scans.py
 $(BUILD)/bench-payments-$(SCALE)/ready: tests/bench/payments.py
 $(BUILD)/bench-lakehouse-%/ready: tests/bench/lakehouse.py tests/bench/iceberg_tables.py tests/support/delta_log.py $(BENCH_VENV)/ready $(BUILD)/tpch-%/ready FORCE
 	$(call cached,$$(cat $(filter %.py,$^) tests/sql/tpch/q*.sql tests/bench/requirements.txt tests/requirements.txt | sha256sum),\

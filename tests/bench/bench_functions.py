@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""Nanoseconds a row of every SQL function on one core, the slowest first: the time of all operators but the scan, by EXPLAIN ANALYZE.
-
-usage: bench_functions.py SPARKC [PART OF A NAME]      The calls are in functions.txt.
-"""
+"""The calls of functions.txt and their table, for function_costs.py and the tests that try every function."""
 import re, subprocess, sys, tempfile
 from pathlib import Path
 
@@ -21,6 +17,7 @@ source: t
 dimensions: [{name: n, expr: n}]
 measures: [{name: total, expr: sum(l)}]
 $$"""
+OPERATOR_MS = r"^(?!.*Scan parquet).*time: ([\d.]+) ms"  # in the lines of EXPLAIN ANALYZE
 OPTIONS = ["--master", "local[1]", "--packages", "org.apache.spark:spark-avro_2.13:4.2.0,org.apache.spark:spark-protobuf_2.13:4.2.0",
            *(x for c in ("catalogImplementation=hive", "timeType.enabled=true", "geospatial.enabled=true") for x in ("--conf", "spark.sql." + c))]
 
@@ -40,19 +37,5 @@ def measure(sparkc, wanted, rows):
             sys.exit(made.stderr)
         for name, call in wanted.items():
             p = run(f"EXPLAIN ANALYZE {call if call.startswith('SELECT') else f'SELECT {call} FROM t'};" * 2)  # the first loads libraries
-            times = re.findall(r"^(?!.*Scan parquet).*time: ([\d.]+) ms", p.stdout.split("== Physical Plan ==")[-1], re.M)
+            times = re.findall(OPERATOR_MS, p.stdout.split("== Physical Plan ==")[-1], re.M)
             yield name, p.stderr.split("\n")[0] if p.returncode else sum(map(float, times)) * 1e6 / rows
-
-
-def main(sparkc, only=""):
-    wanted, results = {name: call for name, call in calls().items() if only in name}, {}
-    for name, ns in measure(sparkc, wanted, 50000):
-        results[name] = ns
-        if sys.stderr.isatty():
-            print(f"{len(results)} of {len(wanted)}", end="\r", file=sys.stderr)
-    for name, ns in sorted(results.items(), key=lambda r: 0 if isinstance(r[1], str) else -r[1]):
-        print(f"{name:<34}{'-':>8}  {ns}" if isinstance(ns, str) else f"{name:<34}{ns:8.0f}  {wanted[name][:56]}")
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:]) if 2 <= len(sys.argv) <= 3 else sys.exit(__doc__)

@@ -1,4 +1,4 @@
-"""The clicks suite: grouping, joining, sorting and windows over a click log that pyarrow writes.
+"""The clicks suite: grouping, joining, sorting, windows and the steps of scans.py, over a log that pyarrow writes.
 
 Keys are skewed, in no order and of high cardinality: random 64-bit numbers, UUIDs, and URLs of about 60 bytes. Only the
 time rises, as in any log. Most steps end in a summary of their rows, so that they time the operator and not the client.
@@ -6,6 +6,7 @@ time rises, as in any log. Most steps end in a summary of their rows, so that th
 
 from pathlib import Path
 
+import scans
 from etl import Step, statement
 
 TABLES = ("clicks", "users", "sessions", "pages", "products")
@@ -134,7 +135,7 @@ WINDOWS = (
     Step("rank", "rows", windowed("rank() OVER (PARTITION BY product_id ORDER BY amount DESC)")),
     Step("share-of-url", "rows", windowed("amount / sum(amount) OVER (PARTITION BY url)")),
 )
-STEPS = GROUPING + DISTINCT + JOINS + SORTS + WINDOWS
+STEPS = GROUPING + DISTINCT + JOINS + SORTS + WINDOWS + scans.STEPS
 
 
 def queries(scratch: Path) -> list[tuple[str, list[str], str, list[str]]]:
@@ -143,7 +144,8 @@ def queries(scratch: Path) -> list[tuple[str, list[str], str, list[str]]]:
 
 
 def tables(data: Path) -> dict[str, tuple[str, str]]:
-    return {name: ("parquet", f"{data}/{name}.parquet") for name in TABLES}
+    files = {name: ("parquet", f"{name}.parquet") for name in TABLES} | scans.FILES
+    return {name: (kind, f"{data}/{file}") for name, (kind, file) in files.items()}
 
 
 def make(out: Path, scale: float) -> None:
@@ -200,6 +202,7 @@ def make(out: Path, scale: float) -> None:
         "seconds": random.geometric(0.02, n).astype(numpy.int32),
     }
     write("clicks", clicks)
+    scans.make(out, pyarrow.table(clicks), scale)
     users = {
         "user_id": user_ids,
         "email": [f"user.{key % 10**9}@mail{key % 50}.example.net" for key in user_ids.tolist()],

@@ -19,7 +19,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "contrib/demo"))
 CSV_COLUMNS = ("l_orderkey bigint, l_partkey bigint, l_suppkey bigint, l_linenumber int, l_quantity decimal(15,2), l_extendedprice decimal(15,2), "
                "l_discount decimal(15,2), l_tax decimal(15,2), l_returnflag string, l_linestatus string, l_shipdate date, l_commitdate date, "
                "l_receiptdate date, l_shipinstruct string, l_shipmode string, l_comment string")
-
+HEADLESS = ("lineitem", "csv")  # has those columns; other text files tell theirs, before the clock starts
 
 CORES = len(os.sched_getaffinity(0))
 END_OF_ROWS = "end of rows"
@@ -102,7 +102,10 @@ def cluster(binary, tables, runs, queries, answers):
 
 def sparkc(binary, tables, runs, queries, answers, where=("--master", f"local[{CORES}]", "--driver-memory", MEMORY), env=None):
     """Times as the program says them: one process for all, or one for each query when some fail."""
-    views = "".join(f"CREATE TEMPORARY VIEW {t}{f' ({CSV_COLUMNS})' if f == 'csv' else ''} USING {f} OPTIONS (path '{path}');\n" for t, (f, path) in tables.items())
+    def view(t, f, path):
+        columns, options = (f" ({CSV_COLUMNS})", "") if (t, f) == HEADLESS else ("", ", header true, inferSchema true" * (f == "csv"))
+        return f"CREATE TEMPORARY VIEW {t}{columns} USING {f} OPTIONS (path '{path}'{options});\n"
+    views = "".join(view(t, *file) for t, file in tables.items())
 
     csv_options = ", ".join(f"{key} {value}" for key, value in CSV_WRITE_OPTIONS.items())
 
@@ -145,8 +148,11 @@ def duckdb(tables, runs, queries, answers):
     db.execute("SET parquet_metadata_cache = true")  # sparkc keeps footers too
     for t, (f, path) in tables.items():
         path += "/*.parquet" if os.path.isdir(path) else ""
-        names = re.findall(r"(l_\w+)", CSV_COLUMNS)
-        db.execute(f"CREATE VIEW {t} AS SELECT * FROM read_{f}('{path}'{f', names={names}' if f == 'csv' else ''})")
+        options = f", names={re.findall(r'l_[a-z]+', CSV_COLUMNS)}" if (t, f) == HEADLESS else ""
+        if f != "parquet" and not options:
+            columns = {row[0]: row[1] for row in db.execute(f"DESCRIBE FROM read_{f}('{path}')").fetchall()}
+            options = f", columns={columns}, auto_detect=false" + ", header=true" * (f == "csv")
+        db.execute(f"CREATE VIEW {t} AS SELECT * FROM read_{f}('{path}'{options})")
 
     def execute(s, write):
         if write:
@@ -159,9 +165,9 @@ def duckdb(tables, runs, queries, answers):
 
 def polars(tables, runs, queries, answers):
     import polars as pl
-    scan = {"parquet": pl.scan_parquet, "json": pl.scan_ndjson,
-            "csv": lambda p: pl.scan_csv(p, has_header=False, new_columns=re.findall(r"(l_\w+)", CSV_COLUMNS), try_parse_dates=True)}
-    context = pl.SQLContext({t: scan[f](path) for t, (f, path) in tables.items()}, eager=False)
+    scan = {"parquet": pl.scan_parquet, "json": pl.scan_ndjson, "csv": pl.scan_csv,
+            HEADLESS: lambda p: pl.scan_csv(p, has_header=False, new_columns=re.findall(r"(l_\w+)", CSV_COLUMNS), try_parse_dates=True)}
+    context = pl.SQLContext({t: scan.get((t, f), scan[f])(path) for t, (f, path) in tables.items()}, eager=False)
 
     def execute(s, write):
         frame = context.execute(write[2] if write else s)
@@ -175,17 +181,17 @@ def polars(tables, runs, queries, answers):
 
 def clickhouse(tables, runs, queries, answers):
     from chdb.session import Session
-    db = Session()
+    db, formats = Session(), {"parquet": "Parquet", "csv": "CSVWithNames", "json": "JSONEachRow"}
     for setting in f"max_threads = {CORES}", "join_use_nulls = 1", "aggregate_functions_null_for_empty = 1":
         db.query(f"SET {setting}")
     for t, (f, path) in tables.items():
-        db.query(f"CREATE VIEW {t} AS SELECT * FROM file('{path}{'/*.parquet' if os.path.isdir(path) else ''}', {f})")
+        db.query(f"CREATE VIEW {t} AS SELECT * FROM file('{path}{'/*.parquet' if os.path.isdir(path) else ''}', {formats[f]})")
 
     def execute(s, write):
         s = (write[2] if write else s).replace("median(", "quantileExactInclusive(0.5)(")  # its median is a sample's
         if write:
             os.makedirs(write[1])
-            return db.query(f"INSERT INTO FUNCTION file('{write[1]}/rows.{write[0]}') {s}")
+            return db.query(f"INSERT INTO FUNCTION file('{write[1]}/rows.{write[0]}', {formats[write[0]]}) {s}")
         return db.query(s, "ArrowTable")
     return measure(runs, queries, execute, answers)
 
@@ -194,7 +200,8 @@ def datafusion(tables, runs, queries, answers):
     import datafusion as engine
     db = engine.SessionContext(engine.SessionConfig().with_target_partitions(CORES))
     for t, (f, path) in tables.items():
-        getattr(db, f"register_{f}")(t, path)
+        gzip = {"file_compression_type": "gzip", "file_extension": ".gz"} if path.endswith(".gz") else {}
+        getattr(db, f"register_{f}")(t, path, **gzip)
 
     def execute(s, write):
         if write:
@@ -205,7 +212,7 @@ def datafusion(tables, runs, queries, answers):
 
 def spark_session(session, tables, runs, queries, answers):
     for t, (f, path) in tables.items():
-        reader = session.read.schema(CSV_COLUMNS) if f == "csv" else session.read
+        reader = session.read.schema(CSV_COLUMNS) if (t, f) == HEADLESS else session.read.options(header=True, inferSchema=True)
         reader.format(f).load(path).createOrReplaceTempView(t)
 
     def execute(s, write):
@@ -246,7 +253,7 @@ def suite_queries(engine, suite, data, answers):
 
 def main():
     engine, binary, suite, data, scratch, runs = *sys.argv[1:6], int(sys.argv[6])
-    names = sys.argv[7:]
+    names = [name for word in sys.argv[7:] for name in suites.GROUPS.get(word, [word])]
     answers = Path(scratch, engine)
     shutil.rmtree(answers, ignore_errors=True)
     answers.mkdir(parents=True)

@@ -12,10 +12,12 @@ import clicks  # noqa: E402
 import etl  # noqa: E402
 import events  # noqa: E402
 import payments  # noqa: E402
+import scans  # noqa: E402
 import tpch  # noqa: E402
 import tpcds  # noqa: E402
 
 SUITES = ("tpch", "shuffled", "tpcds", "h2o", "clickbench", "sort", "csv", "json", "parquet")
+GROUPS = {"scans": [step.name for step in scans.STEPS]}  # what stands for several names of queries
 
 
 def split(text):
