@@ -4,24 +4,24 @@ DEPS_BUILD := gcc make ccache pkg-config python3 python3-venv protobuf-c-compile
   libsodium-dev libsnappy-dev liblz4-dev libzstd-dev libbrotli-dev zlib1g-dev libxxhash-dev libpcre2-dev libicu-dev \
   libedit-dev libjansson-dev libcmocka-dev libxml2-dev libbz2-dev liblzma-dev libyaml-dev libcurl4-openssl-dev \
   libkrb5-dev libsasl2-dev libsasl2-modules librdkafka-dev libopenblas-dev liblapacke-dev libroaring-dev libzookeeper-mt-dev \
-  libpq-dev libmariadb-dev unixodbc-dev libuchardet-dev tzdata
+  libpq-dev libmariadb-dev unixodbc-dev libuchardet-dev libdeflate-dev libisal-dev tzdata
 # Installed where apt has them. On Ubuntu bpftool is only a virtual package.
 DEPS_OPTIONAL := bpftool
 
 LIBS := -lnanomsg -lbpf -lsystemd -luv -lnghttp2 -lprotobuf-c -lmicrohttpd -lssl -lcrypto -lsodium -lsnappy -llz4 -lzstd \
-  -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -lz -ldl -lrt -lm
+  -lbrotlidec -lxxhash -lpcre2-8 -ledit -ljansson -ldeflate -lz -ldl -lrt -lm
 
 # The program contains the libraries that it needs at start, where their archives are installed, so that a copy of it
 # runs with glibc alone. Distributions' packages say STATIC=no, to get security updates without a new build.
 STATIC ?= yes
-STATIC_LIBS := uv uv_a nghttp2 protobuf-c sodium snappy:stdc++ lz4 zstd brotlidec:brotlicommon xxhash jansson z
+STATIC_LIBS := uv uv_a nghttp2 protobuf-c sodium snappy:stdc++ lz4 zstd brotlidec:brotlicommon xxhash jansson deflate z
 archives = $(foreach name,$(subst :, ,$(1)),$(shell $(CC) -print-file-name=lib$(name).a))
 if_all_found = $(if $(filter-out /%,$(1)),,$(1))
 ARCHIVES = $(if $(filter yes,$(STATIC)),$(foreach group,$(STATIC_LIBS),$(call if_all_found,$(call archives,$(group)))))
 PROGRAM_LIBS = $(ARCHIVES) $(if $(filter yes,$(STATIC)),-static-libgcc) $(LIBS)
 
 # Loaded on first use with dlopen. For each -lNAME, sonames.h defines SC_SONAME_NAME and the packages get a dependency.
-LAZY_LIBS := -lbpf -lbrotlienc -lbz2 -lcrypto -lcurl -ledit -lgssapi_krb5 -licui18n -licuuc -llapacke -llzma -lmariadb \
+LAZY_LIBS := -lbpf -lbrotlienc -lbz2 -lcrypto -lcurl -ledit -lgssapi_krb5 -licui18n -licuuc -lisal -llapacke -llzma -lmariadb \
   -lmicrohttpd -lnanomsg -lodbc -lopenblas -lpcre2-8 -lpq -lrdkafka -lroaring -lsasl2 -lssl -lsystemd -lxml2 \
   -luchardet -lyaml -lzookeeper_mt
 ifeq ($(ZOOKEEPER),no)

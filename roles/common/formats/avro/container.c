@@ -1,6 +1,6 @@
 #include "container.h"
 
-#include <zlib.h>
+#include <libdeflate.h>
 #include <zstd.h>
 
 #include "roles/common/formats/io/pack.h"
@@ -101,24 +101,17 @@ struct sc_error *sc_avro_load(struct sc_table_file *f, const struct sc_cancel *c
 
 /* ---- codecs ---- */
 
-/* zlib's format without its header and sum. */
+/* zlib's format without its header and sum. Its size is not stored, so the room doubles until it is enough. */
 static bool inflate_block(struct sc_str from, struct sc_buf *to) {
-    z_stream z = {.next_in = (Bytef *)(uintptr_t)from.p, .avail_in = (uInt)from.n};
-    int r = inflateInit2(&z, -MAX_WBITS);
-    to->failed = r == Z_MEM_ERROR;
-    if (r != Z_OK) return false;
-    while (r == Z_OK) {
-        unsigned char *out = sc_buf_reserve(to, 64 << 10);
-        if (!out) break;
-        z.next_out = out;
-        z.avail_out = 64 << 10;
-        r = inflate(&z, Z_NO_FLUSH);
-        to->n += (64 << 10) - z.avail_out;
-        if (r == Z_OK && !z.avail_in && z.avail_out) break;
+    struct libdeflate_decompressor *d = libdeflate_alloc_decompressor();
+    enum libdeflate_result r = LIBDEFLATE_INSUFFICIENT_SPACE;
+    to->failed = !d;
+    for (size_t room = SC_MIN(SC_MAX(to->cap, 4 * from.n + 1), SC_AVRO_BLOCK_MAX); r == LIBDEFLATE_INSUFFICIENT_SPACE && sc_buf_reserve(to, room);) {
+        r = libdeflate_deflate_decompress(d, from.p, from.n, to->p, room, &to->n);
+        room = room < SC_AVRO_BLOCK_MAX ? SC_MIN(2 * room, SC_AVRO_BLOCK_MAX) : 2 * room;
     }
-    inflateEnd(&z);
-    to->failed |= r == Z_MEM_ERROR;
-    return r == Z_STREAM_END;
+    libdeflate_free_decompressor(d);
+    return r == LIBDEFLATE_SUCCESS;
 }
 
 /* Snappy's raw format and the sum of what it stands for. */
@@ -131,7 +124,7 @@ static bool unsnap_block(struct sc_str from, struct sc_buf *to) {
     unsigned char *out = sc_buf_reserve(to, (size_t)n + SLACK);
     if (!out || !sc_snappy_decode((const unsigned char *)from.p, from.n - 4, out, (size_t)n)) return false;
     to->n = (size_t)n;
-    return crc32(0, out, (uInt)n) == ((uint32_t)sum[0] << 24 | (uint32_t)sum[1] << 16 | (uint32_t)sum[2] << 8 | sum[3]);
+    return libdeflate_crc32(0, out, (size_t)n) == ((uint32_t)sum[0] << 24 | (uint32_t)sum[1] << 16 | (uint32_t)sum[2] << 8 | sum[3]);
 }
 
 static bool unpack_stream(enum sc_pack how, struct sc_str from, struct sc_buf *to) {
@@ -168,23 +161,20 @@ bool sc_avro_unpack(uint8_t codec, struct sc_str from, struct sc_buf *to, struct
 }
 
 static struct sc_error *deflate_block(struct sc_str from, int level, struct sc_buf *to) {
-    z_stream z = {.next_in = (Bytef *)(uintptr_t)from.p, .avail_in = (uInt)from.n};
-    if (deflateInit2(&z, level, Z_DEFLATED, -MAX_WBITS, 8, Z_DEFAULT_STRATEGY) != Z_OK) return sc_error_no_memory();
-    size_t most = deflateBound(&z, (uLong)from.n);
-    unsigned char *out = sc_buf_reserve(to, most);
-    z.next_out = out;
-    z.avail_out = (uInt)most;
-    bool ok = out && deflate(&z, Z_FINISH) == Z_STREAM_END;
-    if (ok) to->n += most - z.avail_out;
-    deflateEnd(&z);
-    return ok ? NULL : sc_error_no_memory();
+    struct libdeflate_compressor *c = libdeflate_alloc_compressor(level < 0 ? 6 : level);
+    const size_t most = libdeflate_deflate_compress_bound(c, from.n);
+    unsigned char *out = c ? sc_buf_reserve(to, most) : NULL;
+    const size_t written = out ? libdeflate_deflate_compress(c, from.p, from.n, out, most) : 0;
+    to->n += written;
+    libdeflate_free_compressor(c);
+    return written ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *snap_block(struct sc_str from, struct sc_buf *to) {
     unsigned char *out = sc_buf_reserve(to, sc_snappy_bound(from.n) + SLACK);
     SC_TRY_ALLOC(out);
     to->n += sc_snappy_encode((const unsigned char *)from.p, from.n, out);
-    uint32_t sum = (uint32_t)crc32(0, (const Bytef *)from.p, (uInt)from.n);
+    uint32_t sum = libdeflate_crc32(0, from.p, from.n);
     const unsigned char big[4] = {(unsigned char)(sum >> 24), (unsigned char)(sum >> 16), (unsigned char)(sum >> 8), (unsigned char)sum};
     sc_put_bytes(to, big, 4);
     return NULL;

@@ -1,9 +1,11 @@
 #include "pack.h"
 
+#include "base/lazy.h"
 #include "base/remote.h"
 
 #include <bzlib.h>
 #include <dlfcn.h>
+#include <isa-l/igzip_lib.h>
 #include <lz4.h>
 #include <snappy-c.h>
 #include <zlib.h>
@@ -194,6 +196,64 @@ static bool put_block(bool snappy, const char *in, size_t n, struct sc_buf *out)
     return true;
 }
 
+/* ---- gzip and zlib streams ---- */
+
+/* ISA-L inflates the members of a gzip file, in a third of zlib's time. zlib reads their headers, which ISA-L 2.30 cannot take in pieces, and
+ * streams in zlib's own format, beyond whose end ISA-L would read. */
+struct inflater {
+    z_stream z;
+    struct {
+        __typeof__(&isal_inflate_init) init;
+        __typeof__(&isal_inflate) run;
+    } isal;
+    bool is_gzip, is_in_body;
+    struct inflate_state body;
+};
+
+static struct sc_error *inflater_open(struct sc_unpack *u) {
+    static const char *const names[] = {"isal_inflate_init", "isal_inflate"};
+    struct inflater *x = calloc(1, sizeof *x);
+    SC_TRY_ALLOC(u->state = x);
+    if (inflateInit2(&x->z, MAX_WBITS + 32) != Z_OK) return sc_error_no_memory(); /* gzip and zlib by their heads */
+    struct sc_error *e = u->how == SC_PACK_GZIP ? sc_lazy_load(SC_SONAME_ISAL, names, SC_COUNTOF(names), &x->isal) : NULL;
+    return e ? sc_error_because(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "reading gzip files without ISA-L (install the package libisal2)"}), e) : NULL;
+}
+
+static bool inflate_body(struct sc_unpack *u, const unsigned char *in, size_t *n_in, unsigned char *out, size_t *n_out) {
+    struct inflater *x = u->state;
+    x->body.next_in = (unsigned char *)(uintptr_t)in;
+    x->body.avail_in = (uint32_t)*n_in;
+    x->body.next_out = out;
+    x->body.avail_out = (uint32_t)*n_out;
+    const int rc = x->isal.run(&x->body);
+    *n_in -= x->body.avail_in;
+    *n_out -= x->body.avail_out;
+    u->is_open = x->is_in_body = x->body.block_state != ISAL_BLOCK_FINISH;
+    return rc == ISAL_DECOMP_OK;
+}
+
+static bool inflate_step(struct sc_unpack *u, const unsigned char *in, size_t *n_in, unsigned char *out, size_t *n_out) {
+    struct inflater *x = u->state;
+    z_stream *z = &x->z;
+    if (x->is_in_body) return inflate_body(u, in, n_in, out, n_out);
+    if (!u->is_open && inflateReset(z) != Z_OK) return false;
+    if (!u->is_open) x->is_gzip = x->isal.run && *n_in && in[0] == 0x1f;
+    z->next_in = (unsigned char *)(uintptr_t)in;
+    z->avail_in = (uInt)*n_in;
+    z->next_out = out;
+    z->avail_out = (uInt)*n_out;
+    int rc = inflate(z, x->is_gzip ? Z_BLOCK : Z_NO_FLUSH); /* Z_BLOCK stops behind the header */
+    *n_in -= z->avail_in;
+    *n_out -= z->avail_out;
+    u->is_open = rc != Z_STREAM_END; /* another member may follow */
+    x->is_in_body = x->is_gzip && rc == Z_OK && z->data_type & 128;
+    if (x->is_in_body) {
+        x->isal.init(&x->body);
+        x->body.crc_flag = ISAL_GZIP_NO_HDR_VER;
+    }
+    return rc == Z_OK || rc == Z_STREAM_END || rc == Z_BUF_ERROR;
+}
+
 /* ---- reading ---- */
 
 struct sc_error *sc_unpack_open(enum sc_pack how, struct sc_unpack *ret) {
@@ -207,28 +267,11 @@ struct sc_error *sc_unpack_open(enum sc_pack how, struct sc_unpack *ret) {
     } else if (how >= SC_PACK_SNAPPY) {
         ret->state = calloc(1, sizeof(struct blocks));
     } else {
-        z_stream *z = calloc(1, sizeof *z);
-        if (z && inflateInit2(z, MAX_WBITS + 32) != Z_OK) { /* gzip and zlib by their heads */
-            free(z);
-            z = NULL;
-        }
-        ret->state = z;
+        struct sc_error *e = inflater_open(ret);
+        if (e) sc_unpack_close(ret);
+        return e;
     }
     return ret->state ? NULL : sc_error_no_memory();
-}
-
-static bool inflate_step(struct sc_unpack *u, const unsigned char *in, size_t *n_in, unsigned char *out, size_t *n_out) {
-    z_stream *z = u->state;
-    if (!u->is_open && inflateReset(z) != Z_OK) return false;
-    z->next_in = (unsigned char *)(uintptr_t)in;
-    z->avail_in = (uInt)*n_in;
-    z->next_out = out;
-    z->avail_out = (uInt)*n_out;
-    int rc = inflate(z, Z_NO_FLUSH);
-    *n_in -= z->avail_in;
-    *n_out -= z->avail_out;
-    u->is_open = rc != Z_STREAM_END; /* another member may follow */
-    return rc == Z_OK || rc == Z_STREAM_END || rc == Z_BUF_ERROR;
 }
 
 bool sc_unpack_step(struct sc_unpack *u, const unsigned char *in, size_t *n_in, unsigned char *out, size_t *n_out) {
@@ -257,7 +300,7 @@ void sc_unpack_close(struct sc_unpack *u) {
             free(((struct blocks *)u->state)->packed);
             free(((struct blocks *)u->state)->plain);
         } else {
-            inflateEnd(u->state);
+            inflateEnd(&((struct inflater *)u->state)->z);
         }
         free(u->state);
     }

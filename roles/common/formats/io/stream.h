@@ -4,7 +4,7 @@
 #define SC_FORMATS_STREAM_H
 
 #include "roles/common/formats/scan/files.h"
-#include "pack.h"
+#include "unpacker.h"
 
 struct sc_recode; /* recode.h */
 
@@ -12,9 +12,7 @@ struct sc_stream {
     const struct sc_reader_env *env;
     struct sc_table_file *file;
     uint64_t off; /* in the file: next byte to read */
-    struct sc_unpack unpack;
-    unsigned char *in; /* compressed bytes [in_at, in_n) wait */
-    size_t in_at, in_n;
+    struct sc_unpacker *unpacker; /* NULL: the file is not compressed */
     struct sc_recode *recode;
 };
 

@@ -3,7 +3,6 @@
 #include <brotli/decode.h>
 #include <errno.h>
 #include <lz4.h>
-#include <zlib.h>
 
 #include "lzo.h"
 #include "roles/common/formats/parquet/codec/snappy.h"
@@ -11,24 +10,6 @@
 
 #define GZIP_HEADER 10u /* bytes around the raw deflate data that ORC stores */
 #define GZIP_TRAILER 8u
-
-static size_t inflate_raw(struct sc_orc_decompressor *d, const unsigned char *from, size_t n, unsigned char *to,
-                          size_t capacity) {
-    z_stream *z = d->zlib;
-    if (!z) {
-        z = calloc(1, sizeof *z);
-        if (!z || inflateInit2(z, -MAX_WBITS) != Z_OK) {
-            free(z);
-            return SIZE_MAX;
-        }
-        d->zlib = z;
-    }
-    z->next_in = (unsigned char *)(uintptr_t)from;
-    z->avail_in = (uInt)n;
-    z->next_out = to;
-    z->avail_out = (uInt)capacity;
-    return inflateReset(z) == Z_OK && inflate(z, Z_FINISH) == Z_STREAM_END ? capacity - z->avail_out : SIZE_MAX;
-}
 
 static size_t snappy(const unsigned char *from, size_t n, unsigned char *to, size_t capacity) {
     struct sc_reader header = sc_reader(from, n);
@@ -53,7 +34,7 @@ size_t sc_orc_decompress(struct sc_orc_decompressor *d, enum sc_orc_codec codec,
     errno = 0;
     switch (codec) {
     case SC_ORC_ZLIB:
-        return inflate_raw(d, from, n, to, capacity);
+        return sc_pq_inflate(&d->shared, from, n, to, capacity);
     case SC_ORC_SNAPPY:
         return snappy(from, n, to, capacity);
     case SC_ORC_LZO:
@@ -73,10 +54,6 @@ size_t sc_orc_decompress(struct sc_orc_decompressor *d, enum sc_orc_codec codec,
 
 void sc_orc_decompressor_free(struct sc_orc_decompressor *d) {
     sc_pq_codecs_free(&d->shared);
-    if (d->zlib)
-        inflateEnd(d->zlib);
-    free(d->zlib);
-    d->zlib = NULL;
 }
 
 struct sc_error *sc_orc_compressor_choose(struct sc_str name, struct sc_orc_compressor *ret, const char **ret_suffix) {

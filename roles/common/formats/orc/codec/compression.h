@@ -27,7 +27,6 @@ enum sc_orc_codec {
 
 struct sc_orc_decompressor {
     struct sc_pq_codecs shared;
-    void *zlib;
 };
 
 /* Returns the decompressed size; SIZE_MAX for invalid input, more than `capacity` bytes, or out of memory, which alone

@@ -2,8 +2,8 @@
 
 #include <brotli/decode.h>
 #include <errno.h>
+#include <libdeflate.h>
 #include <lz4.h>
-#include <zlib.h>
 #include <zstd.h>
 
 #include "snappy.h"
@@ -65,26 +65,23 @@ static bool brotli(struct sc_pq_codecs *c, const unsigned char *from, size_t n, 
     return BrotliDecoderDecompress(n, from, &got, to) == BROTLI_DECODER_RESULT_SUCCESS && got == plain;
 }
 
-/* RFC 1952; several members may follow each other. */
+size_t sc_pq_inflate(struct sc_pq_codecs *c, const unsigned char *from, size_t n, unsigned char *to, size_t capacity) {
+    if (!c->deflate) c->deflate = libdeflate_alloc_decompressor();
+    return c->deflate && libdeflate_deflate_decompress(c->deflate, from, n, to, capacity, &capacity) == LIBDEFLATE_SUCCESS ? capacity : SIZE_MAX;
+}
+
+/* RFC 1952; several members may follow each other. Some writers use zlib's format instead. */
 static bool gzip(struct sc_pq_codecs *c, const unsigned char *from, size_t n, unsigned char *to, size_t plain) {
-    z_stream *z = c->zlib;
-    if (!z) {
-        z = calloc(1, sizeof *z);
-        if (!z || inflateInit2(z, MAX_WBITS + 32) != Z_OK) {
-            free(z);
-            return false;
-        }
-        c->zlib = z;
-    }
-    unsigned char none;
-    z->next_in = (unsigned char *)(uintptr_t)from;
-    z->avail_in = (uInt)n;
-    z->next_out = plain ? to : &none;
-    z->avail_out = (uInt)plain;
+    size_t at = 0, done = 0, took, gave;
+    if (!c->deflate) c->deflate = libdeflate_alloc_decompressor();
     do {
-        if (inflateReset(z) != Z_OK || inflate(z, Z_FINISH) != Z_STREAM_END) return false;
-    } while (z->avail_in && z->avail_out);
-    return !z->avail_out;
+        if (!c->deflate || at == n) return false;
+        if ((from[at] == 0x1f ? libdeflate_gzip_decompress_ex : libdeflate_zlib_decompress_ex)(c->deflate, from + at, n - at, to + done, plain - done, &took, &gave))
+            return false;
+        at += took;
+        done += gave;
+    } while (done < plain);
+    return true;
 }
 
 static const struct codec {
@@ -116,7 +113,6 @@ bool sc_pq_decompress(struct sc_pq_codecs *c, uint8_t codec, const unsigned char
 
 void sc_pq_codecs_free(struct sc_pq_codecs *c) {
     if (c->zstd) ZSTD_freeDCtx(c->zstd);
-    if (c->zlib) inflateEnd(c->zlib);
-    free(c->zlib);
+    libdeflate_free_decompressor(c->deflate);
     *c = (struct sc_pq_codecs){0};
 }

@@ -2,8 +2,8 @@
 
 #include <brotli/encode.h>
 #include <dlfcn.h>
+#include <libdeflate.h>
 #include <lz4.h>
-#include <zlib.h>
 #include <zstd.h>
 
 #include "snappy.h"
@@ -36,21 +36,8 @@ struct sc_error *sc_pq_packer_choose(struct sc_str name, struct sc_pq_packer *re
 /* Each returns the compressed size, 0 when memory is exhausted; `cap` is the codec's bound for n. */
 
 static size_t gzip(struct sc_pq_packer *p, const unsigned char *from, size_t n, unsigned char *to, size_t cap) {
-    z_stream *z = p->state;
-    if (!z) {
-        z = calloc(1, sizeof *z);
-        if (!z || deflateInit2(z, p->level, Z_DEFLATED, MAX_WBITS + 16, 8, Z_DEFAULT_STRATEGY) != Z_OK) {
-            free(z);
-            return 0;
-        }
-        p->state = z;
-    }
-    if (deflateReset(z) != Z_OK) return 0;
-    z->next_in = (unsigned char *)(uintptr_t)from;
-    z->avail_in = (uInt)n;
-    z->next_out = to;
-    z->avail_out = (uInt)cap;
-    return deflate(z, Z_FINISH) == Z_STREAM_END ? cap - z->avail_out : 0;
+    if (!p->state) p->state = libdeflate_alloc_compressor(p->level < 0 ? 6 : p->level);
+    return p->state ? libdeflate_gzip_compress(p->state, from, n, to, cap) : 0;
 }
 
 static size_t zstd(struct sc_pq_packer *p, const unsigned char *from, size_t n, unsigned char *to, size_t cap) {
@@ -94,7 +81,7 @@ static size_t brotli(struct sc_pq_packer *p, const unsigned char *from, size_t n
 static size_t bound(uint8_t codec, size_t n) {
     switch (codec) {
     case SNAPPY: return sc_snappy_bound(n);
-    case GZIP: return n + n / 1000 + 64; /* deflateBound for the usual window, and gzip's head and foot */
+    case GZIP: return libdeflate_gzip_compress_bound(NULL, n);
     case ZSTD: return ZSTD_compressBound(n);
     case BROTLI: return n + (n >> 14) * 4 + 1024;
     default: return n + n / 255 + 64 + (n / HADOOP_BLOCK + 2) * 24;
@@ -118,10 +105,7 @@ struct sc_error *sc_pq_pack(struct sc_pq_packer *p, const unsigned char *from, s
 
 void sc_pq_packer_free(struct sc_pq_packer *p) {
     if (p->codec == ZSTD) ZSTD_freeCCtx(p->state);
-    if (p->codec == GZIP && p->state) {
-        deflateEnd(p->state);
-        free(p->state);
-    }
+    if (p->codec == GZIP) libdeflate_free_compressor(p->state);
     if (p->lib) dlclose(p->lib);
     p->state = p->lib = NULL;
 }

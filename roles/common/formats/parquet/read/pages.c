@@ -1,7 +1,7 @@
 #include "pages.h"
 
 #include <errno.h>
-#include <zlib.h>
+#include <libdeflate.h>
 
 #include "roles/common/formats/parquet/meta/thrift.h"
 
@@ -168,7 +168,7 @@ struct sc_error *sc_pq_pages_load(struct sc_pq_pages *p, const struct sc_pq_head
     if (!to || !sc_pq_buf_reserve(to, levels ? levels_at + levels : plain)) return sc_error_no_memory();
     const unsigned char *body = NULL;
     if (packed || h->has_crc) SC_TRY(look(p, h->body, h->size, &body));
-    if (h->has_crc && crc32_z(0, body, h->size) != h->crc) return sc_pq_corrupt(p->file->path, h->at, "a page's checksum does not match");
+    if (h->has_crc && libdeflate_crc32(0, body, h->size) != h->crc) return sc_pq_corrupt(p->file->path, h->at, "a page's checksum does not match");
     if (levels) SC_TRY(fetch(p, h->body, levels, to->p + levels_at));
     if (!packed) SC_TRY(fetch(p, h->body + levels, size, to->p));
     else if (!sc_pq_decompress(p->codecs, p->codec, body + levels, size, to->p, plain))

@@ -1,6 +1,6 @@
 #include "chunk.h"
 
-#include <zlib.h>
+#include <libdeflate.h>
 
 #include "roles/common/column/sizes.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
@@ -197,8 +197,8 @@ static struct sc_error *make_page(struct sc_pq_chunk_out *c, const struct body *
     sc_thrift_put_int(head, &last, 2, SC_THRIFT_I32, (int64_t)c->raw.n);
     sc_thrift_put_int(head, &last, 3, SC_THRIFT_I32, (int64_t)(levels + n));
     if (c->o->checksums) {
-        uLong crc = levels ? crc32_z(0, c->raw.p, levels) : 0;
-        sc_thrift_put_int(head, &last, 4, SC_THRIFT_I32, (int32_t)(n ? crc32_z(crc, values, n) : crc));
+        uint32_t crc = levels ? libdeflate_crc32(0, c->raw.p, levels) : 0;
+        sc_thrift_put_int(head, &last, 4, SC_THRIFT_I32, (int32_t)(n ? libdeflate_crc32(crc, values, n) : crc));
     }
     put_data_header(head, &last, c, k);
     sc_thrift_put_end(head);
