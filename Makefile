@@ -32,8 +32,9 @@ WARN   := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototype
           -Wformat-security -Wno-missing-field-initializers -Wno-unknown-warning-option -Wno-format-truncation
 # The version script hides symbols, not the compiler, because the tests' library exports all of them.
 # A signed char and no fused multiply-add make results on arm64 equal to those on x86-64, and to Java's.
+# Nothing reads the errno or the exception flags of arithmetic, and keeping them would prevent vectorization.
 CFLAGS += -std=c17 $(OPT) $(WARN) -fPIC -fno-semantic-interposition -fno-strict-aliasing -fno-omit-frame-pointer \
-          -fsigned-char -ffp-contract=off -ffunction-sections -fdata-sections -pthread -pipe
+          -fsigned-char -ffp-contract=off -fno-math-errno -fno-trapping-math -ffunction-sections -fdata-sections -pthread -pipe
 # GCC 10 cannot combine target_clones with the local aliases that -fno-semantic-interposition gives exported functions.
 CFLAGS_roles_common_linalg_vector = $(if $(filter 10 10.%,$(shell $(CC) -dumpversion)),-fsemantic-interposition)
 first_accepted = $(shell for f in $(1); do $(CC) -Werror $$f -c -x c -o /dev/null /dev/null 2>/dev/null && echo $$f && break; done)

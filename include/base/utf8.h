@@ -75,16 +75,27 @@ static inline int sc_utf16_compare(struct sc_str a, struct sc_str b) {
 
 /* It reads whole words, of which the last overlaps the one before. */
 static inline bool sc_is_ascii(struct sc_str s) {
+    typedef uint64_t pair __attribute__((vector_size(16)));
     uint64_t all = 0;
-    if (s.n >= 8)
-        memcpy(&all, s.p + s.n - 8, 8);
-    for (size_t k = 0; k + 8 < s.n; k += 8) {
-        uint64_t word;
-        memcpy(&word, s.p + k, 8);
-        all |= word;
+    if (s.n >= 16) {
+        pair both, next;
+        memcpy(&both, s.p + s.n - 16, 16);
+        for (size_t k = 0; k + 16 < s.n; k += 16) {
+            memcpy(&next, s.p + k, 16);
+            both |= next;
+        }
+        all = both[0] | both[1];
+    } else if (s.n >= 4) {
+        const size_t inner = s.n / 8 * 4;
+        uint32_t words[4];
+        memcpy(&words[0], s.p, 4);
+        memcpy(&words[1], s.p + inner, 4);
+        memcpy(&words[2], s.p + s.n - 4 - inner, 4);
+        memcpy(&words[3], s.p + s.n - 4, 4);
+        all = words[0] | words[1] | words[2] | words[3];
+    } else if (s.n) {
+        all = (unsigned char)(s.p[0] | s.p[s.n / 2] | s.p[s.n - 1]);
     }
-    for (size_t k = 0; s.n < 8 && k < s.n; k++)
-        all |= (unsigned char)s.p[k];
     return !(all & UINT64_C(0x8080808080808080));
 }
 

@@ -62,10 +62,18 @@ def first_difference(db, width, tolerance):
     return row and f"{row[:width]!s:.300} instead of {row[width:]!s:.300}"
 
 
+def fingerprint(db, directory):
+    """Of the rows of Parquet files, in any order. It saves sorting millions of them as text."""
+    files = [str(f) for f in Path(directory).glob("*.parquet")]
+    return files and db.execute(f"SELECT count(*), sum(hash(*COLUMNS(*))) FROM read_parquet({files})").fetchone()
+
+
 def difference(answer, expected, tolerance=ROUNDING):
     """None if the two directories hold the same rows. With a tolerance of None, only their number must agree."""
     with duckdb.connect() as db:
         db.execute(SETUP)
+        if (rows := fingerprint(db, answer)) and rows == fingerprint(db, expected):
+            return None
         width, expected_width = load(db, "a", answer), load(db, "b", expected)
         sizes = [count(db, table) if w else 0 for table, w in (("a", width), ("b", expected_width))]
         if sizes[0] != sizes[1]:

@@ -10,6 +10,7 @@ rows. Reading the columns is not counted.
 
 import datetime
 import decimal
+import functools
 import math
 import re
 import resource
@@ -27,7 +28,9 @@ import pyarrow
 import sqlglot
 from pyarrow import parquet
 
-ROWS, COMPARED_ROWS, RUNS = 200_000, 300, 3
+ROWS, COMPARED_ROWS = 200_000, 300
+# A call runs at least RUNS times, and quick ones until they have taken ENOUGH_S. The best time counts.
+RUNS, QUICK_RUNS, ENOUGH_S = 2, 20, 0.04
 # Below this, the clocks and the subtracted scans decide the ratio.
 RESOLUTION_NS = 1.0
 LIMIT = 1.5
@@ -63,9 +66,11 @@ class Sparkc:
         self.run(f"INSERT OVERWRITE DIRECTORY 'out' USING parquet SELECT * FROM ({query}) q(r) LIMIT {COMPARED_ROWS}")
         return list(parquet.read_table(self.directory / "out").column(0).to_pylist())
 
-    def seconds(self, query: str) -> float:
-        plans = self.run(f"EXPLAIN ANALYZE {query};" * RUNS).split("== Physical Plan ==")[1:]
-        return min(sum(map(float, re.findall(bench_functions.OPERATOR_MS, plan, re.M))) for plan in plans) / 1000
+    def seconds(self, query: str, runs: int = RUNS) -> float:
+        plans = self.run(f"EXPLAIN ANALYZE {query};" * runs).split("== Physical Plan ==")[1:]
+        best = min(sum(map(float, re.findall(bench_functions.OPERATOR_MS, plan, re.M))) for plan in plans) / 1000
+        enough = min(int(ENOUGH_S / max(best, 1e-9)), QUICK_RUNS)
+        return min(best, self.seconds(query, enough)) if enough > runs == RUNS else best
 
 
 class Peer:
@@ -80,20 +85,25 @@ class Peer:
         self.rows(query)
 
     def seconds(self, query: str) -> float:
-        took = []
-        for _ in range(RUNS):
+        took: list[float] = []
+        while len(took) < RUNS or (len(took) < QUICK_RUNS and sum(took) < ENOUGH_S):
             begun = time.perf_counter()
             self.run(query)
             took.append(time.perf_counter() - begun)
         return min(took)
 
+    @functools.cache  # noqa: B019: peers last as long as the process
+    def scan_seconds(self, column: str) -> float:
+        return min(self.seconds(f"SELECT {column} FROM t") for _ in range(RUNS))
+
     def cost_ns(self, query: str, columns: list[str], expected: list[Any]) -> float | None:
         for text in translations(query, self.dialect):
             try:
                 if same(self.rows(f"{text} LIMIT {COMPARED_ROWS}").column(0).to_pylist(), expected):
-                    scan = min(self.seconds(f"SELECT {c} FROM t") for c in columns)
-                    return max(self.seconds(text) - scan, 0) * 1e9 / ROWS
-            except Exception:  # each engine has its own for what it lacks
+                    return max(self.seconds(text) - min(map(self.scan_seconds, columns)), 0) * 1e9 / ROWS
+            except KeyboardInterrupt:
+                raise
+            except BaseException:  # each engine has its own for what it lacks, and a panic of Rust is no Exception
                 continue
         return None
 
@@ -110,7 +120,7 @@ class Duckdb(Peer):
         return self.db.sql(query).to_arrow_table()
 
     def run(self, query: str) -> None:
-        self.rows(f"SELECT count(r) FROM ({query}) q(r)")
+        self.db.execute(f"EXPLAIN ANALYZE {query}")
 
 
 class Clickhouse(Peer):
@@ -226,6 +236,7 @@ def main(binary: str, only: str = "") -> None:
                 costs = []  # a type that Parquet has not
             best_ns, best = min(((cost, key) for cost, key in costs if cost is not None), default=(0.0, ""))
             ratio = max(ns, RESOLUTION_NS) / max(best_ns, RESOLUTION_NS) if best else 0
+            print(f"{name}: {ns:.1f} and {best_ns:.1f}", file=sys.stderr)
             results.append((ratio, ns, name, best_ns, best, call))
     print(f"{'function':<34}{'sparkc':>8}{'peer':>8}{'ratio':>7}")
     for ratio, ns, name, best_ns, best, call in sorted(results, reverse=True):

@@ -7,4 +7,11 @@
 #pragma GCC optimize("tree-vectorize", "vect-cost-model=dynamic")
 #endif
 
+/* Before a static function: it is also compiled for AVX2, which has the same results. */
+#if defined __x86_64__ && !defined __clang__ && !defined __SANITIZE_THREAD__
+#define SC_WIDE __attribute__((target_clones("avx2", "default")))
+#else
+#define SC_WIDE
+#endif
+
 #endif

@@ -123,15 +123,25 @@ static inline bool sc_type_is_string(const struct sc_type *t) { return t->id >= 
 
 static inline const char *sc_strv_ptr(const struct sc_strv *s) { return s->n <= SC_STRV_INLINE ? s->prefix : s->ptr; }
 static inline struct sc_str sc_strv_str(const struct sc_strv *s) { return (struct sc_str){sc_strv_ptr(s), s->n}; }
-/* Refers to p when it is longer than SC_STRV_INLINE: p must then outlive the value. */
+/* Refers to p when it is longer than SC_STRV_INLINE: p must then outlive the value. Overlapping loads take the place of a copy of n bytes,
+ * which would cost a call and a stalled load. Little-endian. */
 static inline struct sc_strv sc_strv_make(const char *p, uint32_t n) {
-    struct sc_strv s = {.n = n};
-    if (n <= SC_STRV_INLINE) {
-        if (n) memcpy(s.prefix, p, n); /* prefix and rest are adjacent */
-    } else {
-        memcpy(s.prefix, p, 4);
-        s.ptr = p;
+    uint32_t prefix = 0, last;
+    uint64_t rest = 0;
+    if (n >= 4) memcpy(&prefix, p, 4);
+    if (n > SC_STRV_INLINE) {
+        rest = (uintptr_t)p;
+    } else if (n >= 4) {
+        uint32_t second;
+        memcpy(&second, p + SC_MIN(n - 4, 4u), 4);
+        memcpy(&last, p + n - 4, 4);
+        rest = n >= 8 ? second | (uint64_t)last << 8 * (n - 8) : (uint64_t)last >> 8 * (8 - n);
+    } else if (n) {
+        prefix = (uint32_t)(uint8_t)p[0] | (uint32_t)(uint8_t)p[n / 2] << 8 * (n / 2) | (uint32_t)(uint8_t)p[n - 1] << 8 * (n - 1);
     }
+    struct sc_strv s = {.n = n};
+    memcpy(s.prefix, &prefix, 4);
+    memcpy(s.rest, &rest, 8);
     return s;
 }
 /* By bytes. Unused ones are zero, so whole words decide unless they are equal. */

@@ -12,6 +12,9 @@ void sc_put_base32(struct sc_buf *b, struct sc_str s); /* padded */
 /* What a digit stands for; -1 for any other byte. */
 int sc_base64_digit(char x);
 
+/* Appends the bytes of the leading groups of four digits, and returns how many digits those are. */
+size_t sc_base64_read_groups(struct sc_str s, struct sc_buf *b);
+
 /* Nothing but digits, without padding. `to` has room for s.n bytes, *ret_n tells how many were written. False: s is something else. */
 bool sc_base64_read(struct sc_str s, char *to, size_t *ret_n);
 

@@ -231,11 +231,12 @@ int sc_decimal_compare(sc_i128 a, unsigned sa, sc_i128 b, unsigned sb) {
     return a < 0 ? cmp256(&y, &x) : cmp256(&x, &y);
 }
 
-double sc_decimal_to_f64(sc_i128 v, unsigned scale) {
-    static const double p[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
+const double sc_pow10_f64[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
                                1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
+
+double sc_decimal_to_f64(sc_i128 v, unsigned scale) {
     sc_i128 limit = (sc_i128)1 << 53;
-    if (v <= limit && v >= -limit && scale < SC_COUNTOF(p)) return (double)(int64_t)v / p[scale]; /* both exact: rounds once */
+    if (v <= limit && v >= -limit && scale < SC_COUNTOF(sc_pow10_f64)) return (double)(int64_t)v / sc_pow10_f64[scale]; /* both exact: rounds once */
     char text[SC_TEXT_MAX];
     double d = 0;
     (void)sc_parse_f64((struct sc_str){text, sc_text_decimal(text, v, scale)}, &d); /* its own spelling: always valid */
@@ -243,6 +244,8 @@ double sc_decimal_to_f64(sc_i128 v, unsigned scale) {
 }
 
 bool sc_decimal_from_f64(double v, unsigned precision, unsigned scale, sc_i128 *ret) {
+    int64_t nearest;
+    if (sc_decimal_nearest(v, scale, &nearest)) return sc_decimal_fits(*ret = nearest, precision);
     if (v >= -0x1p53 && v <= 0x1p53 && (double)(int64_t)v == v) return sc_decimal_rescale((int64_t)v, 0, scale, precision, ret);
     char text[SC_TEXT_MAX];
     bool overflow = false;

@@ -8,6 +8,7 @@
 typedef unsigned __int128 sc_u128;
 
 extern const sc_i128 sc_pow10[SC_DECIMAL_MAX + 1];
+extern const double sc_pow10_f64[23]; /* those that are exact */
 
 /* |v| < 10^precision */
 static inline bool sc_decimal_fits(sc_i128 v, unsigned precision) {
@@ -41,6 +42,15 @@ bool sc_decimal_div(sc_i128 a, unsigned sa, sc_i128 b, unsigned sb, unsigned pre
 bool sc_decimal_idiv(sc_i128 a, unsigned sa, sc_i128 b, unsigned sb, int64_t *ret); /* whole part; false: no int64 */
 bool sc_decimal_mod(sc_i128 a, unsigned sa, sc_i128 b, unsigned sb, unsigned precision, unsigned scale, sc_i128 *ret);
 int sc_decimal_compare(sc_i128 a, unsigned sa, sc_i128 b, unsigned sb);
+
+/* The integer nearest to v * 10^scale. False if that is large, or so near a half that the digits of v's shortest text have to decide. */
+static inline bool sc_decimal_nearest(double v, unsigned scale, int64_t *ret) {
+    if (scale >= SC_COUNTOF(sc_pow10_f64)) return false;
+    const double unscaled = v * sc_pow10_f64[scale], nearest = unscaled + 0x1.8p52 - 0x1.8p52;
+    if (!(0.5 - __builtin_fabs(unscaled - nearest) > __builtin_fabs(unscaled) * 0x1p-50)) return false;
+    *ret = (int64_t)nearest;
+    return true;
+}
 
 double sc_decimal_to_f64(sc_i128 v, unsigned scale); /* correctly rounded */
 /* As Spark: the shortest text of v, read as a decimal. False also for NaN and infinities. */

@@ -1,6 +1,7 @@
 #include "kernel.h"
 
 #include "base/buf.h"
+#include "roles/common/column/bitmap.h"
 #include "roles/common/column/short_string.h"
 #include "roles/common/expr/signature.h"
 #include "roles/common/value/datetime/zone.h"
@@ -28,6 +29,34 @@ struct sc_error *sc_call_texts(struct sc_call *c, struct sc_error *(*f)(struct s
     }
     sc_buf_free(&b);
     return e;
+}
+
+bool sc_merge_valid(const struct sc_vec *args, uint32_t n, uint32_t rows, uint64_t *valid) {
+    size_t words = SC_BITS_WORDS(rows);
+    bool any = false;
+    for (uint32_t i = 0; i < n; i++) {
+        if (!args[i].valid || args[i].form == SC_CONST) continue;
+        if (any)
+            for (size_t w = 0; w < words; w++) valid[w] &= args[i].valid[w];
+        else
+            memcpy(valid, args[i].valid, words * 8);
+        any = true;
+    }
+    if (!any) memset(valid, 0xff, words * 8);
+    return any;
+}
+
+struct sc_error *sc_call_patch_nulls(struct sc_call *c, sc_kernel_fn plain, sc_kernel_fn general) {
+    uint64_t valid[SC_BITS_WORDS(SC_BATCH_ROWS_MAX)];
+    for (uint32_t k = 0; k < c->n_args; k++)
+        if (c->args[k].phys == SC_P_NONE || (c->args[k].valid && (c->args[k].form == SC_CONST || c->rows))) return general(c);
+    SC_TRY(plain(c));
+    if (!sc_merge_valid(c->args, c->n_args, c->total, valid)) return NULL;
+    uint32_t *rows = sc_arena_alloc(c->heap, ((size_t)c->n + SC_BITMAP_SLACK) * sizeof *rows);
+    SC_TRY_ALLOC(rows);
+    c->n = sc_bitmap_select(NULL, valid, c->n, false, rows);
+    c->rows = rows;
+    return general(c);
 }
 
 static bool types_fit(const struct sc_kernel *k, const struct sc_expr *e) {

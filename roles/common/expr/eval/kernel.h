@@ -139,9 +139,17 @@ struct sc_error *sc_call_texts(struct sc_call *c, struct sc_error *(*f)(struct s
 #define SC_TEXTS(name, f) \
     static struct sc_error *name(struct sc_call *c) { return sc_call_texts(c, f); }
 
+/* For SC_K_NULLS: runs `plain`, which takes no notice of nulls and accepts any bytes, and then `general` for the rows that have one. */
+struct sc_error *sc_call_patch_nulls(struct sc_call *c, sc_kernel_fn plain, sc_kernel_fn general);
+/* ANDs the validity of the arguments that are not constant; false when there are no nulls. */
+bool sc_merge_valid(const struct sc_vec *args, uint32_t n, uint32_t rows, uint64_t *valid);
+
 /* Each row that a kernel has to compute. */
 #define SC_EACH(c, i)                                                                                        \
-    for (uint32_t i##_k = 0, i = 0; i##_k < (c)->n && (i = (c)->rows ? (c)->rows[i##_k] : i##_k, true); i##_k++)
+    for (uint32_t i##_k = 0, i = 0, i##_n = (c)->n, *i##_rows = (uint32_t *)(uintptr_t)(c)->rows; i##_k < i##_n && (i = i##_rows ? i##_rows[i##_k] : i##_k, true); i##_k++)
+
+/* Inside SC_EACH: may argument k differ from that of the row before? What follows from a constant is then found once. */
+#define SC_IS_NEW(c, k, i) (!i##_k || (c)->mask[k])
 
 #define SC_ARG(c, T, k, i) (((const T *)(c)->v[k])[(i) & (c)->mask[k]])
 

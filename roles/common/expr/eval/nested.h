@@ -28,6 +28,13 @@ static inline bool sc_arg_is_null(const struct sc_call *c, uint32_t k, uint32_t 
 struct sc_build *sc_call_open(struct sc_call *c, uint32_t row);
 /* The result's row is a row of v, which has the result's type: an array, map or struct. Rows ascending. */
 void sc_call_copy(struct sc_call *c, uint32_t row, const struct sc_vec *v, uint32_t from);
+/* The result has the views of the first argument, over other items with as many rows. */
+static inline struct sc_error *sc_call_show(struct sc_call *c, struct sc_vec *items) {
+    sc_vec_gather(c->args, c->rows, c->n, c->out, false);
+    c->child = items;
+    c->child_rows = c->args->child_rows;
+    return NULL;
+}
 /* For maps, after the last key and value: a null key is an error, and so are equal keys unless the last one wins
  * (spark.sql.mapKeyDedupPolicy). */
 struct sc_error *sc_call_check_keys(struct sc_call *c);

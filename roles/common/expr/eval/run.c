@@ -6,7 +6,7 @@
 #include <errno.h>
 #include "roles/common/column/validate.h"
 #include "roles/common/expr/nullability.h"
-#include "pick.h"
+#include "roles/common/column/bitmap.h"
 #include "run.h"
 
 #define ADAPT_EVERY 16u /* batches; one of them is measured */
@@ -249,11 +249,10 @@ static void drop_nulls(const struct selection *sel, uint32_t *not_null, struct s
     c->rows = sel->rows;
     c->n = sel->n;
     if (!not_null) return;
-    uint32_t n = 0;
-    for (uint32_t k = 0; k < sel->n; k++) {
-        uint32_t i = sel->rows ? sel->rows[k] : k;
-        not_null[n] = i;
-        n += sc_bit(valid, i);
+    uint32_t n = sel->rows ? 0 : sc_bitmap_select(NULL, valid, sel->n, true, not_null);
+    for (uint32_t k = 0; sel->rows && k < sel->n; k++) {
+        not_null[n] = sel->rows[k];
+        n += sc_bit(valid, sel->rows[k]);
     }
     c->rows = not_null;
     c->n = n;
@@ -267,7 +266,7 @@ static void bind_args(struct sc_call *c) {
 }
 
 /* Runs the kernel over `rows` rows of which `sel` count. valid: bits for the result, holding where no argument is null;
- * not_null: NULL if all of them are set, else scratch for sel->n rows. */
+ * not_null: NULL if all of them are set, else scratch for sel->n rows and SC_BITMAP_SLACK. */
 static struct sc_error *apply_kernel(const struct step *s, struct sc_call *c, const struct selection *sel, uint32_t rows, uint32_t *not_null) {
     bool dense = s->kernel.flags & SC_K_DENSE;
     bind_args(c);
@@ -304,22 +303,6 @@ static struct sc_error *call_kernel(const struct step *s, struct sc_call *c, con
     return sc_error_no_memory();
 }
 
-/* ANDs the validity of the arguments; false when there are no nulls. */
-static bool merge_valid(const struct sc_vec *args, uint32_t n, uint32_t rows, uint64_t *valid) {
-    size_t words = SC_BITS_WORDS(rows);
-    bool any = false;
-    for (uint32_t i = 0; i < n; i++) {
-        if (!args[i].valid || args[i].form == SC_CONST) continue; /* a constant null ended it all before */
-        if (any)
-            for (size_t w = 0; w < words; w++) valid[w] &= args[i].valid[w];
-        else
-            memcpy(valid, args[i].valid, words * 8);
-        any = true;
-    }
-    if (!any) memset(valid, 0xff, words * 8);
-    return any;
-}
-
 static struct sc_call call_of(struct sc_run *r, const struct step *s, const struct sc_vec *args) {
     /* A failure cannot become a null where the schema promises none. */
     bool raises = s->e->mode == SC_ANSI || (s->e->mode == SC_LEGACY && (s->kernel.flags & SC_K_RAISES || !s->e->nullable ||
@@ -352,13 +335,13 @@ static struct sc_error *compute_entries(struct sc_run *r, const struct step *s, 
     if (!flat || !d->v.data || !d->v.valid) return sc_error_no_memory();
     memcpy(flat, r->args, s->n_args * sizeof *flat);
     flat[which] = from->values;
-    bool nulls = merge_valid(&from->values, 1, from->n, d->v.valid);
+    bool nulls = sc_merge_valid(&from->values, 1, from->n, d->v.valid);
     struct sc_call c = call_of(r, s, flat);
     c.heap = &d->mem;
     c.out = d->v.data;
     c.valid = d->v.valid;
     uint32_t *not_null = NULL; /* not the run's: there may be more entries than a batch has rows */
-    if (nulls) SC_TRY_ALLOC(not_null = SC_NEW_N(&d->mem, uint32_t, from->n));
+    if (nulls) SC_TRY_ALLOC(not_null = SC_NEW_N(&d->mem, uint32_t, (size_t)from->n + SC_BITMAP_SLACK));
     struct sc_error *e = call_kernel(s, &c, &(struct selection){.n = from->n}, from->n, not_null);
     if (!e && is_nested(d->v.phys)) e = sc_call_end(&c, &d->v);
     if (e && e->cls == SC_E_OUT_OF_MEMORY && !d->mem.bank) return e;
@@ -446,7 +429,7 @@ static struct sc_error *call_by_entry(struct sc_run *r, const struct step *s, ui
     if (!v->valid && !d->v.valid) return NULL;
     struct sc_vec *out = &r->regs[s->out];
     SC_TRY(valid_of(r, s->out, &out->valid));
-    merge_valid(v, 1, r->rows, out->valid);
+    sc_merge_valid(v, 1, r->rows, out->valid);
     for (uint32_t k = 0; (d->v.valid || d->dict) && k < sel->n; k++) {
         uint32_t i = sel->rows ? sel->rows[k] : k;
         if (d->v.valid && !sc_bit(d->v.valid, from.codes[i])) sc_bit_clear(out->valid, i);
@@ -502,7 +485,7 @@ static struct sc_error *run_kernel(struct sc_run *r, const struct step *s) {
     struct sc_call c = call_of(r, s, r->args);
     SC_TRY(buffer_of(r, s->out, &c.out));
     SC_TRY(valid_of(r, s->out, &c.valid));
-    bool nulls = merge_valid(r->args, strict ? s->n_args : 0, r->rows, c.valid);
+    bool nulls = sc_merge_valid(r->args, strict ? s->n_args : 0, r->rows, c.valid);
     SC_TRY(call_kernel(s, &c, sel, r->rows, nulls ? r->not_null : NULL));
     *out = empty_vec(r, s->out);
     out->data = c.out;
@@ -513,15 +496,22 @@ static struct sc_error *run_kernel(struct sc_run *r, const struct step *s) {
 /* ---- selections ---- */
 
 /* Rows of sel that are true, or those that are not, ascending. A null is neither true nor false. */
-static uint32_t pick(const struct sc_run *r, const struct sc_vec *v, const uint32_t *sel, uint32_t n, enum split_test test, bool want, uint32_t *out) {
+static uint32_t pick(const struct sc_vec *v, const uint32_t *sel, uint32_t n, enum split_test test, bool want, uint32_t *out) {
     uint32_t k = 0, m = v->form == SC_CONST ? 0 : UINT32_MAX;
     const uint8_t *x = v->data;
     const uint64_t *valid = v->valid;
+    if (!sel && v->form != SC_CONST && v->phys != SC_P_NONE) {
+        if (test != NOT_FALSE) return sc_bitmap_select(test == IS_TRUE ? x : NULL, valid, n, want, out);
+        for (uint32_t i = 0; i < n; i += 64) {
+            const uint64_t is_false = ~sc_bitmap_pack(x + i, n - i) & (valid ? valid[i / 64] : UINT64_MAX);
+            k += sc_bitmap_rows((want ? ~is_false : is_false) & sc_bitmap_first(n - i), i, out + k);
+        }
+        return k;
+    }
     if (test == NOT_NULL && v->form != SC_CONST && v->phys != SC_P_NONE) {
         for (uint32_t j = 0; j < n && (valid || want); j++) {
-            uint32_t i = sel ? sel[j] : j;
-            out[k] = i;
-            k += (!valid || sc_bit(valid, i)) == want;
+            out[k] = sel[j];
+            k += (!valid || sc_bit(valid, sel[j])) == want;
         }
         return k;
     }
@@ -535,7 +525,6 @@ static uint32_t pick(const struct sc_run *r, const struct sc_vec *v, const uint3
         return k;
     }
     uint8_t flip = !want;
-    if (!sel) return sc_pick(r->pick, x, n, flip, out);
     for (uint32_t j = 0; j < n; j++) {
         out[k] = sel[j];
         k += x[sel[j]] ^ flip;
@@ -556,10 +545,10 @@ static struct sc_error *run_split(struct sc_run *r, const struct step *s) {
             t->n = from->n;
             continue;
         }
-        if (!t->buf) t->buf = new_rows(r, SC_PICK_SLACK);
+        if (!t->buf) t->buf = new_rows(r, SC_BITMAP_SLACK);
         SC_TRY_ALLOC(t->buf);
         t->rows = t->buf;
-        t->n = pick(r, &flat, from->rows, from->n, (enum split_test)s->test, want, t->buf);
+        t->n = pick(&flat, from->rows, from->n, (enum split_test)s->test, want, t->buf);
     }
     return NULL;
 }
@@ -599,23 +588,16 @@ static struct sc_error *run_blend(struct sc_run *r, const struct step *s) {
         memset(out->valid, 0xff, SC_BITS_WORDS(r->rows) * 8);
     }
     if (!sel->n) return NULL;
-    if (!v || (v->form == SC_CONST && sc_vec_is_null(v, 0))) {
-        const uint32_t whole = sel->rows ? 0 : sel->n / 64;
-        memset(out->valid, 0, whole * sizeof *out->valid);
-        for (uint32_t k = whole * 64; k < sel->n; k++) sc_bit_clear(out->valid, sel->rows ? sel->rows[k] : k);
-        return NULL;
-    }
-    sc_vec_gather(v, sel->rows, sel->n, out->data, false);
-    if (s->kind != STEP_FIRST) /* a COALESCE comes back to rows that were null */
-        for (uint32_t k = 0; k < sel->n; k++) sc_bit_set(out->valid, sel->rows ? sel->rows[k] : k);
-    if (v->valid && v->form != SC_CONST && !sel->rows)
-        for (size_t w = 0; w < SC_BITS_WORDS(sel->n); w++) /* bits past the rows stay set, for run_logic */
-            out->valid[w] &= v->valid[w] | (w < sel->n / 64 ? 0 : UINT64_MAX << sel->n % 64);
-    else if (v->valid && v->form != SC_CONST)
-        for (uint32_t k = 0; k < sel->n; k++) {
-            uint32_t i = sel->rows ? sel->rows[k] : k;
-            if (!sc_bit(v->valid, i)) sc_bit_clear(out->valid, i);
-        }
+    const bool is_null = !v || (v->form == SC_CONST && sc_vec_is_null(v, 0));
+    const uint64_t *valid = is_null || v->form == SC_CONST ? NULL : v->valid;
+    if (!is_null) sc_vec_gather(v, sel->rows, sel->n, out->data, false);
+    if (!is_null && !valid && s->kind == STEP_FIRST) return NULL;
+    uint64_t chosen[SC_BITS_WORDS(SC_BATCH_ROWS_MAX)];
+    const uint32_t first = sel->rows ? sel->rows[0] / 64 : 0, last = (sel->rows ? sel->rows[sel->n - 1] : sel->n - 1) / 64;
+    for (uint32_t w = first; w <= last; w++) chosen[w] = sel->rows ? 0 : sc_bitmap_first(sel->n - w * 64);
+    if (sel->rows) sc_bitmap_of_rows(sel->rows, sel->n, chosen);
+    for (uint32_t w = first; w <= last; w++) /* a COALESCE comes back to rows that were null; bits past the rows stay set, for run_logic */
+        out->valid[w] = (out->valid[w] & ~chosen[w]) | (is_null ? 0 : valid ? valid[w] & chosen[w] : chosen[w]);
     return NULL;
 }
 
@@ -645,6 +627,16 @@ static struct sc_error *run_logic(struct sc_run *r, const struct step *s) {
             for (uint32_t i = 0; i < r->rows; i++) o[i] |= x[i];
         else
             for (uint32_t i = 0; i < r->rows; i++) o[i] &= x[i];
+        return NULL;
+    }
+    if (!sel->rows && m) {
+        const uint64_t flip = is_or ? 0 : UINT64_MAX;
+        for (uint32_t i = 0, n = sel->n; i < n; i += 64) {
+            const uint64_t a_valid = out->valid[i / 64], b_valid = v.valid ? v.valid[i / 64] : UINT64_MAX;
+            const uint64_t decided = ((sc_bitmap_pack(o + i, n - i) ^ flip) & a_valid) | ((sc_bitmap_pack(x + i, n - i) ^ flip) & b_valid);
+            sc_bitmap_unpack(decided ^ flip, n - i, o + i);
+            out->valid[i / 64] = decided | (a_valid & b_valid) | ~sc_bitmap_first(n - i);
+        }
         return NULL;
     }
     if (!nulls) {
@@ -768,21 +760,22 @@ static struct sc_error *run_conjunct(struct sc_run *r, const struct conjunct *c,
         if (p.null) return NULL;
         if (!sel->rows && last->kernel.flags & SC_K_DENSE) {
             SC_TRY(run_compare(r, last, r->truth[1]));
-            *ret_n = sc_pick(r->pick, r->truth[1], r->rows, 0, to);
-        } else {
-            struct sc_call call = call_of(r, last, r->args);
-            bind_args(&call);
-            call.rows = sel->rows;
-            call.n = sel->n;
-            *ret_n = c->select(&call, to);
+            uint64_t valid[SC_BITS_WORDS(SC_BATCH_ROWS_MAX)];
+            *ret_n = sc_bitmap_select(r->truth[1], sc_merge_valid(r->args, last->n_args, r->rows, valid) ? valid : NULL, r->rows, true, to);
+            return NULL;
         }
+        struct sc_call call = call_of(r, last, r->args);
+        bind_args(&call);
+        call.rows = sel->rows;
+        call.n = sel->n;
+        *ret_n = c->select(&call, to);
         for (uint32_t a = 0; a < last->n_args; a++) *ret_n = drop_null_rows(&r->args[a], to, *ret_n);
         return NULL;
     }
     SC_TRY(run_step(r, last));
     struct sc_vec v = r->regs[c->out];
     if (v.form == SC_DICT) SC_TRY(sc_vec_flatten(&r->heap, &v, r->rows, sel->rows, sel->n, &v));
-    *ret_n = pick(r, &v, sel->rows, sel->n, IS_TRUE, true, to);
+    *ret_n = pick(&v, sel->rows, sel->n, IS_TRUE, true, to);
     return NULL;
 }
 
@@ -807,7 +800,7 @@ static struct sc_error *run_together(struct sc_run *r, uint32_t *to, uint32_t *r
     *ret_done = i;
     if (!i) return NULL;
     r->sels[0].rows = to;
-    r->sels[0].n = sc_pick(r->pick, r->truth[0], r->rows, 0, to);
+    r->sels[0].n = sc_bitmap_select(r->truth[0], NULL, r->rows, true, to);
     return NULL;
 }
 
@@ -881,17 +874,14 @@ struct sc_error *sc_run_filter(struct sc_run *r, const struct sc_batch *in, uint
     return filter_parts(r, in, sel, ret_n);
 }
 
-/* What only filters and conditional expressions need: most runs are neither, and begin quickly. */
+/* What only filters need: most runs are none, and begin quickly. */
 static bool allocate_selections(struct sc_run *r, const struct sc_program *p) {
     struct sc_arena *a = &r->mem;
-    bool picks = p->is_filter || p->n_sels > 1;
-    if (picks && !(r->pick = SC_NEW(a, struct sc_pick_table))) return false;
-    if (picks) sc_pick_init(r->pick);
     if (!p->is_filter) return true;
     r->order = SC_NEW_N(a, uint32_t, p->n_conjuncts);
     r->costs = SC_NEW_N(a, struct cost, p->n_conjuncts);
     for (int i = 0; i < 2; i++) {
-        r->pass[i] = new_rows(r, SC_PICK_SLACK);
+        r->pass[i] = new_rows(r, SC_BITMAP_SLACK);
         r->truth[i] = sc_arena_alloc(a, p->batch_rows);
         if (!r->pass[i] || !r->truth[i]) return false;
     }
@@ -908,7 +898,7 @@ static bool allocate(struct sc_run *r, const struct sc_program *p) {
     r->entries = SC_NEW_N(a, struct step_entries *, p->n_steps);
     r->views = SC_NEW_N(a, struct entries, p->n_regs);
     r->args = SC_NEW_N(a, struct sc_vec, p->max_args);
-    r->not_null = new_rows(r, 1); /* one more is written than counts */
+    r->not_null = new_rows(r, SC_BITMAP_SLACK);
     return r->regs && r->slots && r->valid && r->sels && r->locals && r->entries && r->views && r->args && r->not_null && allocate_selections(r, p);
 }
 

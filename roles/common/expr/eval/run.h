@@ -74,7 +74,6 @@ struct sc_run {
     uint32_t *not_null;       /* scratch selections */
     uint32_t *pass[2];
     uint8_t *truth[2];        /* of filters: for all rows, and of one conjunct */
-    struct sc_pick_table *pick;
     uint32_t *order;          /* of safe conjuncts */
     struct cost *costs;
     uint32_t batches;

@@ -152,13 +152,17 @@ static struct sc_error *update_bits(const struct sc_agg_fn *f, void *const *stat
                                     struct sc_agg_heap *heap) {
     (void)n_args;
     (void)heap;
-    for (uint32_t i = 0; i < n; i++) {
-        uint32_t row = sel ? sel[i] : i;
-        struct bits *s = states[i];
-        if (sc_vec_is_null(&args[0], row)) continue;
-        int64_t v = (int64_t)sc_int_at(sc_vec_values(&args[0]), args[0].phys, sc_vec_index(&args[0], row));
-        s->v = !s->has ? v : f->agg->fn == SC_F_BIT_AND ? s->v & v : f->agg->fn == SC_F_BIT_OR ? s->v | v : s->v ^ v;
-        s->has = 1;
+    const struct sc_vec arg = args[0];
+    const unsigned fn = f->agg->fn;
+    for (uint32_t i = 0; i < n;) {
+        struct bits *state = states[i], s = *state;
+        for (; i < n && states[i] == state; i++) {
+            const uint32_t row = sel ? sel[i] : i;
+            if (sc_vec_is_null(&arg, row)) continue;
+            const int64_t v = (int64_t)sc_int_at(sc_vec_values(&arg), arg.phys, sc_vec_index(&arg, row));
+            s = (struct bits){!s.has ? v : fn == SC_F_BIT_AND ? s.v & v : fn == SC_F_BIT_OR ? s.v | v : s.v ^ v, 1};
+        }
+        *state = s;
     }
     return NULL;
 }

@@ -249,12 +249,9 @@ static struct sc_error *finish_sum(const struct sc_agg_fn *f, void *const *state
     return NULL;
 }
 
-/* As Spark does for narrow decimals. Only near a half do the double's decimal digits decide, which take long to find. */
+/* As Spark does for narrow decimals. */
 static bool mean_by_doubles(const struct exact *s, unsigned scale, const struct sc_type *t, sc_i128 *ret) {
-    const double mean = (double)s->sum / (double)s->n / (double)sc_pow10[scale], unscaled = mean * (double)sc_pow10[t->scale];
-    if (fabs(unscaled - floor(unscaled) - 0.5) <= fabs(unscaled) * 2 * DBL_EPSILON) return sc_decimal_from_f64(mean, t->precision, t->scale, ret);
-    *ret = llround(unscaled);
-    return sc_decimal_fits(*ret, t->precision);
+    return sc_decimal_from_f64((double)s->sum / (double)s->n / (double)sc_pow10[scale], t->precision, t->scale, ret);
 }
 
 static struct sc_error *finish_avg(const struct sc_agg_fn *f, void *const *states, uint32_t n, struct sc_vec *out) {

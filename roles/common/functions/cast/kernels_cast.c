@@ -209,21 +209,59 @@ static bool put_exact(struct sc_call *c, uint32_t i, sc_i128 v, unsigned scale) 
     }
 }
 
-/* Decimals of at most 15 digits and their unit are exact as doubles, so one division rounds correctly. */
-static struct sc_error *k_short_decimal_double(struct sc_call *c) {
-    double unit = 1, *out = c->out;
-    for (unsigned k = 0; k < c->e->args[0]->type->scale; k++) unit *= 10;
-    SC_EACH(c, i) out[i] = (double)SC_ARG(c, int64_t, 0, i) / unit;
-    return NULL;
+static struct sc_error *k_exact_any(struct sc_call *c);
+
+static inline int64_t narrow_at(const struct sc_call *c, bool is_long, uint32_t i) { return is_long ? SC_ARG(c, int64_t, 0, i) : SC_ARG(c, int32_t, 0, i); }
+
+/* A number within 53 bits and its unit are exact as doubles, so one division rounds correctly. False: some row has a larger one. */
+static bool divide_as_doubles(struct sc_call *c, unsigned scale) {
+    const double unit = sc_pow10_f64[scale];
+    const bool is_long = c->args[0].phys == SC_P_I64, is_float = c->e->phys == SC_P_F32;
+    uint64_t magnitudes = 0;
+    SC_EACH(c, i) {
+        const int64_t x = narrow_at(c, is_long, i);
+        magnitudes |= (uint64_t)(x ^ x >> 63);
+        if (is_float) ((float *)c->out)[i] = (float)((double)x / unit);
+        else ((double *)c->out)[i] = (double)x / unit;
+    }
+    return !(magnitudes >> 53);
 }
 
-static sc_kernel_fn choose_from_decimal(const struct sc_expr *e, uint8_t *flags) {
-    (void)flags;
-    bool is_short = e->args[0]->phys == SC_P_I64 && e->args[0]->type->precision <= 15;
-    return is_short && e->type->id == SC_T_DOUBLE ? k_short_decimal_double : k_exact;
+/* Multiplies by `up`, or divides by `down` as the types demand. False: some row does not fit. */
+static inline __attribute__((always_inline)) bool rescale_narrow(struct sc_call *c, int64_t up, int64_t down) {
+    const bool is_long = c->args[0].phys == SC_P_I64, to_long = c->e->phys == SC_P_I64;
+    const bool rounds = c->e->type->id == SC_T_DECIMAL, floors = !rounds && c->e->args[0]->type->id == SC_T_TIMESTAMP;
+    const int64_t most = rounds ? (int64_t)sc_pow10[c->e->type->precision] - 1 : to_long ? INT64_MAX : INT32_MAX;
+    const int64_t above = rounds ? (down + 1) / 2 : down, below = floors ? -1 : -above; /* remainders from which the quotient moves */
+    bool fails = false;
+    SC_EACH(c, i) {
+        int64_t x = narrow_at(c, is_long, i);
+        if (down > 1) x = x / down + (x % down >= above) - (x % down <= below);
+        fails |= __builtin_mul_overflow(x, up, &x);
+        fails |= (x > most) | (x < -most);
+        if (to_long) ((int64_t *)c->out)[i] = x;
+        else ((int32_t *)c->out)[i] = (int32_t)x;
+    }
+    return !fails;
+}
+
+/* Of a type whose values are an integer and a scale, in 32 or 64 bits; else -1. */
+static int narrow_scale(const struct sc_type *t, unsigned phys) {
+    const bool is_number = t->id == SC_T_INT || t->id == SC_T_LONG || (t->id == SC_T_DECIMAL && t->precision <= 18);
+    return phys != SC_P_I32 && phys != SC_P_I64 ? -1 : t->id == SC_T_TIMESTAMP ? 6 : is_number ? t->scale : -1;
 }
 
 static struct sc_error *k_exact(struct sc_call *c) {
+    const int from = narrow_scale(c->e->args[0]->type, c->args[0].phys), to = narrow_scale(c->e->type, c->e->phys);
+    bool is_done = false;
+    if (from >= 0 && (c->e->phys == SC_P_F32 || c->e->phys == SC_P_F64)) is_done = divide_as_doubles(c, (unsigned)from);
+    else if (from >= 0 && to >= from) is_done = rescale_narrow(c, (int64_t)sc_pow10[to - from], 1);
+    else if (from == 6 && to == 0) is_done = rescale_narrow(c, 1, 1000000);
+    else if (from >= 0 && to >= 0) is_done = rescale_narrow(c, 1, (int64_t)sc_pow10[from - to]);
+    return is_done ? NULL : k_exact_any(c);
+}
+
+static struct sc_error *k_exact_any(struct sc_call *c) {
     SC_EACH(c, i) {
         sc_i128 v;
         unsigned scale;
@@ -242,6 +280,11 @@ static struct sc_error *k_real_decimal(struct sc_call *c) {
     SC_EACH(c, i) {
         sc_i128 r;
         double x = is_float ? (double)SC_ARG(c, float, 0, i) : SC_ARG(c, double, 0, i);
+        int64_t nearest;
+        if (c->e->phys == SC_P_I64 && sc_decimal_nearest(x, to->scale, &nearest) && llabs(nearest) < (int64_t)sc_pow10[to->precision]) {
+            ((int64_t *)c->out)[i] = nearest;
+            continue;
+        }
         if (!isfinite(x)) { /* null in any mode, as in Spark */
             sc_call_null(c, i);
             continue;
@@ -280,6 +323,7 @@ static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e
 static struct sc_error *k_moment(struct sc_call *c) {
     unsigned from = c->e->args[0]->type->id, to = c->e->type->id;
     const struct sc_zone *zone = c->state;
+    struct sc_zone_span span = {0};
     SC_EACH(c, i) {
         int64_t local = 0;
         if (from == SC_T_DATE) {
@@ -288,7 +332,7 @@ static struct sc_error *k_moment(struct sc_call *c) {
                 continue;
             }
         } else {
-            local = from == SC_T_TIMESTAMP ? sc_zone_to_local(zone, SC_ARG(c, int64_t, 0, i)) : SC_ARG(c, int64_t, 0, i);
+            local = from == SC_T_TIMESTAMP ? sc_zone_to_local_in(zone, &span, SC_ARG(c, int64_t, 0, i)) : SC_ARG(c, int64_t, 0, i);
         }
         if (to == SC_T_DATE)
             ((int32_t *)c->out)[i] = (int32_t)sc_floor_div(local, SC_DAY_US);
@@ -331,7 +375,7 @@ static const struct sc_kernel sc_kernels_cast_table[] = {
     {SC_K_CAST, SC_K_DENSE | SC_K_WRAPS, {N}, N, .choose = choose_number},
     {SC_K_CAST, 0, {WHOLE | DEC}, DEC, .choose = choose_decimal},
     {SC_K_CAST, 0, {SC_M_REAL}, DEC, k_real_decimal},
-    {SC_K_CAST, 0, {DEC}, N | TS, .choose = choose_from_decimal},
+    {SC_K_CAST, 0, {DEC}, N | TS, k_exact},
     {SC_K_CAST, 0, {WHOLE}, TS, k_exact},
     {SC_K_CAST, 0, {SC_M_REAL}, TS, k_real_timestamp},
     {SC_K_CAST, 0, {TS}, N | DEC, k_exact},

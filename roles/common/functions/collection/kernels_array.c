@@ -67,18 +67,31 @@ static void normalize_zeros(struct sc_build *b) {
 
 #define FEW_ELEMENTS 12u /* comparing all pairs of them is cheaper than a set */
 
-/* False: the array is long, or may have nulls. */
-static bool put_few_distinct(struct sc_items l, struct sc_build *to) {
-    if (l.n > FEW_ELEMENTS || l.v->valid || l.v->phys == SC_P_NONE) return false;
-    for (uint32_t j = 0; j < l.n; j++)
-        if (sc_items_find((struct sc_items){.v = l.v, .off = l.off, .n = j}, l.v, l.off + j) == j) sc_build_copy(to, l.v, l.off + j);
+/* Is the array short and without nulls? */
+static bool has_few(struct sc_items l) {
+    if (l.n > FEW_ELEMENTS || l.v->phys == SC_P_NONE) return false;
+    for (uint32_t j = 0; l.v->valid && j < l.n; j++)
+        if (sc_vec_is_null(l.v, l.off + j)) return false;
     return true;
+}
+
+static bool has_element(struct sc_items l, struct sc_items of, uint32_t j) { return sc_items_find(l, of.v, of.off + j) < l.n; }
+
+/* Puts the distinct elements that are in `other`, or those that are not. */
+static void put_few_distinct(struct sc_items l, struct sc_items other, bool are_in_other, struct sc_build *to) {
+    for (uint32_t j = 0; j < l.n; j++)
+        if (has_element(other, l, j) == are_in_other && !has_element((struct sc_items){.v = l.v, .off = l.off, .n = j}, l, j)) sc_build_copy(to, l.v, l.off + j);
 }
 
 static struct sc_error *k_distinct(struct sc_call *c) { /* array_distinct, array_union */
     SC_EACH(c, i) {
         struct sc_build *to = sc_call_open(c, i);
-        if (c->n_args == 1 && put_few_distinct(sc_call_items(c, 0, i), to)) continue;
+        const struct sc_items first = sc_call_items(c, 0, i), last = sc_call_items(c, c->n_args - 1, i);
+        if ((c->e->fn == SC_F_ARRAY_DISTINCT || c->e->fn == SC_F_ARRAY_UNION) && has_few(first) && has_few(last)) {
+            put_few_distinct(first, (struct sc_items){.v = first.v}, false, to);
+            if (c->n_args == 2) put_few_distinct(last, first, false, to);
+            continue;
+        }
         struct set s = {0};
         uint32_t n = 0, arrays = c->e->fn == SC_F_ARRAY_DISTINCT || c->e->fn == SC_F_ARRAY_DISTINCT_BY ? 1 : 2;
         for (uint32_t k = 0; k < arrays; k++) n += sc_call_items(c, k, i).n;
@@ -102,6 +115,10 @@ static struct sc_error *k_intersect(struct sc_call *c) { /* array_intersect, arr
         struct sc_build *to = sc_call_open(c, i);
         struct sc_items shown = sc_call_items(c, 0, i), l = keys_of(c, 0, 2, i), r = keys_of(c, 1, 2, i);
         struct set other, seen;
+        if (c->n_args == 2 && has_few(l) && has_few(r)) {
+            put_few_distinct(l, r, both, to);
+            continue;
+        }
         l.n = SC_MIN(l.n, shown.n);
         uint64_t *hl, *hr;
         SC_TRY(set_new(c, r.n, &other));
@@ -124,6 +141,11 @@ static struct sc_error *k_overlap(struct sc_call *c) {
         struct set s;
         uint64_t *hl, *hr;
         bool found = false, null = false;
+        if (has_few(l) && has_few(r)) {
+            for (uint32_t j = 0; j < r.n && !found; j++) found = has_element(l, r, j);
+            ((uint8_t *)c->out)[i] = found;
+            continue;
+        }
         SC_TRY(set_new(c, l.n, &s));
         SC_TRY(hash_items(c, l, &hl));
         SC_TRY(hash_items(c, r, &hr));
@@ -160,6 +182,7 @@ static struct sc_error *k_contains(struct sc_call *c) { /* array_contains, array
 }
 
 static struct sc_error *k_remove(struct sc_call *c) { /* array_remove, array_compact */
+    if (c->n_args == 1 && !c->args->child->valid && c->args->child->phys != SC_P_NONE) return sc_call_show(c, c->args->child);
     SC_EACH(c, i) {
         struct sc_build *to = sc_call_open(c, i);
         struct sc_items l = sc_call_items(c, 0, i);
@@ -209,6 +232,9 @@ static struct sc_error *k_insert(struct sc_call *c) {
     return NULL;
 }
 
+static bool has_plain_integers(const struct sc_vec *v) { return v->form == SC_FLAT && !v->valid && (v->phys == SC_P_I32 || v->phys == SC_P_I64); }
+static inline int64_t integer_at(const struct sc_vec *v, uint32_t row) { return v->phys == SC_P_I32 ? ((const int32_t *)v->data)[row] : ((const int64_t *)v->data)[row]; }
+
 static struct sc_error *k_extreme(struct sc_call *c) { /* array_max, array_min */
     int want = c->e->fn == SC_F_ARRAY_MAX || c->e->fn == SC_F_ARRAY_MAX_BY ? 1 : -1;
     uint32_t *rows = SC_NEW_N(c->heap, uint32_t, c->total);
@@ -216,7 +242,15 @@ static struct sc_error *k_extreme(struct sc_call *c) { /* array_max, array_min *
     SC_EACH(c, i) {
         struct sc_items l = sc_call_items(c, 0, i), keys = keys_of(c, 0, 1, i);
         uint32_t best = SC_NO_ROW;
-        for (uint32_t j = keys.off; j < keys.off + keys.n; j++)
+        int64_t best_key = 0;
+        const bool is_plain = has_plain_integers(keys.v);
+        for (uint32_t j = keys.off; is_plain && j < keys.off + keys.n; j++) {
+            const int64_t key = want > 0 ? integer_at(keys.v, j) : ~integer_at(keys.v, j);
+            const bool wins = (best == SC_NO_ROW) | (key > best_key);
+            best = wins ? j : best;
+            best_key = wins ? key : best_key;
+        }
+        for (uint32_t j = keys.off; !is_plain && j < keys.off + keys.n; j++)
             if (!sc_vec_is_null(keys.v, j) && (best == SC_NO_ROW || sc_vec_compare(keys.v, j, keys.v, best) * want > 0)) best = j;
         rows[i] = best == SC_NO_ROW ? best : best - keys.off + l.off;
     }
@@ -231,9 +265,10 @@ static struct sc_error *k_slice(struct sc_call *c) {
         int64_t start = SC_ARG(c, int32_t, 1, i), n = SC_ARG(c, int32_t, 2, i), from = start > 0 ? start - 1 : l.n + start;
         if (!start) return sc_error_at(SC_ERR(SLICE_START, {"parameter", "`start`"}, {"functionName", "`slice`"}), c->e->at);
         if (n < 0) return sc_error_at(SC_ERR(SLICE_LENGTH, {"parameter", "`length`"}, {"functionName", "`slice`"}, {"length", SC_F("%" PRId64, n)}), c->e->at);
-        struct sc_build *to = sc_call_open(c, i);
-        if (from >= 0 && from < l.n) sc_build_range(to, l.v, l.off + (uint32_t)from, (uint32_t)SC_MIN(n, l.n - from));
+        ((struct sc_listv *)c->out)[i] = from >= 0 && from < l.n ? (struct sc_listv){l.off + (uint32_t)from, (uint32_t)SC_MIN(n, l.n - from)} : (struct sc_listv){0};
     }
+    c->child = c->args->child;
+    c->child_rows = c->args->child_rows;
     return NULL;
 }
 
@@ -257,13 +292,35 @@ static struct sc_error *k_concat(struct sc_call *c) {
     return NULL;
 }
 
+/* An insertion sort that goes through all places, and so has no branch to mispredict. */
+static void put_few_sorted(struct sc_items l, bool up, struct sc_build *to) {
+    int64_t sorted[FEW_ELEMENTS];
+    for (uint32_t j = 0; j < l.n; j++) {
+        int64_t x = integer_at(l.v, l.off + j);
+        for (uint32_t k = 0; k < j; k++) {
+            const int64_t least = SC_MIN(x, sorted[k]);
+            x = SC_MAX(x, sorted[k]);
+            sorted[k] = least;
+        }
+        sorted[j] = x;
+    }
+    for (uint32_t j = 0; j < l.n; j++) {
+        if (to->phys == SC_P_I32) SC_BUILD_PUT(to, int32_t, (int32_t)sorted[up ? j : l.n - 1 - j]);
+        else SC_BUILD_PUT(to, int64_t, sorted[up ? j : l.n - 1 - j]);
+    }
+}
+
 static struct sc_error *k_sort(struct sc_call *c) { /* sort_array: nulls are smaller than all; array_sort has them last */
     SC_EACH(c, i) {
         struct sc_build *to = sc_call_open(c, i);
         struct sc_items l = sc_call_items(c, 0, i), keys = sc_call_items(c, c->n_args > 2 ? 2 : 0, i); /* of collated strings */
+        const bool up = SC_ARG(c, uint8_t, 1, i);
+        if (c->n_args == 2 && l.n <= FEW_ELEMENTS && has_plain_integers(l.v) && l.v->phys == to->phys) {
+            put_few_sorted(l, up, to);
+            continue;
+        }
         uint32_t *rows = SC_NEW_N(c->heap, uint32_t, 2 * (size_t)l.n);
         SC_TRY_ALLOC(rows);
-        bool up = SC_ARG(c, uint8_t, 1, i);
         for (uint32_t j = 0; j < l.n; j++) rows[j] = keys.off + j;
         sc_sort_rows(keys.v, rows, l.n, !up, up && c->e->fn != SC_F_ARRAY_SORT_BY, rows + l.n);
         for (uint32_t j = 0; j < l.n; j++) sc_build_copy(to, l.v, rows[j] - keys.off + l.off);

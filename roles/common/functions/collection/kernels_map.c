@@ -6,27 +6,14 @@
 #include "roles/common/value/string/collator.h"
 #include "roles/common/value/string/regex.h"
 
-static struct sc_error *k_part(struct sc_call *c) { /* map_keys, map_values */
-    bool values = c->e->fn == SC_F_MAP_VALUES;
-    SC_EACH(c, i) {
-        struct sc_build *to = sc_call_open(c, i);
-        struct sc_items m = sc_call_items(c, 0, i);
-        sc_build_range(to, values ? m.values : m.v, m.off, m.n);
-    }
-    return NULL;
-}
+static struct sc_error *k_part(struct sc_call *c) { return sc_call_show(c, &c->args->child[c->e->fn == SC_F_MAP_VALUES]); } /* map_keys, map_values */
 
 static struct sc_error *k_entries(struct sc_call *c) {
-    SC_EACH(c, i) {
-        struct sc_build *to = sc_call_open(c, i);
-        struct sc_items m = sc_call_items(c, 0, i);
-        for (uint32_t k = m.off; k < m.off + m.n; k++) {
-            sc_build_copy(&to->child[0], m.v, k);
-            sc_build_copy(&to->child[1], m.values, k);
-            sc_build_close(to);
-        }
-    }
-    return NULL;
+    struct sc_vec *entries = SC_NEW(c->heap, struct sc_vec);
+    SC_TRY_ALLOC(entries);
+    SC_TRY(sc_build_end(c->items, entries));
+    entries->child = c->args->child;
+    return sc_call_show(c, entries);
 }
 
 static struct sc_error *k_from_arrays(struct sc_call *c) {

@@ -1,7 +1,39 @@
 /* Arrays, maps and structs: making them, their elements and sizes. */
+#include "roles/common/column/bitmap.h"
 #include "search.h"
 
+/* Of all rows, and elements of 4, 8 or 16 bytes: an argument at a time. */
+static struct sc_error *interleave(struct sc_call *c, size_t size) {
+    const uint32_t n = c->n, width = c->n_args;
+    struct sc_vec *v = c->child = SC_NEW(c->heap, struct sc_vec);
+    char *to = sc_arena_alloc(c->heap, (size_t)n * width * size);
+    if (!v || !to) return sc_error_no_memory();
+    *v = (struct sc_vec){.type = c->items->type, .phys = c->items->phys, .data = to};
+    c->child_rows = n * width;
+    for (uint32_t i = 0; i < n; i++) ((struct sc_listv *)c->out)[i] = (struct sc_listv){i * width, width};
+    for (uint32_t k = 0; k < width; k++, to += size) {
+        const struct sc_vec *arg = &c->args[k];
+        const char *from = arg->data;
+        const size_t step = arg->form == SC_CONST ? 0 : size, stride = width * size;
+        for (uint32_t i = 0; size == 4 && i < n; i++) memcpy(to + i * stride, from + i * step, 4);
+        for (uint32_t i = 0; size == 8 && i < n; i++) memcpy(to + i * stride, from + i * step, 8);
+        for (uint32_t i = 0; size == 16 && i < n; i++) memcpy(to + i * stride, from + i * step, 16);
+        if (arg->valid && !v->valid) {
+            SC_TRY_ALLOC(v->valid = sc_arena_alloc(c->heap, SC_BITS_WORDS(c->child_rows) * 8));
+            memset(v->valid, 0xff, SC_BITS_WORDS(c->child_rows) * 8);
+        }
+        for (uint32_t first = 0; arg->valid && first < n; first += 64) {
+            const uint64_t nulls = step ? ~arg->valid[first / 64] : sc_vec_is_null(arg, 0) ? UINT64_MAX : 0;
+            for (uint64_t bits = nulls & sc_bitmap_first(n - first); bits; bits &= bits - 1) sc_bit_clear(v->valid, (first + (uint32_t)__builtin_ctzll(bits)) * width + k);
+        }
+    }
+    return NULL;
+}
+
 static struct sc_error *k_array(struct sc_call *c) {
+    bool is_plain = !c->rows && c->items->size >= 4 && !c->items->n_child && (uint64_t)c->n * c->n_args * c->items->size <= SC_BUILD_BYTES_MAX;
+    for (uint32_t k = 0; k < c->n_args; k++) is_plain &= c->args[k].phys == c->items->phys;
+    if (is_plain && c->n_args) return interleave(c, c->items->size);
     SC_EACH(c, i) {
         struct sc_build *to = sc_call_open(c, i);
         for (uint32_t k = 0; k < c->n_args; k++) sc_build_copy(to, &c->args[k], i);

@@ -50,10 +50,11 @@ static struct sc_error *k_week_year(struct sc_call *c) {
 static struct sc_error *k_next_day(struct sc_call *c) {
     static const char *const names[7][3] = {{"MO", "MON", "MONDAY"}, {"TU", "TUE", "TUESDAY"}, {"WE", "WED", "WEDNESDAY"}, {"TH", "THU", "THURSDAY"},
                                             {"FR", "FRI", "FRIDAY"}, {"SA", "SAT", "SATURDAY"}, {"SU", "SUN", "SUNDAY"}};
+    int want = -1;
     SC_EACH(c, i) {
         struct sc_str s = sc_arg_str(c, 1, i);
-        int want = -1;
-        for (int k = 0; k < 21; k++)
+        if (SC_IS_NEW(c, 1, i)) want = -1;
+        for (int k = 0; SC_IS_NEW(c, 1, i) && k < 21; k++)
             if (sc_str_ieqc(s, names[k / 3][k % 3])) want = k / 3;
         int64_t d = SC_ARG(c, int32_t, 0, i), today = sc_floor_mod(d + 3, 7);
         if (want < 0)
@@ -193,11 +194,11 @@ static struct sc_error *k_from_number(struct sc_call *c) {
 }
 
 static struct sc_error *k_to_number(struct sc_call *c) {
-    int64_t per = c->e->fn == SC_F_UNIX_SECONDS ? SECOND_US : c->e->fn == SC_F_UNIX_MILLIS ? 1000 : 1;
+    const unsigned fn = c->e->fn;
     SC_EACH(c, i) {
         const int64_t us = SC_ARG(c, int64_t, 0, i);
-        if (c->e->fn == SC_F_UNIX_NANOS) ((sc_i128 *)c->out)[i] = (sc_i128)us * 1000;
-        else ((int64_t *)c->out)[i] = sc_floor_div(us, per);
+        if (fn == SC_F_UNIX_NANOS) ((sc_i128 *)c->out)[i] = (sc_i128)us * 1000;
+        else ((int64_t *)c->out)[i] = fn == SC_F_UNIX_SECONDS ? sc_floor_div(us, SECOND_US) : fn == SC_F_UNIX_MILLIS ? sc_floor_div(us, 1000) : us;
     }
     return NULL;
 }
@@ -224,35 +225,52 @@ static bool unit_of(struct sc_str s, struct unit *ret) {
     return false;
 }
 
-static int64_t cut(int64_t local, struct unit u) {
-    if (!u.months) {
-        int64_t shift = u.us == 7 * SC_DAY_US ? 3 * SC_DAY_US : 0; /* weeks begin on Monday */
-        return local - sc_floor_mod(local + shift, u.us);
-    }
+/* `value` with `unit_us` as a constant, so that a division by it is a multiplication. */
+#define BY_UNIT(unit_us, value) \
+    ((unit_us) == 3600 * SECOND_US ? value(3600 * SECOND_US) : (unit_us) == SC_DAY_US ? value(SC_DAY_US) : (unit_us) == 60 * SECOND_US ? value(60 * SECOND_US) \
+     : (unit_us) == SECOND_US ? value(SECOND_US) : (unit_us) == 1000 ? value(1000) : (unit_us) == 1 ? value(1) : value(7 * SC_DAY_US))
+
+static inline int64_t cut(int64_t local, struct unit u) {
+#define PAST(us) sc_floor_mod(local + ((us) == 7 * SC_DAY_US ? 3 * SC_DAY_US : 0), us) /* weeks begin on Monday */
+    if (!u.months) return local - BY_UNIT(u.us, PAST);
+#undef PAST
     struct sc_civil d = sc_civil_of((int32_t)sc_floor_div(local, SC_DAY_US));
-    unsigned month = (d.month - 1) / (unsigned)u.months * (unsigned)u.months + 1;
+    unsigned month = u.months == 12 ? 1 : u.months == 3 ? (d.month - 1) / 3 * 3 + 1 : d.month;
     return sc_days_of(d.year, month, 1) * SC_DAY_US;
 }
 
 static struct sc_error *k_date_trunc(struct sc_call *c) {
+    struct unit u = {0};
+    struct sc_zone_span span = {0};
+    int64_t *o = c->out, last_start = 0, last_utc = sc_zone_to_utc(c->state, 0);
+    bool is_unit = false;
     SC_EACH(c, i) {
-        struct unit u;
-        int64_t t = SC_ARG(c, int64_t, 1, i), local = sc_zone_to_local(c->state, t);
-        if (!unit_of(sc_arg_str(c, 0, i), &u))
+        if (SC_IS_NEW(c, 0, i)) is_unit = unit_of(sc_arg_str(c, 0, i), &u);
+        if (!is_unit) {
             sc_call_null(c, i);
-        else
-            ((int64_t *)c->out)[i] = u.us && u.us <= SECOND_US ? t - sc_floor_mod(t, u.us) : u.us && u.us < SC_DAY_US ? t - (local - cut(local, u)) : sc_zone_to_utc(c->state, cut(local, u));
+            continue;
+        }
+        const struct sc_zone *zone = u.us && u.us <= SECOND_US ? NULL : c->state;
+        const int64_t t = SC_ARG(c, int64_t, 1, i), local = sc_zone_to_local_in(zone, &span, t), start = cut(local, u);
+        if (!zone || (u.us && u.us < SC_DAY_US)) {
+            o[i] = t - (local - start);
+            continue;
+        }
+        if (start != last_start) last_utc = sc_zone_to_utc(zone, last_start = start);
+        o[i] = last_utc;
     }
     return NULL;
 }
 
 static struct sc_error *k_timestampadd(struct sc_call *c) {
     const struct sc_zone *zone = c->e->type->id == SC_T_TIMESTAMP ? c->state : NULL;
+    struct unit u = {0};
+    bool is_unit = false;
     SC_EACH(c, i) {
-        struct unit u = {0};
+        if (SC_IS_NEW(c, 0, i)) is_unit = unit_of(sc_arg_str(c, 0, i), &u);
         struct sc_interval v = {0};
         int64_t n = SC_ARG(c, int64_t, 1, i), us, months;
-        bool ok = unit_of(sc_arg_str(c, 0, i), &u) && !__builtin_mul_overflow(n, (int64_t)u.months, &months) && months == (int32_t)months && !__builtin_mul_overflow(n, u.us, &us);
+        bool ok = is_unit && !__builtin_mul_overflow(n, (int64_t)u.months, &months) && months == (int32_t)months && !__builtin_mul_overflow(n, u.us, &us);
         if (ok) {
             v = u.us >= SC_DAY_US ? (struct sc_interval){.days = (int32_t)(us / SC_DAY_US)} : (struct sc_interval){(int32_t)months, 0, us}; /* hours elapse */
             ok = sc_move_timestamp(SC_ARG(c, int64_t, 2, i), v, zone, &((int64_t *)c->out)[i]);
@@ -273,12 +291,15 @@ static int64_t months_between(int64_t a, int64_t b) {
 }
 
 static struct sc_error *k_timestampdiff(struct sc_call *c) {
+    struct unit u = {0, 1};
+    struct sc_zone_span from = {0}, to = {0};
     SC_EACH(c, i) {
-        struct unit u = {0, 1};
-        int64_t a = sc_zone_to_local(c->state, SC_ARG(c, int64_t, 1, i)), b = sc_zone_to_local(c->state, SC_ARG(c, int64_t, 2, i)), d;
-        (void)unit_of(sc_arg_str(c, 0, i), &u); /* the parser lets no others through */
+        int64_t a = sc_zone_to_local_in(c->state, &from, SC_ARG(c, int64_t, 1, i)), b = sc_zone_to_local_in(c->state, &to, SC_ARG(c, int64_t, 2, i)), d = 0;
+        if (SC_IS_NEW(c, 0, i)) (void)unit_of(sc_arg_str(c, 0, i), &u); /* the parser lets no others through */
         if (!u.months && __builtin_sub_overflow(b, a, &d)) return sc_error_at(SC_ERR(DATETIME_OVERFLOW, {"operation", "timestampdiff"}), c->e->at);
-        ((int64_t *)c->out)[i] = u.months ? months_between(a, b) / u.months : d / u.us;
+#define WHOLE(us) (d / (us))
+        ((int64_t *)c->out)[i] = u.months ? months_between(a, b) / u.months : BY_UNIT(u.us, WHOLE);
+#undef WHOLE
     }
     return NULL;
 }
@@ -311,25 +332,30 @@ static struct sc_error *k_months_between(struct sc_call *c) {
 
 /* ---- time zones ---- */
 
-static struct sc_error *k_utc(struct sc_call *c) { /* from_utc_timestamp, to_utc_timestamp */
+/* Reads the times in c->out on the clock of the zone that argument k names, or the reverse. */
+static struct sc_error *shift_times(struct sc_call *c, uint32_t k, bool to_local) {
+    const struct sc_zone *zone = NULL;
+    struct sc_zone_span span = {0};
+    int64_t *o = c->out;
     SC_EACH(c, i) {
-        const struct sc_zone *zone;
-        int64_t t = SC_ARG(c, int64_t, 0, i);
-        SC_TRY(sc_error_at(zone_at(c, 1, i, &zone), c->e->at));
-        ((int64_t *)c->out)[i] = c->e->fn == SC_F_FROM_UTC_TIMESTAMP ? sc_zone_to_local(zone, t) : sc_zone_to_utc(zone, t);
+        if (SC_IS_NEW(c, k, i)) {
+            SC_TRY(sc_error_at(zone_at(c, k, i, &zone), c->e->at));
+            span = (struct sc_zone_span){0};
+        }
+        o[i] = to_local ? sc_zone_to_local_in(zone, &span, o[i]) : sc_zone_to_utc(zone, o[i]);
     }
     return NULL;
 }
 
+static struct sc_error *k_utc(struct sc_call *c) { /* from_utc_timestamp, to_utc_timestamp */
+    sc_vec_gather(&c->args[0], c->rows, c->n, c->out, false);
+    return shift_times(c, 1, c->e->fn == SC_F_FROM_UTC_TIMESTAMP);
+}
+
 static struct sc_error *k_convert_timezone(struct sc_call *c) {
-    SC_EACH(c, i) {
-        const struct sc_zone *zone;
-        SC_TRY(sc_error_at(zone_at(c, 0, i, &zone), c->e->at));
-        int64_t utc = sc_zone_to_utc(zone, SC_ARG(c, int64_t, 2, i));
-        SC_TRY(sc_error_at(zone_at(c, 1, i, &zone), c->e->at));
-        ((int64_t *)c->out)[i] = sc_zone_to_local(zone, utc);
-    }
-    return NULL;
+    sc_vec_gather(&c->args[2], c->rows, c->n, c->out, false);
+    SC_TRY(shift_times(c, 0, false));
+    return shift_times(c, 1, true);
 }
 
 /* ---- the time of day, in nanoseconds ---- */
@@ -371,17 +397,18 @@ static struct sc_error *time_unit(const struct sc_call *c, uint32_t i, int64_t *
                               {"invalidValue", SC_F("'" SC_STR_FMT "'", SC_STR_ARG(s))}), c->e->at);
 }
 static struct sc_error *k_time_trunc(struct sc_call *c) {
+    int64_t unit = 1;
     SC_EACH(c, i) {
-        int64_t unit, t = SC_ARG(c, int64_t, 1, i);
-        SC_TRY(time_unit(c, i, &unit));
+        const int64_t t = SC_ARG(c, int64_t, 1, i);
+        if (SC_IS_NEW(c, 0, i)) SC_TRY(time_unit(c, i, &unit));
         ((int64_t *)c->out)[i] = t - t % unit;
     }
     return NULL;
 }
 static struct sc_error *k_time_diff(struct sc_call *c) {
+    int64_t unit = 1;
     SC_EACH(c, i) {
-        int64_t unit;
-        SC_TRY(time_unit(c, i, &unit));
+        if (SC_IS_NEW(c, 0, i)) SC_TRY(time_unit(c, i, &unit));
         ((int64_t *)c->out)[i] = (SC_ARG(c, int64_t, 2, i) - SC_ARG(c, int64_t, 1, i)) / unit;
     }
     return NULL;

@@ -58,6 +58,11 @@ static bool begins(const struct buckets *b, int64_t k, int64_t *ret) {
 
 /* By the wall clock first; how far off that is, changes of the clock and the ends of months tell. */
 static bool bucket_of(const struct buckets *b, int64_t t, int64_t *ret) {
+    int64_t elapsed;
+    if (!b->months && (b->length < SC_DAY_US || !b->zone) && !__builtin_sub_overflow(t, b->origin, &elapsed) && elapsed >= 0) {
+        *ret = t - elapsed % b->length;
+        return true;
+    }
     int64_t local = sc_zone_to_local(b->zone, t), origin = sc_zone_to_local(b->zone, b->origin), guess, off, at;
     if (b->months) {
         struct sc_civil x = sc_civil_of((int32_t)sc_floor_div(local, SC_DAY_US)), y = sc_civil_of((int32_t)sc_floor_div(origin, SC_DAY_US));

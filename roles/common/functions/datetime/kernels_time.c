@@ -42,11 +42,13 @@ static struct sc_error *k_clock(struct sc_call *c) {
     const struct sc_zone *zone = c->state;
     struct sc_zone_span span = {0, 0, 0};
     int32_t *o = c->out;
-    unsigned fn = c->e->fn;
+    const unsigned fn = c->e->fn;
+    const bool is_time = c->e->args[0]->type->id == SC_T_TIME;
     SC_EACH(c, i) {
-        int64_t s = sc_floor_div(SC_ARG(c, int64_t, 0, i), c->e->args[0]->type->id == SC_T_TIME ? 1000000000 : 1000000);
+        const int64_t t = SC_ARG(c, int64_t, 0, i);
+        int64_t s = is_time ? t / 1000000000 : sc_floor_div(t, 1000000);
         if (s < span.from_s || s >= span.to_s) span = sc_zone_at(zone, s);
-        int64_t day_s = sc_floor_mod(s + span.offset_s, 86400);
+        const uint32_t day_s = (uint32_t)((uint64_t)(s + span.offset_s + (INT64_C(86400) << 32)) % 86400);
         o[i] = (int32_t)(fn == SC_F_HOUR ? day_s / 3600 : fn == SC_F_MINUTE ? day_s / 60 % 60 : day_s % 60);
     }
     return NULL;

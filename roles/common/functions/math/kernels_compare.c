@@ -2,6 +2,7 @@
  * have a total order here (NaN is the greatest and equals itself). */
 #include "roles/common/value/decimal.h"
 #include "roles/common/expr/eval/nested.h"
+#include "roles/common/column/bitmap.h"
 #include "roles/common/column/collation.h"
 
 /* ---- relations ---- */
@@ -43,8 +44,8 @@ static struct sides sides_of(const struct sc_call *c) {
     return s;
 }
 
-#define COMPARE(T, rel)                                                                       \
-    static struct sc_error *k_##rel##_##T(struct sc_call *c) {                                \
+#define COMPARE(T, rel, target)                                                                 \
+    target static struct sc_error *k_##rel##_##T(struct sc_call *c) {                         \
         const struct sides s = sides_of(c);                                                   \
         const T *restrict a = s.a, *restrict b = s.b;                                         \
         uint8_t *restrict o = c->out;                                                         \
@@ -78,16 +79,16 @@ static struct sides sides_of(const struct sc_call *c) {
         }                                                                                     \
         return m;                                                                             \
     }
-#define BOTH(T) COMPARE(T, eq) COMPARE(T, lt)
-BOTH(uint8_t)
-BOTH(int8_t)
-BOTH(int16_t)
-BOTH(int32_t)
-BOTH(int64_t)
-BOTH(sc_i128)
-BOTH(float)
-BOTH(double)
-BOTH(strv)
+#define BOTH(T, target) COMPARE(T, eq, target) COMPARE(T, lt, target)
+BOTH(uint8_t, )
+BOTH(int8_t, )
+BOTH(int16_t, )
+BOTH(int32_t, SC_WIDE)
+BOTH(int64_t, SC_WIDE)
+BOTH(sc_i128, )
+BOTH(float, )
+BOTH(double, SC_WIDE)
+BOTH(strv, )
 #undef BOTH
 #undef COMPARE
 
@@ -135,7 +136,7 @@ static struct pair typed(const struct sc_expr *e) {
 #undef ROW
     const struct sc_expr *a = e->args[0], *b = e->args[1];
     bool alike = a->phys == b->phys && a->type->scale == b->type->scale;
-    return alike ? table[a->phys][e->fn != SC_F_EQ && e->fn != SC_F_NE] : (struct pair){0};
+    return alike ? table[a->phys][e->fn != SC_F_EQ && e->fn != SC_F_NE && e->fn != SC_F_EQ_NULL] : (struct pair){0};
 }
 
 static bool comparable(const struct sc_type *a, const struct sc_type *b) {
@@ -161,13 +162,17 @@ static sc_select_fn choose_select(const struct sc_expr *e) {
 
 /* ---- nulls ---- */
 
-static struct sc_error *k_eq_null(struct sc_call *c) {
+static struct sc_error *k_eq_null_any(struct sc_call *c) {
     uint8_t *o = c->out;
     SC_EACH(c, i) {
         bool x = sc_vec_is_null(&c->args[0], i), y = sc_vec_is_null(&c->args[1], i);
         o[i] = x || y ? x == y : sc_vec_compare(&c->args[0], i, &c->args[1], i) == 0;
     }
     return NULL;
+}
+static struct sc_error *k_eq_null(struct sc_call *c) {
+    const sc_kernel_fn equal = c->args[0].phys == SC_P_STR ? NULL : typed(c->e).run;
+    return equal ? sc_call_patch_nulls(c, equal, k_eq_null_any) : k_eq_null_any(c);
 }
 static sc_kernel_fn choose_eq_null(const struct sc_expr *e, uint8_t *flags) {
     (void)flags;
@@ -182,6 +187,10 @@ static struct sc_error *k_is_null(struct sc_call *c) {
     uint8_t on_null = c->e->fn == SC_F_IS_NULL;
     if (!v->valid && v->phys != SC_P_NONE) {
         memset(o, !on_null, c->rows ? c->rows[c->n - 1] + 1 : c->n); /* never called without rows */
+        return NULL;
+    }
+    if (!c->rows && v->form != SC_CONST && v->phys != SC_P_NONE) {
+        for (uint32_t i = 0; i < c->n; i += 64) sc_bitmap_unpack(on_null ? ~v->valid[i / 64] : v->valid[i / 64], c->n - i, o + i);
         return NULL;
     }
     SC_EACH(c, i) o[i] = sc_vec_is_null(v, i) == on_null;
@@ -222,27 +231,31 @@ static struct sc_error *k_extreme(struct sc_call *c) {
     return NULL;
 }
 #define EXTREME(T)                                                                                  \
-    static struct sc_error *k_extreme_##T(struct sc_call *c) {                                      \
-        const T turn = c->e->fn == SC_F_GREATEST ? 0 : -1; /* the least is the greatest complement */ \
-        T *o = c->out;                                                                              \
-        for (uint32_t k = 0; k < c->n_args; k++)                                                    \
-            if (c->args[k].valid || c->args[k].phys == SC_P_NONE) return k_extreme(c);              \
-        for (uint32_t k = 0; k < c->n_args; k++) {                                                  \
-            const T *v = c->args[k].data;                                                           \
-            const uint32_t mask = c->args[k].form == SC_CONST ? 0 : UINT32_MAX;                     \
-            SC_EACH(c, i) o[i] = k ? SC_MAX(o[i] ^ turn, v[i & mask] ^ turn) ^ turn : v[i & mask];  \
+    static inline T extreme_##T(T best, T x, bool greatest) { return (greatest ? lt_##T(best, x) : lt_##T(x, best)) ? x : best; } \
+    SC_WIDE static struct sc_error *k_plain_extreme_##T(struct sc_call *c) {                        \
+        const bool greatest = c->e->fn == SC_F_GREATEST;                                            \
+        const uint32_t n = c->n;                                                                    \
+        T *restrict o = c->out;                                                                     \
+        sc_vec_gather(c->args, c->rows, n, o, false);                                               \
+        for (const struct sc_vec *arg = c->args + 1; arg < c->args + c->n_args; arg++) {            \
+            const T *restrict v = arg->data;                                                        \
+            if (c->rows) SC_EACH(c, i) o[i] = extreme_##T(o[i], v[sc_vec_index(arg, i)], greatest); \
+            else if (arg->form == SC_CONST) for (uint32_t i = 0; i < n; i++) o[i] = extreme_##T(o[i], v[0], greatest); \
+            else for (uint32_t i = 0; i < n; i++) o[i] = extreme_##T(o[i], v[i], greatest);         \
         }                                                                                           \
         return NULL;                                                                                \
-    }
+    }                                                                                               \
+    static struct sc_error *k_extreme_##T(struct sc_call *c) { return sc_call_patch_nulls(c, k_plain_extreme_##T, k_extreme); }
 EXTREME(int32_t)
 EXTREME(int64_t)
+EXTREME(double)
 #undef EXTREME
 
 static sc_kernel_fn choose_extreme(const struct sc_expr *e, uint8_t *flags) {
     (void)flags;
     for (uint32_t i = 0; i < e->n_args; i++)
         if (e->args[i]->phys != e->phys || e->args[i]->type->scale != e->type->scale || !comparable(e->type, e->args[i]->type)) return NULL;
-    return e->phys == SC_P_I32 ? k_extreme_int32_t : e->phys == SC_P_I64 ? k_extreme_int64_t : k_extreme;
+    return e->phys == SC_P_I32 ? k_extreme_int32_t : e->phys == SC_P_I64 ? k_extreme_int64_t : e->phys == SC_P_F64 ? k_extreme_double : k_extreme;
 }
 
 #define CMP(fn) {SC_F_##fn, 0, {SC_M_ANY, SC_M_ANY}, SC_M(BOOLEAN), .choose = choose_compare, .choose_select = choose_select}

@@ -5,6 +5,7 @@
 #include "roles/common/value/decimal.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/digits.h"
+#include "roles/common/value/elementary.h"
 #include "roles/common/value/saturate.h"
 #include "roles/common/value/text.h"
 
@@ -15,40 +16,36 @@ static struct sc_error *to_null(const struct sc_call *c, uint32_t i) {
     return NULL;
 }
 
-/* The exponential as Java's StrictMath defines it, by the method of fdlibm's e_exp: x = k ln 2 + r, and e^r from a rational
- * approximation. The C library's is closer at times: then the last digit would differ from Spark's. */
-static inline double strict_exp(double x) {
-    static const double p[] = {1.66666666666666019037e-01, -2.77777777770155933842e-03, 6.61375632143793436117e-05, -1.65339022054652515390e-06,
-                               4.13813679705723846039e-08};
-    const double ln2_high = 6.93147180369123816490e-01, ln2_low = 1.90821492927058770002e-10, per_ln2 = 1.44269504088896338700e+00;
-    double high = x, low = 0;
-    int k = 0;
-    if (!(fabs(x) < 700) || fabs(x) < 0x1p-28) return exp(x); /* near the ends of the range, and where it is 1 + x */
-    if (fabs(x) > 0.34657359027997264) { /* ln 2 / 2 */
-        k = fabs(x) < 1.0397207708399179 ? (x < 0 ? -1 : 1) : (int)(per_ln2 * x + (x < 0 ? -0.5 : 0.5));
-        high = x - k * ln2_high;
-        low = k * ln2_low;
-        x = high - low;
+static inline int32_t f_sqrt(double x, double *r) {
+    *r = sqrt(x);
+    return 0;
+}
+SC_WIDE SC_UNARY(k_sqrt, double, double, int32_t, f_sqrt, to_null)
+
+#define GATHERED_ROWS 128u
+
+static struct sc_error *k_elementary(struct sc_call *c) {
+    const unsigned fn = c->e->fn;
+    void (*const f)(const double *, size_t, double *) = fn == SC_F_EXP ? sc_exp : fn == SC_F_SIN ? sc_sin : fn == SC_F_COS ? sc_cos : fn == SC_F_LOG10 ? sc_log10 : sc_log;
+    const double *x = c->v[0];
+    double *o = c->out, in[GATHERED_ROWS], out[GATHERED_ROWS];
+    if (!c->rows) f(x, c->n, o);
+    for (uint32_t k = 0, m; c->rows && k < c->n; k += m) {
+        m = SC_MIN(c->n - k, GATHERED_ROWS);
+        sc_vec_gather(c->args, c->rows + k, m, in, true);
+        f(in, m, out);
+        for (uint32_t j = 0; j < m; j++) o[c->rows[k + j]] = out[j];
     }
-    double t = x * x, c = x - t * (p[0] + t * (p[1] + t * (p[2] + t * (p[3] + t * p[4]))));
-    if (!k) return 1 - ((x * c) / (c - 2) - x);
-    return ldexp(1 - ((low - (x * c) / (2 - c)) - high), k);
+    if (f != sc_log && f != sc_log10) return NULL;
+    SC_EACH(c, i) {
+        if (x[i] <= 0) sc_call_null(c, i);
+        if (fn == SC_F_LOG2) o[i] /= 0.6931471805599453;
+    }
+    return NULL;
 }
 
-#define REAL(name, call, bad)                                       \
-    static inline int32_t f_##name(double x, double *r) {           \
-        *r = call(x);                                               \
-        return (bad) ? -1 : 0;                                      \
-    }                                                               \
-    SC_UNARY(k_##name, double, double, int32_t, f_##name, to_null)
-REAL(sqrt, sqrt, false)
-REAL(exp, strict_exp, false)
-REAL(ln, log, x <= 0)
-REAL(log10, log10, x <= 0)
-#undef REAL
-
 static inline int32_t f_pow(double x, double y, double *r) {
-    *r = fabs(x) == 1 && !isfinite(y) ? (double)NAN : pow(x, y); /* C has 1 there, unlike Java */
+    *r = y == 2 ? x * x : fabs(x) == 1 && !isfinite(y) ? (double)NAN : pow(x, y); /* C has 1 there, unlike Java */
     return 0;
 }
 SC_BINARY(k_pow, double, double, double, int32_t, f_pow, to_null)
@@ -112,6 +109,8 @@ static struct sc_error *k_round_decimal(struct sc_call *c) {
 
 static double round_real(double v, int places, enum way way) {
     if (!isfinite(v) || (places >= 0 && fabs(v) < 0x1p53 && v == (double)(int64_t)v)) return v + 0.0; /* -0.0 loses its sign */
+    int64_t nearest;
+    if (places >= 0 && sc_decimal_nearest(v, (unsigned)places, &nearest)) return (double)nearest / sc_pow10_f64[places];
     struct sc_digits x = sc_digits_of_double(v);
     if (x.point + places >= x.n) return v;
     sc_digits_round(&x, x.point + places, way == HALF_EVEN ? SC_HALF_EVEN : SC_HALF_UP);
@@ -149,8 +148,8 @@ static inline int32_t to_long(double x, int64_t *r) {
 }
 static inline int32_t f_ceil(double x, int64_t *r) { return to_long(ceil(x), r); }
 static inline int32_t f_floor(double x, int64_t *r) { return to_long(floor(x), r); }
-SC_UNARY(k_ceil, double, int64_t, int32_t, f_ceil, to_null)
-SC_UNARY(k_floor, double, int64_t, int32_t, f_floor, to_null)
+SC_WIDE SC_UNARY(k_ceil, double, int64_t, int32_t, f_ceil, to_null)
+SC_WIDE SC_UNARY(k_floor, double, int64_t, int32_t, f_floor, to_null)
 
 #define D SC_M(DOUBLE)
 #define I SC_M(INT)
@@ -159,13 +158,14 @@ SC_UNARY(k_floor, double, int64_t, int32_t, f_floor, to_null)
     {SC_F_ROUND, 0, {SC_M(id), I}, SC_M(id), k_round_##T},      \
     {SC_F_BROUND, 0, {SC_M(id)}, SC_M(id), k_round_##T},        \
     {SC_F_BROUND, 0, {SC_M(id), I}, SC_M(id), k_round_##T}
+#define ELEMENTARY(fn) {SC_F_##fn, SC_K_DENSE, {D}, D, k_elementary}
 #define WHOLE(fn) /* ceil, floor */                                                 \
     {SC_F_##fn, 0, {SC_M(LONG)}, SC_M(LONG), k_round_int64_t},                      \
     {SC_F_##fn, 0, {SC_M(DECIMAL)}, SC_M(DECIMAL), k_round_decimal},                \
     {SC_F_##fn, 0, {SC_M(DECIMAL), I}, SC_M(DECIMAL), k_round_decimal}
 static const struct sc_kernel sc_kernels_math_table[] = {
-    {SC_F_SQRT, SC_K_DENSE, {D}, D, k_sqrt}, {SC_F_EXP, SC_K_DENSE, {D}, D, k_exp}, {SC_F_LN, SC_K_DENSE, {D}, D, k_ln},
-    {SC_F_LOG10, SC_K_DENSE, {D}, D, k_log10}, {SC_F_POW, SC_K_DENSE, {D, D}, D, k_pow},
+    {SC_F_SQRT, SC_K_DENSE, {D}, D, k_sqrt}, {SC_F_POW, SC_K_DENSE, {D, D}, D, k_pow},
+    ELEMENTARY(EXP), ELEMENTARY(LN), ELEMENTARY(LOG2), ELEMENTARY(LOG10), ELEMENTARY(SIN), ELEMENTARY(COS),
     {SC_F_CEIL, SC_K_DENSE, {D}, SC_M(LONG), k_ceil}, {SC_F_FLOOR, SC_K_DENSE, {D}, SC_M(LONG), k_floor},
     WHOLE(CEIL), WHOLE(FLOOR), ROUND(DECIMAL, decimal), ROUND(DOUBLE, double), ROUND(FLOAT, float),
     ROUND(BYTE, int8_t), ROUND(SHORT, int16_t), ROUND(INT, int32_t), ROUND(LONG, int64_t),

@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "roles/common/expr/eval/kernel.h"
+#include "roles/common/value/elementary.h"
 #include "roles/common/value/saturate.h"
 
 static struct sc_error *to_null(const struct sc_call *c, uint32_t i) { /* in every mode */
@@ -12,9 +13,13 @@ static struct sc_error *to_null(const struct sc_call *c, uint32_t i) { /* in eve
 
 static double atanh_(double x) { return 0.5 * (log1p(x) - log1p(-x)); }
 static double cot(double x) { return 1 / tan(x); }
-static double csc(double x) { return 1 / sin(x); }
-static double sec(double x) { return 1 / cos(x); }
-static double log2_(double x) { return log(x) / log(2.0); }
+static double one(void (*f)(const double *, size_t, double *), double x) {
+    double y;
+    f(&x, 1, &y);
+    return y;
+}
+static double csc(double x) { return 1 / one(sc_sin, x); }
+static double sec(double x) { return 1 / one(sc_cos, x); }
 static double with_high(uint32_t high) {
     uint64_t bits = (uint64_t)high << 32;
     double d;
@@ -56,19 +61,16 @@ REAL(asinh, asinh, false)
 REAL(atan, atan, false)
 REAL(atanh, atanh_, false)
 REAL(cbrt, cube_root, false)
-REAL(cos, cos, false)
 REAL(cosh, cosh, false)
 REAL(cot, cot, false)
 REAL(csc, csc, false)
 REAL(degrees, degrees, false)
 REAL(expm1, expm1, false)
 REAL(log1p, log1p, x <= -1)
-REAL(log2, log2_, x <= 0)
 REAL(radians, radians, false)
 REAL(rint, rint, false)
 REAL(sec, sec, false)
 REAL(sign, sign, false)
-REAL(sin, sin, false)
 REAL(sinh, sinh, false)
 REAL(tan, tan, false)
 REAL(tanh, tanh, false)
@@ -82,7 +84,7 @@ REAL(tanh, tanh, false)
     SC_BINARY(k_##name, double, double, double, int32_t, f_##name, to_null)
 PAIR(atan2, atan2(x + 0.0, y + 0.0), false) /* + 0.0: -0.0 counts as 0.0 */
 PAIR(hypot, hypot(x, y), false)
-PAIR(log, log(y) / log(x), x <= 0 || y <= 0)
+PAIR(log, one(sc_log, y) / one(sc_log, x), x <= 0 || y <= 0)
 #undef PAIR
 
 static struct sc_error *k_constant(struct sc_call *c) {
@@ -91,12 +93,12 @@ static struct sc_error *k_constant(struct sc_call *c) {
 }
 
 static struct sc_error *k_factorial(struct sc_call *c) {
+    int64_t table[21] = {1};
+    for (int k = 1; k <= 20; k++) table[k] = table[k - 1] * k;
     SC_EACH(c, i) {
-        int32_t n = SC_ARG(c, int32_t, 0, i);
-        int64_t r = 1;
+        const int32_t n = SC_ARG(c, int32_t, 0, i);
         if (n < 0 || n > 20) sc_call_null(c, i);
-        for (int32_t k = 2; k <= n && n <= 20; k++) r *= k;
-        ((int64_t *)c->out)[i] = r;
+        else ((int64_t *)c->out)[i] = table[n];
     }
     return NULL;
 }
@@ -132,9 +134,9 @@ static sc_kernel_fn choose_sign(const struct sc_expr *e, uint8_t *flags) {
 #define F(id, ...) {.fn = SC_F_##id, __VA_ARGS__}
 #define D(id, k) {.fn = SC_F_##id, .flags = SC_K_DENSE, .run = k}
 static const struct sc_kernel sc_kernels_real_table[] = {
-    D(ACOS, k_acos), D(ACOSH, k_acosh), D(ASIN, k_asin), D(ASINH, k_asinh), D(ATAN, k_atan), D(ATANH, k_atanh), D(CBRT, k_cbrt), D(COS, k_cos),
-    D(COSH, k_cosh), D(COT, k_cot), D(CSC, k_csc), D(DEGREES, k_degrees), D(EXPM1, k_expm1), D(LOG1P, k_log1p), D(LOG2, k_log2), D(RADIANS, k_radians),
-    D(RINT, k_rint), D(SEC, k_sec), F(SIGN, .choose = choose_sign), D(SIN, k_sin), D(SINH, k_sinh), D(TAN, k_tan), D(TANH, k_tanh), D(ATAN2, k_atan2),
+    D(ACOS, k_acos), D(ACOSH, k_acosh), D(ASIN, k_asin), D(ASINH, k_asinh), D(ATAN, k_atan), D(ATANH, k_atanh), D(CBRT, k_cbrt),
+    D(COSH, k_cosh), D(COT, k_cot), D(CSC, k_csc), D(DEGREES, k_degrees), D(EXPM1, k_expm1), D(LOG1P, k_log1p), D(RADIANS, k_radians),
+    D(RINT, k_rint), D(SEC, k_sec), F(SIGN, .choose = choose_sign), D(SINH, k_sinh), D(TAN, k_tan), D(TANH, k_tanh), D(ATAN2, k_atan2),
     D(HYPOT, k_hypot), D(LOG, k_log), F(PI, .run = k_constant), F(E, .run = k_constant), F(FACTORIAL, .run = k_factorial),
     F(WIDTH_BUCKET, .run = k_width_bucket),
 };

@@ -1,4 +1,5 @@
 /* hash(), xxhash64() and crc32(), with the values that Spark gives: tables are bucketed and data is compared by them. */
+#include <libdeflate.h>
 #include <math.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -125,19 +126,10 @@ static struct sc_error *prepare_hash(struct sc_arena *a, const struct sc_expr *e
     return sc_sig_check_hashable(a, e); /* partitioning and bucketing make calls that no analyzer has seen */
 }
 
-/* CRC-32 of zlib and Java, four bits at a time. */
 static struct sc_error *k_crc32(struct sc_call *c) {
-    static const uint32_t table[16] = {0,          0x1db71064, 0x3b6e20c8, 0x26d930ac, 0x76dc4190, 0x6b6b51f4, 0x4db26158, 0x5005713c,
-                                       0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c, 0x9b64c2b0, 0x86d3d2d4, 0xa00ae278, 0xbdbdf21c};
     SC_EACH(c, i) {
-        struct sc_str s = sc_arg_str(c, 0, i);
-        uint32_t crc = UINT32_MAX;
-        for (size_t k = 0; k < s.n; k++) {
-            crc ^= (unsigned char)s.p[k];
-            crc = crc >> 4 ^ table[crc & 15];
-            crc = crc >> 4 ^ table[crc & 15];
-        }
-        ((int64_t *)c->out)[i] = crc ^ UINT32_MAX;
+        const struct sc_str s = sc_arg_str(c, 0, i);
+        ((int64_t *)c->out)[i] = libdeflate_crc32(0, s.p, s.n);
     }
     return NULL;
 }

@@ -8,5 +8,7 @@ struct sc_call;
 
 /* Valid until the next call; it occupies c->local. NULL if the name is unknown, or errno is ENOMEM. */
 struct sc_charset *sc_call_charset(struct sc_call *c, struct sc_str name, enum sc_charset_direction direction);
+/* Makes the first argument the result. False, with the result undefined, if a row is not valid UTF-8. */
+bool sc_call_pass_utf8(struct sc_call *c);
 
 #endif

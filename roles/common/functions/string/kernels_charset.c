@@ -58,7 +58,18 @@ static struct sc_error *convert(struct sc_call *c, uint32_t i, struct sc_buf *b)
     if (encodes) SC_TRY(sc_utf8_repair_string(c->heap, &s));
     return sc_charset_convert(charset, &s, is_on(c, 3, i) ? 0 : SC_CHARSET_STRICT, b) ? NULL : malformed(c, name);
 }
-SC_TEXTS(k_convert, convert)
+
+bool sc_call_pass_utf8(struct sc_call *c) {
+    SC_EACH(c, i) {
+        if (!sc_is_ascii(sc_arg_str(c, 0, i)) && !sc_utf8_is_valid(sc_arg_str(c, 0, i))) return false;
+        ((struct sc_strv *)c->out)[i] = SC_ARG(c, struct sc_strv, 0, i);
+    }
+    return true;
+}
+
+static struct sc_error *k_convert(struct sc_call *c) {
+    return !c->mask[1] && sc_str_ieqc(sc_arg_str(c, 1, 0), "UTF-8") && sc_call_pass_utf8(c) ? NULL : sc_call_texts(c, convert);
+}
 
 #define F(id, ...) {.fn = SC_F_##id, __VA_ARGS__}
 static const struct sc_kernel sc_kernels_charset_table[] = {F(ENCODE, .run = k_convert), F(DECODE, .run = k_convert)};

@@ -2,6 +2,7 @@
 #include "base/buf.h"
 #include "base/uri.h"
 #include "base/utf8.h"
+#include "converters.h"
 #include "roles/common/value/base64.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/expr/eval/kernel.h"
@@ -18,17 +19,27 @@ static struct sc_error *bad_input(struct sc_str s, const char *type, const char 
 /* ---- hexadecimal ---- */
 
 static void put_hex(struct sc_buf *b, struct sc_str s) {
-    for (size_t k = 0; k < s.n; k++) {
-        sc_put_u8(b, (uint8_t)hex_digits[(unsigned char)s.p[k] >> 4]);
-        sc_put_u8(b, (uint8_t)hex_digits[s.p[k] & 15]);
+    char *to = (char *)sc_buf_reserve(b, 2 * s.n);
+    for (size_t k = 0; to && k < s.n; k++) {
+        to[2 * k] = hex_digits[(unsigned char)s.p[k] >> 4];
+        to[2 * k + 1] = hex_digits[s.p[k] & 15];
     }
+    b->n += to ? 2 * s.n : 0;
+}
+
+/* In base 2^bits, without leading zeros. */
+static inline void put_digits(struct sc_buf *b, uint64_t v, unsigned bits) {
+    const size_t n = (unsigned)(63 - __builtin_clzll(v | 1)) / bits + 1;
+    char *to = (char *)sc_buf_reserve(b, n);
+    for (size_t k = n; to && k-- > 0; v >>= bits) to[k] = hex_digits[v & ((1u << bits) - 1)];
+    b->n += to ? n : 0;
 }
 
 static struct sc_error *hex(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     if (c->args[0].phys == SC_P_STR)
         put_hex(b, sc_arg_str(c, 0, i));
     else
-        sc_put_fmt(b, "%" PRIX64, (uint64_t)SC_ARG(c, int64_t, 0, i));
+        put_digits(b, (uint64_t)SC_ARG(c, int64_t, 0, i), 4);
     return NULL;
 }
 SC_TEXTS(k_hex, hex)
@@ -74,7 +85,7 @@ SC_TEXTS(k_base32, base32)
 static bool read_base64(struct sc_str s, bool strict, struct sc_buf *b) {
     uint32_t have = 0, n = 0, pads = 0;
     if (strict) s = sc_str_trim(s);
-    for (size_t k = 0; k < s.n; k++) {
+    for (size_t k = sc_base64_read_groups(s, b); k < s.n; k++) {
         int v = sc_base64_digit(s.p[k]);
         if (s.p[k] == '=') {
             pads++;
@@ -143,7 +154,11 @@ static struct sc_error *to_binary(struct sc_call *c, uint32_t i, struct sc_buf *
     sc_call_null(c, i);
     return NULL;
 }
-SC_TEXTS(k_to_binary, to_binary)
+
+static struct sc_error *k_to_binary(struct sc_call *c) {
+    const bool is_utf8 = c->n_args > 1 && !c->mask[1] && (sc_str_ieqc(sc_arg_str(c, 1, 0), "utf-8") || sc_str_ieqc(sc_arg_str(c, 1, 0), "utf8"));
+    return is_utf8 && sc_call_pass_utf8(c) ? NULL : sc_call_texts(c, to_binary);
+}
 
 static struct sc_error *prepare_to_binary(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     static const char *const formats[] = {"hex", "utf-8", "utf8", "base64"};
@@ -161,27 +176,37 @@ static struct sc_error *prepare_to_binary(struct sc_arena *a, const struct sc_ex
 
 static bool is_alnum(char x) { return digit_of(x) < 36; }
 
+/* Letters, digits, space and . - * _, as bits. */
+static bool is_url_safe(char x) { return x >= 0 && (x < 64 ? UINT64_C(0x03ff640100000000) : UINT64_C(0x07fffffe87fffffe)) >> (x & 63) & 1; }
+
 static struct sc_error *url_encode(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
     SC_TRY(sc_utf8_repair_string(c->heap, &s));
-    for (size_t k = 0; k < s.n; k++) {
-        char x = s.p[k];
-        if (is_alnum(x) || (x && strchr(".-*_", x)))
-            sc_put_u8(b, (uint8_t)x);
-        else if (x == ' ')
-            sc_put_u8(b, '+');
-        else
-            sc_uri_put_escape(b, (unsigned char)x);
+    size_t n = s.n;
+    for (size_t k = 0; s.n > 1024 && k < s.n; k++) n += is_url_safe(s.p[k]) ? 0 : 2;
+    char *first = (char *)sc_buf_reserve(b, s.n > 1024 ? n : 3 * s.n), *to = first;
+    for (size_t k = 0; to && k < s.n; k++) {
+        const char x = s.p[k];
+        if (is_url_safe(x)) {
+            *to++ = x == ' ' ? '+' : x;
+            continue;
+        }
+        *to++ = '%';
+        *to++ = hex_digits[(unsigned char)x >> 4];
+        *to++ = hex_digits[x & 15];
     }
+    b->n += first ? (size_t)(to - first) : 0;
     return NULL;
 }
 SC_TEXTS(k_url_encode, url_encode)
 
 static struct sc_error *url_decode(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
-    for (size_t k = 0; k < s.n; k++) {
+    char *to = (char *)sc_buf_reserve(b, s.n);
+    size_t n = 0;
+    for (size_t k = 0; to && k < s.n; k++) {
         if (s.p[k] != '%') {
-            sc_put_u8(b, s.p[k] == '+' ? ' ' : (uint8_t)s.p[k]);
+            to[n++] = s.p[k] == '+' ? ' ' : s.p[k];
             continue;
         }
         if (s.n - k < 3 || digit_of(s.p[k + 1]) > 15 || digit_of(s.p[k + 2]) > 15) {
@@ -189,9 +214,10 @@ static struct sc_error *url_decode(struct sc_call *c, uint32_t i, struct sc_buf 
             sc_call_null(c, i);
             return NULL;
         }
-        sc_put_u8(b, (uint8_t)(digit_of(s.p[k + 1]) << 4 | digit_of(s.p[k + 2])));
+        to[n++] = (char)(digit_of(s.p[k + 1]) << 4 | digit_of(s.p[k + 2]));
         k += 2;
     }
+    b->n += n;
     sc_utf8_repair_buffer(b);
     return NULL;
 }
@@ -327,8 +353,7 @@ SC_TEXTS(k_parse_url, parse_url)
 /* ---- numbers in other bases ---- */
 
 static struct sc_error *bin(struct sc_call *c, uint32_t i, struct sc_buf *b) {
-    uint64_t v = (uint64_t)SC_ARG(c, int64_t, 0, i);
-    for (int k = v ? 63 - __builtin_clzll(v) : 0; k >= 0; k--) sc_put_u8(b, (uint8_t)('0' + (v >> k & 1)));
+    put_digits(b, (uint64_t)SC_ARG(c, int64_t, 0, i), 1);
     return NULL;
 }
 SC_TEXTS(k_bin, bin)

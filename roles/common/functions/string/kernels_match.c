@@ -139,6 +139,24 @@ IN(f64, double, has_key(s, float_key(*v)))
 IN(str, struct sc_strv, has_str(s, v))
 #undef IN
 
+#define FEW_LITERALS 8u /* comparing every row with each of them is cheaper than a lookup */
+#define IN_FEW(name, T)                                                                       \
+    SC_WIDE static struct sc_error *k_in_few_##name(struct sc_call *c) {                      \
+        const T *restrict v = c->v[0];                                                        \
+        uint8_t *restrict o = c->out;                                                         \
+        const uint32_t n = c->n;                                                              \
+        if (c->rows) return k_in_##name(c);                                                   \
+        memset(o, 0, n);                                                                      \
+        for (uint32_t k = 1; k < c->e->n_args; k++) {                                         \
+            const T x = (T)c->e->args[k]->value->i;                                           \
+            for (uint32_t i = 0; i < n; i++) o[i] |= v[i] == x;                               \
+        }                                                                                     \
+        return NULL;                                                                          \
+    }
+IN_FEW(i32, int32_t)
+IN_FEW(i64, int64_t)
+#undef IN_FEW
+
 /* Arrays and structs, by their bytes as keys. As for =, a null inside one equals a null inside another. */
 static struct sc_error *k_in_nested(struct sc_call *c) {
     const struct in_set *s = c->state;
@@ -158,17 +176,20 @@ static struct sc_error *k_in_nested(struct sc_call *c) {
 }
 
 static sc_kernel_fn choose_in(const struct sc_expr *e, uint8_t *flags) {
-    (void)flags;
     static const sc_kernel_fn table[SC_P_COUNT] = {[SC_P_BOOL] = k_in_bool, [SC_P_I8] = k_in_i8,     [SC_P_I16] = k_in_i16, [SC_P_I32] = k_in_i32,
                                                    [SC_P_I64] = k_in_i64,   [SC_P_I128] = k_in_i128, [SC_P_F32] = k_in_f32, [SC_P_F64] = k_in_f64,
                                                    [SC_P_STR] = k_in_str,   [SC_P_LIST] = k_in_nested, [SC_P_STRUCT] = k_in_nested};
     const struct sc_type *t = e->args[0]->type;
+    const unsigned phys = e->args[0]->phys;
+    bool has_few = e->n_args <= 1 + FEW_LITERALS && (phys == SC_P_I32 || phys == SC_P_I64);
     for (uint32_t i = 1; i < e->n_args; i++) {
         const struct sc_type *u = e->args[i]->type;
         if (e->args[i]->kind != SC_X_LITERAL || (t->n_fields && !sc_type_eq(u, t))) return NULL;
         if (!e->args[i]->value->null && !(u->id == t->id && u->scale == t->scale) && !(sc_type_is_string(u) && sc_type_is_string(t))) return NULL;
+        has_few &= !e->args[i]->value->null && e->args[i]->phys == phys;
     }
-    return t->collation ? NULL : table[e->args[0]->phys];
+    *flags |= has_few ? SC_K_DENSE : 0;
+    return has_few ? (phys == SC_P_I32 ? k_in_few_i32 : k_in_few_i64) : t->collation ? NULL : table[phys];
 }
 
 static bool literal_key(const struct sc_expr *x, int64_t *ret) {
@@ -218,7 +239,7 @@ static struct sc_error *prepare_in(struct sc_arena *a, const struct sc_expr *e, 
     struct in_set *s = SC_NEW(a, struct in_set);
     SC_TRY_ALLOC(s);
     uint32_t slots = 4;
-    while (slots < 2 * e->n_args) slots *= 2;
+    while (slots < SC_MAX(2 * e->n_args, SC_MIN(16 * e->n_args, 1024u))) slots *= 2; /* few collisions, which are mispredicted */
     s->mask = slots - 1;
     bool nested = e->args[0]->phys == SC_P_LIST || e->args[0]->phys == SC_P_STRUCT, strings = nested || e->args[0]->phys == SC_P_STR;
     if (strings) {

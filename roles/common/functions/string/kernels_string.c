@@ -48,6 +48,10 @@ static struct sc_error *k_trim(struct sc_call *c) {
     bool left = c->e->fn != SC_F_RTRIM, right = c->e->fn != SC_F_LTRIM;
     SC_EACH(c, i) {
         struct sc_str s = sc_arg_str(c, 0, i), set = c->n_args > 1 ? sc_arg_str(c, 1, i) : SC_STR(" ");
+        if (set.n == 1 && set.p[0] >= 0 && s.n && s.p[0] != set.p[0] && s.p[s.n - 1] != set.p[0]) {
+            ((struct sc_strv *)c->out)[i] = SC_ARG(c, struct sc_strv, 0, i);
+            continue;
+        }
         while (left && s.n) {
             size_t k = sc_char_bytes(s.p, s.p + s.n);
             if (!in_set(s.p, k, set)) break;
@@ -106,37 +110,62 @@ static struct sc_error *map_case(struct sc_call *c, struct sc_str s, bool upper,
     return sc_case_map(((struct case_local *)*c->local)->map, c->heap, s, ret, ret_n);
 }
 
-#define EACH_BYTE(b) (UINT64_C(0x0101010101010101) * (unsigned char)(b))
-
 static inline uint64_t word_at(const char *p) {
     uint64_t word;
     memcpy(&word, p, sizeof word);
     return word;
 }
 
-/* Gives the 26 letters from `first` on the other case. It takes whole words, of which the last overlaps the one before. */
-static inline void flip_letters(char *to, struct sc_str s, char first) {
-    for (size_t k = 0; s.n < 8 && k < s.n; k++) to[k] = (char)(s.p[k] ^ ((unsigned char)(s.p[k] - first) < 26) << 5);
-    for (size_t k = 0; s.n >= 8 && k < s.n; k += 8) {
-        const size_t at = SC_MIN(k, s.n - 8);
-        uint64_t word = word_at(s.p + at);
-        word ^= ((word + EACH_BYTE(0x80 - first)) & ~(word + EACH_BYTE(0x80 - first - 26)) & EACH_BYTE(0x80)) >> 2;
-        memcpy(to + at, &word, sizeof word);
+typedef unsigned char bytes16 __attribute__((vector_size(16)));
+
+/* Gives the 26 letters from `first` on the other case. */
+static inline bytes16 flip_letters(bytes16 x, unsigned char first) { return x ^ ((bytes16)(x - first < 26) & 32); }
+
+static inline bool has_only_ascii(bytes16 x) {
+    uint64_t words[2];
+    memcpy(words, &x, sizeof words);
+    return !((words[0] | words[1]) & UINT64_C(0x8080808080808080));
+}
+
+/* The last block overlaps the one before; a string of 13 to 15 bytes is two such halves. False: it has more than ASCII. */
+static inline bool flip_long(char *to, struct sc_str s, unsigned char first) {
+    bytes16 x, all = {0};
+    if (s.n < sizeof x) {
+        x = (bytes16)(uint64_t __attribute__((vector_size(16)))){word_at(s.p), word_at(s.p + s.n - 8)};
+        all = flip_letters(x, first);
+        memcpy(to, &all, 8);
+        memcpy(to + s.n - 8, (const char *)&all + 8, 8);
     }
+    for (size_t k = 0; s.n >= sizeof x && k < s.n; k += sizeof x) {
+        const size_t at = SC_MIN(k, s.n - sizeof x);
+        memcpy(&x, s.p + at, sizeof x);
+        all |= x = flip_letters(x, first);
+        memcpy(to + at, &x, sizeof x);
+    }
+    return has_only_ascii(all);
 }
 
 static struct sc_error *k_case(struct sc_call *c) {
-    bool upper = c->e->fn == SC_F_UPPER;
+    const bool upper = c->e->fn == SC_F_UPPER;
+    const unsigned char first = upper ? 'a' : 'A';
     SC_EACH(c, i) {
-        struct sc_str s = sc_arg_str(c, 0, i);
-        char small[SC_STRV_INLINE], *to = small;
-        size_t n = s.n;
-        if (!sc_is_ascii(s)) {
-            SC_TRY(map_case(c, s, upper, &to, &n));
+        const struct sc_strv *s = &SC_ARG(c, struct sc_strv, 0, i);
+        char *to;
+        size_t n = s->n;
+        if (n <= SC_STRV_INLINE) { /* its length is no letter */
+            bytes16 x;
+            memcpy(&x, s, sizeof x);
+            x = flip_letters(x, first);
+            memcpy((struct sc_strv *)c->out + i, &x, sizeof x);
+            if (has_only_ascii(x)) continue;
         } else {
-            if (n > SC_STRV_INLINE) SC_TRY_ALLOC(to = room(c, n));
-            flip_letters(to, s, upper ? 'a' : 'A');
+            SC_TRY_ALLOC(to = room(c, n));
+            if (flip_long(to, (struct sc_str){s->ptr, n}, first)) {
+                put(c, i, to, n);
+                continue;
+            }
         }
+        SC_TRY(map_case(c, sc_strv_str(s), upper, &to, &n));
         put(c, i, to, n);
     }
     return NULL;
@@ -145,25 +174,28 @@ static struct sc_error *k_case(struct sc_call *c) {
 static struct sc_error *k_replace(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_str s = sc_arg_str(c, 0, i), find = sc_arg_str(c, 1, i), with = c->n_args > 2 ? sc_arg_str(c, 2, i) : SC_STR("");
-        const char *p = s.p, *end = s.p + s.n, *hit;
-        size_t hits = 0;
-        while (find.n && (hit = sc_find((struct sc_str){p, (size_t)(end - p)}, find))) p = hit + find.n, hits++;
-        if (!hits) {
+        const char *p = s.p, *end = s.p + s.n, *hit = find.n ? sc_find(s, find) : NULL;
+        if (!hit) {
             put(c, i, s.p, s.n);
             continue;
         }
-        size_t n = s.n - hits * find.n, grown;
-        if (!sc_size_mul(hits, with.n, &grown) || !sc_size_add(n, grown, &n)) return sc_error_no_memory();
-        char *to = room(c, n), *o = to;
+        size_t most = s.n; /* only a result that grows has to be measured first */
+        for (const char *at = hit; with.n > find.n && at; at = sc_find((struct sc_str){at + find.n, (size_t)(end - at) - find.n}, find)) most += with.n - find.n;
+        char *to = room(c, most), *o = to;
         SC_TRY_ALLOC(to);
-        for (p = s.p; (hit = sc_find((struct sc_str){p, (size_t)(end - p)}, find)); p = hit + find.n) {
-            memcpy(o, p, (size_t)(hit - p));
-            o += hit - p;
-            if (with.n) memcpy(o, with.p, with.n);
-            o += with.n;
+        if (find.n == 1 && with.n == 1) {
+            const char old = find.p[0], new = with.p[0];
+            for (size_t k = 0; k < s.n; k++) to[k] = p[k] == old ? new : p[k];
+            put(c, i, to, s.n);
+            continue;
         }
-        memcpy(o, p, (size_t)(end - p));
-        put(c, i, to, n);
+        for (; hit; hit = sc_find((struct sc_str){p, (size_t)(end - p)}, find)) {
+            o = mempcpy(o, p, (size_t)(hit - p));
+            if (with.n) o = mempcpy(o, with.p, with.n);
+            p = hit + find.n;
+        }
+        o = mempcpy(o, p, (size_t)(end - p));
+        put(c, i, to, (size_t)(o - to));
     }
     return NULL;
 }
@@ -178,13 +210,17 @@ static struct sc_error *k_pad(struct sc_call *c) {
             continue;
         }
         int64_t fill = want - have;
-        size_t whole = (size_t)(fill / pad_chars), rest = bytes ? (size_t)(fill % pad_chars) : sc_skip_chars(pad, fill % pad_chars), extra;
+        size_t whole = (size_t)fill, rest = 0, extra;
+        if (pad_chars > 1) {
+            whole = (size_t)(fill / pad_chars);
+            rest = bytes ? (size_t)(fill % pad_chars) : sc_skip_chars(pad, fill % pad_chars);
+        }
         if (!sc_size_mul(whole, pad.n, &extra)) return sc_error_no_memory();
         char *to = room(c, s.n + extra + rest), *o = to;
         SC_TRY_ALLOC(to);
         if (!left) o = mempcpy(o, s.p, s.n);
         if (whole) o = sc_repeat(o, pad, whole * pad.n);
-        o = mempcpy(o, pad.p, rest);
+        if (rest) o = mempcpy(o, pad.p, rest);
         if (left) o = mempcpy(o, s.p, s.n);
         put(c, i, to, (size_t)(o - to));
     }
@@ -196,8 +232,14 @@ static struct sc_error *k_reverse(struct sc_call *c) {
         struct sc_str s = sc_arg_str(c, 0, i);
         char small[SC_STRV_INLINE], *to = s.n > SC_STRV_INLINE ? room(c, s.n) : small, *o = to + s.n;
         SC_TRY_ALLOC(to);
-        for (size_t k = 0; k < s.n;) {
-            size_t n = is_binary(c) ? 1 : sc_char_bytes(s.p + k, s.p + s.n);
+        const bool is_bytewise = is_binary(c) || sc_is_ascii(s);
+        for (size_t k = 0; is_bytewise && s.n >= 8 && k < s.n; k += 8) {
+            const size_t at = SC_MIN(k, s.n - 8);
+            memcpy(o - at - 8, &(uint64_t){__builtin_bswap64(word_at(s.p + at))}, 8);
+        }
+        for (size_t k = 0; is_bytewise && s.n < 8 && k < s.n; k++) *--o = s.p[k];
+        for (size_t k = 0; !is_bytewise && k < s.n;) {
+            size_t n = sc_char_bytes(s.p + k, s.p + s.n);
             o -= n;
             memcpy(o, s.p + k, n);
             k += n;
@@ -212,7 +254,16 @@ static struct sc_error *k_reverse(struct sc_call *c) {
 static struct sc_error *k_affix(struct sc_call *c) {
     uint8_t *o = c->out;
     bool starts = c->e->fn == SC_F_STARTS_WITH;
-    SC_EACH(c, i) o[i] = starts ? sc_str_starts(sc_arg_str(c, 0, i), sc_arg_str(c, 1, i)) : sc_str_ends(sc_arg_str(c, 0, i), sc_arg_str(c, 1, i));
+    SC_EACH(c, i) {
+        const struct sc_strv *s = &SC_ARG(c, struct sc_strv, 0, i), *part = &SC_ARG(c, struct sc_strv, 1, i);
+        if (!starts) {
+            o[i] = sc_str_ends(sc_strv_str(s), sc_strv_str(part));
+            continue;
+        }
+        const uint64_t differ = (word_at((const char *)s) ^ word_at((const char *)part)) >> 32; /* in the first four bytes */
+        o[i] = (s->n >= part->n) & !(differ & ((UINT64_C(1) << 8 * SC_MIN(part->n, 4u)) - 1));
+        if (part->n > 4 && o[i]) o[i] = sc_str_starts(sc_strv_str(s), sc_strv_str(part));
+    }
     return NULL;
 }
 

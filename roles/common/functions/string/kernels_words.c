@@ -17,8 +17,9 @@ static void put_text(struct sc_buf *b, struct sc_str s) { sc_put_bytes(b, s.p, s
 
 static struct sc_error *k_ascii(struct sc_call *c) {
     SC_EACH(c, i) {
+        const char first = SC_ARG(c, struct sc_strv, 0, i).prefix[0]; /* 0 if it is empty */
         struct sc_str s = sc_arg_str(c, 0, i);
-        ((int32_t *)c->out)[i] = !s.n ? 0 : s.p[0] & 0x80 && sc_utf8_step(s.p, s.p + s.n) < 0 ? 0xfffd : (int32_t)sc_next_char(&s);
+        ((int32_t *)c->out)[i] = first >= 0 ? first : sc_utf8_step(s.p, s.p + s.n) < 0 ? 0xfffd : (int32_t)sc_next_char(&s);
     }
     return NULL;
 }
@@ -47,8 +48,9 @@ static struct sc_error *k_left(struct sc_call *c) {
 
 static struct sc_error *k_right(struct sc_call *c) {
     SC_EACH(c, i) {
-        int64_t n = SC_ARG(c, int32_t, 1, i);
-        put(c, i, n <= 0 ? SC_STR("") : sc_substring(sc_arg_str(c, 0, i), -n, INT32_MAX, false));
+        const int64_t n = SC_ARG(c, int32_t, 1, i);
+        const struct sc_str s = sc_arg_str(c, 0, i);
+        put(c, i, n <= 0 ? SC_STR("") : sc_substring(s, -n, INT32_MAX, sc_is_ascii(s)));
     }
     return NULL;
 }
@@ -328,18 +330,18 @@ static struct sc_error *unicode(struct sc_call *c, struct sc_case_map **ret) {
     return NULL;
 }
 
-static bool is_ascii(struct sc_str s) {
-    for (size_t i = 0; i < s.n; i++)
-        if (s.p[i] & 0x80) return false;
-    return true;
-}
-
 /* Words are what stands between blanks. Under a collation ICU divides them further, as at hyphens. */
 static struct sc_error *initcap(struct sc_call *c, uint32_t i, struct sc_buf *b) {
     struct sc_str s = sc_arg_str(c, 0, i);
+    if (sc_is_ascii(s) && !has_icu_words(c)) {
+        char *to = (char *)sc_buf_reserve(b, s.n);
+        for (size_t k = 0; to && k < s.n; k++) to[k] = k && s.p[k - 1] != ' ' ? sc_lower(s.p[k]) : sc_upper(s.p[k]);
+        b->n += to ? s.n : 0;
+        return NULL;
+    }
     for (const char *p = s.p; p;) {
         struct sc_str word = next_part(&p, s.p + s.n, SC_STR(" "));
-        if (is_ascii(word) && !has_icu_words(c)) {
+        if (sc_is_ascii(word) && !has_icu_words(c)) {
             for (size_t k = 0; k < word.n; k++) sc_put_u8(b, (uint8_t)(k ? sc_lower(word.p[k]) : sc_upper(word.p[k])));
         } else {
             struct sc_case_map *map;

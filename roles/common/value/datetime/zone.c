@@ -38,15 +38,9 @@ static int64_t into_cycle(const struct sc_zone *z, int64_t s, int64_t *moved) {
 
 /* The first transition after s. */
 static uint32_t after(const struct sc_zone *z, int64_t s) {
-    uint32_t lo = 0, hi = z->n;
-    while (lo < hi) {
-        uint32_t mid = (lo + hi) / 2;
-        if (z->at[mid] <= s)
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
-    return lo;
+    uint32_t lo = 0;
+    for (uint32_t n = z->n; n > 1; n -= n / 2) lo += z->at[lo + n / 2 - 1] <= s ? n / 2 : 0; /* without a branch: rows come in any order */
+    return lo + (z->n && z->at[lo] <= s);
 }
 
 struct sc_zone_span sc_zone_at(const struct sc_zone *z, int64_t utc_s) {
@@ -64,23 +58,10 @@ struct sc_zone_name sc_zone_name_at(const struct sc_zone *z, int64_t utc_s) {
     return (struct sc_zone_name){z->std, z->summer, z->std_s, z->dst[after(z, into_cycle(z, utc_s, &moved))] != 0};
 }
 
-int64_t sc_zone_to_local(const struct sc_zone *z, int64_t utc_us) {
-    if (!z) return utc_us;
-    int64_t offset = sc_zone_at(z, sc_floor_div(utc_us, 1000000)).offset_s;
-    return (int64_t)((uint64_t)utc_us + (uint64_t)(offset * 1000000));
-}
-
-int64_t sc_zone_to_utc(const struct sc_zone *z, int64_t local_us) {
-    if (!z) return local_us;
+int64_t sc_zone_to_utc_(const struct sc_zone *z, int64_t local_us) {
     int64_t moved, s = into_cycle(z, sc_floor_div(local_us, 1000000), &moved);
-    uint32_t lo = 0, hi = z->n; /* the first transition whose earlier offset still counts at this wall clock */
-    while (lo < hi) {
-        uint32_t mid = (lo + hi) / 2;
-        if (z->at[mid] + SC_MAX(z->offsets[mid], z->offsets[mid + 1]) <= s)
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
+    uint32_t lo = after(z, s - 2 * 86400); /* the first transition whose earlier offset still counts at this wall clock */
+    while (lo < z->n && z->at[lo] + SC_MAX(z->offsets[lo], z->offsets[lo + 1]) <= s) lo++;
     return (int64_t)((uint64_t)local_us - (uint64_t)((int64_t)z->offsets[lo] * 1000000));
 }
 

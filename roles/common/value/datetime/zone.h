@@ -3,6 +3,7 @@
 #ifndef SC_EXPR_ZONE_H
 #define SC_EXPR_ZONE_H
 
+#include "base/calendar.h"
 #include "base/error.h"
 
 struct sc_zone;
@@ -28,8 +29,17 @@ struct sc_zone_name sc_zone_name_at(const struct sc_zone *z, int64_t utc_s);
 
 /* Wall clock to moment, microseconds. In a gap the clock is moved on by the gap; of two moments the earlier counts
  * (java.time's rule, so Spark's). */
-int64_t sc_zone_to_utc(const struct sc_zone *z, int64_t local_us);
-int64_t sc_zone_to_local(const struct sc_zone *z, int64_t utc_us);
+int64_t sc_zone_to_utc_(const struct sc_zone *z, int64_t local_us);
+static inline int64_t sc_zone_to_utc(const struct sc_zone *z, int64_t local_us) { return z ? sc_zone_to_utc_(z, local_us) : local_us; }
+
+/* *span is zeroed, or that of the last call for this zone. */
+static inline int64_t sc_zone_to_local_in(const struct sc_zone *z, struct sc_zone_span *span, int64_t utc_us) {
+    if (!z) return utc_us;
+    const int64_t s = sc_floor_div(utc_us, 1000000);
+    if (s < span->from_s || s >= span->to_s) *span = sc_zone_at(z, s);
+    return (int64_t)((uint64_t)utc_us + (uint64_t)(span->offset_s * INT64_C(1000000)));
+}
+static inline int64_t sc_zone_to_local(const struct sc_zone *z, int64_t utc_us) { return sc_zone_to_local_in(z, &(struct sc_zone_span){0}, utc_us); }
 
 /* Zones that texts name, kept while a column is read. Zeroed to begin with; one thread. */
 struct sc_zone_cache_entry {

@@ -3,7 +3,7 @@
 #define SC_EXPR_CHARS_H
 
 #include "base/buf.h"
-#include "base/str.h"
+#include "base/utf8.h"
 
 /* Bytes of the character at p < end. */
 static inline size_t sc_char_bytes(const char *p, const char *end) {
@@ -12,7 +12,7 @@ static inline size_t sc_char_bytes(const char *p, const char *end) {
     return SC_MIN(n, (size_t)(end - p));
 }
 
-static inline size_t sc_chars(struct sc_str s) {
+static inline size_t sc_chars_beyond_ascii(struct sc_str s) {
     const uint64_t ones = UINT64_C(0x0101010101010101);
     uint64_t announced = 0; /* continuation bytes of the next word */
     size_t n = 0, i = 0;
@@ -33,9 +33,13 @@ static inline size_t sc_chars(struct sc_str s) {
     return n;
 }
 
+static inline size_t sc_chars(struct sc_str s) { return sc_is_ascii(s) ? s.n : sc_chars_beyond_ascii(s); }
+
 /* Bytes before character `at`, or s.n. */
 static inline size_t sc_skip_chars(struct sc_str s, int64_t at) {
     size_t i = 0;
+    if (at >= (int64_t)s.n) return s.n;
+    if (at > 0 && sc_is_ascii((struct sc_str){s.p, (size_t)at})) return (size_t)at;
     while (at > 0 && i + 8 <= s.n) { /* eight ASCII characters at a time */
         uint64_t w;
         memcpy(&w, s.p + i, 8);
@@ -75,6 +79,7 @@ static inline uint32_t sc_next_char(struct sc_str *s) {
 
 /* n bytes at `to` that repeat s, of at least one byte; returns their end. */
 static inline char *sc_repeat(char *to, struct sc_str s, size_t n) {
+    if (s.n == 1) return (char *)memset(to, s.p[0], n) + n;
     size_t have = SC_MIN(s.n, n);
     memcpy(to, s.p, have);
     for (size_t k; have < n; have += k) {

@@ -13,11 +13,30 @@
 
 #include "base/str.h"
 
+#ifdef __SSE2__
+/* A bit for each of the 8 to 32 bytes that is x, by loads of the first and the last ones. */
+static inline uint32_t sc_find_bits_(struct sc_str s, char x) {
+    const size_t width = s.n >= 16 ? 16 : 8;
+    const __m128i *head = (const __m128i *)(const void *)s.p, *tail = (const __m128i *)(const void *)(s.p + s.n - width), all = _mm_set1_epi8(x);
+    const uint32_t mask = (1u << width) - 1;
+    const uint32_t low = (uint32_t)_mm_movemask_epi8(_mm_cmpeq_epi8(s.n >= 16 ? _mm_loadu_si128(head) : _mm_loadl_epi64(head), all));
+    const uint32_t high = (uint32_t)_mm_movemask_epi8(_mm_cmpeq_epi8(s.n >= 16 ? _mm_loadu_si128(tail) : _mm_loadl_epi64(tail), all));
+    return (low & mask) | (high & mask) << (s.n - width);
+}
+#endif
+
 /* The first place, or NULL. An empty needle is found at the start. */
 static inline const char *sc_find(struct sc_str hay, struct sc_str needle) {
     size_t m = needle.n;
     if (m == 0) return hay.n ? hay.p : "";
     if (m > hay.n) return NULL;
+#ifdef __SSE2__
+    if (hay.n >= 8 && hay.n <= 32) {
+        for (uint32_t hits = sc_find_bits_(hay, needle.p[0]) & sc_find_bits_(hay, needle.p[m - 1]) >> (m - 1); hits; hits &= hits - 1)
+            if (m <= 2 || memcmp(hay.p + __builtin_ctz(hits) + 1, needle.p + 1, m - 2) == 0) return hay.p + __builtin_ctz(hits);
+        return NULL;
+    }
+#endif
     if (m == 1) return memchr(hay.p, needle.p[0], hay.n);
     size_t places = hay.n - m + 1, i = 0;
 #ifdef __SSE2__

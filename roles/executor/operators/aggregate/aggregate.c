@@ -3,6 +3,7 @@
 #include "buffer.h"
 #include "cells.h"
 #include "codes.h"
+#include "roles/common/column/bitmap.h"
 #include "roles/executor/memory/each.h"
 
 struct agg_state {
@@ -112,7 +113,7 @@ static struct sc_error *update_filtered(struct agg_state *s, uint32_t a, const s
 /* Does the function leave out the nulls of its one argument, and may that have some? */
 static bool meets_nulls(const struct sc_agg_call *c, const struct sc_vec *arg) {
     const enum sc_fn fn = (enum sc_fn)c->fn.agg->fn;
-    const bool skips = fn == SC_F_COUNT || fn == SC_F_SUM || fn == SC_F_AVG || fn == SC_F_MIN || fn == SC_F_MAX;
+    const bool skips = fn == SC_F_COUNT || fn == SC_F_SUM || fn == SC_F_AVG || fn == SC_F_MIN || fn == SC_F_MAX || (fn >= SC_F_BIT_AND && fn <= SC_F_BIT_XOR);
     return skips && c->n_args == 1 && arg->valid && arg->form != SC_CONST && arg->phys != SC_P_NONE;
 }
 
@@ -122,12 +123,8 @@ static struct sc_error *update_present(struct sc_agg_mover *m, const struct sc_a
     const size_t offset = c->state;
     uint32_t *present = m->sel, k = 0;
     void **states = m->states;
-    for (uint32_t first = 0; !rows && first < n; first += 64)
-        for (uint64_t bits = arg.valid[first / 64] & UINT64_MAX >> (64 - SC_MIN(n - first, 64u)); bits; bits &= bits - 1) {
-            const uint32_t row = first + (uint32_t)__builtin_ctzll(bits);
-            present[k] = row;
-            states[k++] = groups[row] + offset;
-        }
+    if (!rows) k = sc_bitmap_select(NULL, arg.valid, n, true, present);
+    for (uint32_t i = 0; i < k; i++) states[i] = groups[present[i]] + offset;
     for (uint32_t i = 0; rows && i < n; i++) {
         present[k] = rows[i];
         states[k] = groups[i] + offset;

@@ -1,4 +1,5 @@
 /* Groups as columns: to save them for later, and to merge what was saved. */
+#include "roles/common/column/bitmap.h"
 #include "aggregate.h"
 #include "roles/executor/memory/each.h"
 
@@ -41,7 +42,7 @@ struct sc_error *sc_agg_mover_init(struct sc_agg_mover *m, struct sc_aggregate *
     SC_TRY_ALLOC(m->to = SC_NEW_N(mem, unsigned char *, cap));
     SC_TRY_ALLOC(m->states = SC_NEW_N(mem, void *, cap));
     SC_TRY_ALLOC(m->hash = SC_NEW_N(mem, uint64_t, cap));
-    SC_TRY_ALLOC(m->sel = SC_NEW_N(mem, uint32_t, cap));
+    SC_TRY_ALLOC(m->sel = SC_NEW_N(mem, uint32_t, cap + SC_BITMAP_SLACK));
     SC_TRY_ALLOC(m->order = SC_NEW_N(mem, uint32_t, cap));
     for (uint32_t a = 0; a < op->n_aggs && !m->picked.sel; a++) {
         if (!op->aggs[a].fn.position) continue;

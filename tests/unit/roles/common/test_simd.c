@@ -9,7 +9,7 @@
 
 #include "base/map.h"
 #include "base/utf8.h"
-#include "roles/common/expr/eval/pick.h"
+#include "roles/common/column/bitmap.h"
 #include "roles/common/formats/io/window.h"
 #include "roles/common/formats/parquet/codec/unpack.h"
 #include "roles/common/formats/parquet/read/nulls.h"
@@ -180,8 +180,6 @@ static void substrings_are_found_as_by_memmem(void **state) {
 
 static void true_rows_are_picked(void **state) {
     (void)state;
-    struct sc_pick_table table = {0};
-    sc_pick_init(&table);
     for (uint32_t trial = 0; trial < 2000; trial++) {
         uint32_t n = draw(LENGTH_MAX);
         uint8_t flip = (uint8_t)draw(2);
@@ -193,9 +191,17 @@ static void true_rows_are_picked(void **state) {
             if (truth[i] != flip)
                 expected[n_expected++] = i;
         }
-        uint32_t *rows = guarded(1, (n_expected + SC_PICK_SLACK) * sizeof *rows);
-        assert_int_equal(sc_pick(&table, truth, n, flip, rows), n_expected);
+        uint32_t *rows = guarded(1, (n_expected + SC_BITMAP_SLACK) * sizeof *rows);
+        assert_int_equal(sc_bitmap_select(truth, NULL, n, !flip, rows), n_expected);
         assert_memory_equal(rows, expected, n_expected * sizeof *rows);
+        uint64_t bits[LENGTH_MAX / 64 + 1] = {0};
+        sc_bitmap_of_rows(expected, n_expected, bits);
+        assert_int_equal(sc_bitmap_select(NULL, bits, n, true, rows), n_expected);
+        assert_memory_equal(rows, expected, n_expected * sizeof *rows);
+        uint8_t *unpacked = guarded(1, n);
+        for (uint32_t i = 0; i < n; i += 64)
+            sc_bitmap_unpack(flip ? ~bits[i / 64] : bits[i / 64], n - i, unpacked + i);
+        assert_memory_equal(unpacked, truth, n);
     }
 }
 
