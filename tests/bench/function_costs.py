@@ -92,7 +92,7 @@ class Peer:
             took.append(time.perf_counter() - begun)
         return min(took)
 
-    @functools.cache  # noqa: B019: peers last as long as the process
+    @functools.cache  # noqa: B019 (peers last as long as the process)
     def scan_seconds(self, column: str) -> float:
         return min(self.seconds(f"SELECT {column} FROM t") for _ in range(RUNS))
 

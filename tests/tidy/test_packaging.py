@@ -140,7 +140,7 @@ def library_names_come_from_the_build(tmp):
 def packages_require_lazy_libraries_and_time_zones(tmp):
     rpm_names = {"BROTLIENC": "libbrotli", "BZ2": "bzip2-libs", "CRYPTO": "openssl-libs", "SSL": "openssl-libs",
                  "ICUI18N": "libicu", "ICUUC": "libicu", "LZMA": "xz-libs", "NANOMSG": "nanomsg", "PCRE2_8": "pcre2",
-                 "ROARING": "croaring", "MARIADB": "mariadb-connector-c", "ODBC": "unixODBC",
+                 "ISAL": "isa-l", "ROARING": "croaring", "MARIADB": "mariadb-connector-c", "ODBC": "unixODBC",
                  "GSSAPI_KRB5": "krb5-libs", "SASL2": "cyrus-sasl-lib", "UCHARDET": "uchardet",
                  "SYSTEMD": "systemd-libs", "LAPACKE": "lapack", "OPENBLAS": "openblas", "ZOOKEEPER_MT": "zookeeper"}
     lazy = re.findall(r"SC_SONAME_(\w+)", (BUILD / "gen/sonames.h").read_text())

@@ -1,5 +1,6 @@
 #include "base/arena.h"
 
+#include "base/recycle.h"
 #include "base/vec.h"
 
 static void arena_free_blocks(struct sc_arena *a, struct sc_arena_block *b) {
@@ -8,7 +9,7 @@ static void arena_free_blocks(struct sc_arena *a, struct sc_arena_block *b) {
         if (a->bank && b->cap >= SC_ARENA_BLOCK_MAX)
             a->bank->give(a->bank, b->cap);
         sc_mark(SC_MARK_FREED, b->data, b->used);
-        free(b);
+        sc_recycle_free(b, sizeof *b + b->cap);
     }
 }
 
@@ -114,7 +115,7 @@ struct sc_arena_block *sc_arena_grow_(struct sc_arena *a, size_t need) {
     bool asks = a->bank && cap >= SC_ARENA_BLOCK_MAX;
     if (asks && !a->bank->take(a->bank, cap))
         return NULL;
-    b = malloc(size);
+    b = sc_recycle_alloc(size);
     if (!b) {
         if (asks)
             a->bank->give(a->bank, cap);

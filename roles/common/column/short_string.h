@@ -22,4 +22,21 @@ static inline void sc_strv_store(struct sc_strv *to, const char *p, uint32_t n, 
     memcpy(to, words, sizeof words);
 }
 
+/* Returns the end of the copy. A short string is copied with its padding, so `to` needs SC_STRV_INLINE bytes at least.
+ */
+static inline char *sc_strv_append(char *to, const struct sc_strv *s) {
+    const size_t n = s->n;
+    const char *from = s->ptr;
+    if (n <= SC_STRV_INLINE) {
+        memcpy(to, (const char *)s + offsetof(struct sc_strv, prefix), SC_STRV_INLINE);
+    } else if (n < 16 || n > 80) {
+        memcpy(to, from, n);
+    } else {
+#pragma GCC unroll 5
+        for (size_t i = 0; i < 80; i += 16) /* blocks overlap at the end, so that the length decides no branch */
+            memcpy(to + SC_MIN(i, n - 16), from + SC_MIN(i, n - 16), 16);
+    }
+    return to + n;
+}
+
 #endif

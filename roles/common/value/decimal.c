@@ -235,8 +235,8 @@ const double sc_pow10_f64[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1
                                1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
 
 double sc_decimal_to_f64(sc_i128 v, unsigned scale) {
-    sc_i128 limit = (sc_i128)1 << 53;
-    if (v <= limit && v >= -limit && scale < SC_COUNTOF(sc_pow10_f64)) return (double)(int64_t)v / sc_pow10_f64[scale]; /* both exact: rounds once */
+    if (v <= INT64_MAX && v >= -INT64_MAX && scale < SC_COUNTOF(sc_pow10_f64))
+        return sc_digits_to_f64((uint64_t)(v < 0 ? -v : v), scale) * (v < 0 ? -1 : 1);
     char text[SC_TEXT_MAX];
     double d = 0;
     (void)sc_parse_f64((struct sc_str){text, sc_text_decimal(text, v, scale)}, &d); /* its own spelling: always valid */

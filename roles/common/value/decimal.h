@@ -52,6 +52,23 @@ static inline bool sc_decimal_nearest(double v, unsigned scale, int64_t *ret) {
     return true;
 }
 
+/* digits / 10^scale, correctly rounded; scale is at most 22. */
+static inline double sc_digits_to_f64(uint64_t digits, unsigned scale) {
+    if (digits <= UINT64_C(1) << 53)
+        return (double)(int64_t)digits / sc_pow10_f64[scale]; /* both are exact, so it rounds once (Clinger 1990) */
+    if (!scale)
+        return (double)digits;
+    const uint64_t five = (uint64_t)(sc_pow10[scale] >> scale);
+    const unsigned shift =
+        (unsigned)(62 + __builtin_clzll(digits) - __builtin_clzll(five)); /* 5^22 has 52 bits, so this is positive */
+    const sc_u128 scaled = (sc_u128)digits << shift;
+    const uint64_t quotient = (uint64_t)(scaled / five),
+                   power = (uint64_t)(1023 - shift - scale) << 52; /* 62 or 63 bits; the last tells of a remainder */
+    double factor;
+    memcpy(&factor, &power, sizeof factor);
+    return (double)(int64_t)(quotient | ((uint64_t)scaled != quotient * five)) * factor;
+}
+
 double sc_decimal_to_f64(sc_i128 v, unsigned scale); /* correctly rounded */
 /* As Spark: the shortest text of v, read as a decimal. False also for NaN and infinities. */
 bool sc_decimal_from_f64(double v, unsigned precision, unsigned scale, sc_i128 *ret);

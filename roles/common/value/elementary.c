@@ -174,9 +174,12 @@ void sc_log10(const double *x, size_t n, double *out) {
     log10_each(x, n, out);
 }
 
-static void redo_large(double (*function)(double), const double *x, size_t n, double *out) {
+SC_WIDE static void redo_large(double (*function)(double), const double *x, size_t n, double *out) {
+    int64_t has_large = 0;
     for (size_t i = 0; i < n; i++)
-        if (SC_UNLIKELY(fabs(x[i]) > REDUCED_MAX))
+        has_large |= fabs(x[i]) > REDUCED_MAX ? 1 : 0;
+    for (size_t i = 0; has_large && i < n; i++)
+        if (fabs(x[i]) > REDUCED_MAX)
             out[i] = function(x[i]);
 }
 

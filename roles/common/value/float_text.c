@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "decimal.h"
+#include "text.h"
 
 enum { BIG_WORDS = 20 }; /* 1,280 bits: 5^324 times a mantissa, and 10^309 */
 
@@ -94,16 +95,27 @@ static void round_last(struct sc_float_digits *r, int end, int rest) {
 }
 
 static uint64_t power5(int n) {
-    uint64_t p = 1;
-    while (n-- > 0) p *= 5;
-    return p;
+    return (uint64_t)(sc_pow10[n] >> n);
 }
+
+#define E15 UINT64_C(1000000000000000)
 
 static void write_small(const struct scaled *s, struct sc_float_digits *r) {
     uint64_t b = (s->bits * power5(s->value5)) << s->value2, unit = power5(s->unit5) << s->unit2;
     uint64_t margin = power5(s->margin5) << s->margin2, ten = unit * 10;
     int end;
     bool first = true;
+    if (margin < ten / E15) { /* fifteen digits by one division; if the last of them does not end it, none before has */
+        const sc_u128 scaled = (sc_u128)b * (E15 / 10);
+        const uint64_t q = (uint64_t)(scaled / unit), rest = 10 * ((uint64_t)scaled - q * unit), wider = margin * E15;
+        if (rest >= wider && rest <= ten - wider && q >= E15 / 100 && q < E15) {
+            r->n = (int)sc_text_i64(r->d, (int64_t)q);
+            r->exp -= 15 - r->n;
+            b = rest;
+            margin = wider;
+            first = false;
+        }
+    }
     do {
         uint64_t q = b / unit;
         b = 10 * (b % unit);
@@ -165,16 +177,18 @@ static int bits_of_power5(int n) { return n == 0 ? 0 : n < 27 ? (int)(n * 2.3219
 
 struct sc_float_digits sc_float_digits(double v, bool is_float) {
     struct sc_float_digits r = {.n = 0};
-    int exp;
-    uint64_t bits = (uint64_t)ldexp(frexp(v, &exp), 53); /* the top bit is bit 52 */
-    exp--;
+    const bool is_subnormal = v < 0x1p-1022;
+    uint64_t bits;
+    memcpy(&bits, &(double){is_subnormal ? v * 0x1p54 : v}, sizeof bits);
+    const int exp = (int)(bits >> 52) - 1023 - (is_subnormal ? 54 : 0);
+    bits = (bits & ((UINT64_C(1) << 52) - 1)) | UINT64_C(1) << 52;
     int least = is_float ? -126 : -1022, precision = (is_float ? 24 : 53) - SC_MAX(0, least - exp);
     int zeros = __builtin_ctzll(bits), used = 53 - zeros, fraction = SC_MAX(0, used - exp - 1);
     if (exp >= -21 && exp <= 62 && fraction == 0) {
         write_whole(exp >= 52 ? bits << (exp - 52) : bits >> (52 - exp), exp - precision - 1, &r);
         return r;
     }
-    double part = ldexp((double)bits, -52); /* 1 to 2 */
+    double part = (double)(int64_t)bits * 0x1p-52; /* 1 to 2 */
     r.exp = (int)floor((part - 1.5) * 0.289529654 + 0.176091259 + exp * 0.301029995663981);
     struct scaled s = {.bits = bits >> zeros, .value5 = SC_MAX(0, -r.exp), .unit5 = SC_MAX(0, r.exp)};
     s.margin5 = s.value5;

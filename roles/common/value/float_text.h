@@ -4,7 +4,7 @@
 #include "roles/common/column/type.h"
 
 struct sc_float_digits {
-    char d[20];
+    char d[32];
     int n, exp; /* d[0].d[1]… × 10^exp */
 };
 

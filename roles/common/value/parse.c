@@ -147,8 +147,6 @@ static bool hex_f64(struct scan s, struct sc_str whole, double *ret) {
 }
 
 bool sc_parse_f64(struct sc_str text, double *ret) {
-    static const double p[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
-                               1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
     struct scan s = scan_of(text);
     struct sc_str whole = {s.p, (size_t)(s.end - s.p)};
     bool minus = take_sign(&s), exact = true;
@@ -162,7 +160,7 @@ bool sc_parse_f64(struct sc_str text, double *ret) {
         }
         digits++;
         scale -= point;
-        exact &= m < (UINT64_C(1) << 53) / 10 - 1;
+        exact &= m < UINT64_MAX / 10;
         m = m * 10 + (uint64_t)(*s.p - '0');
     }
     if (!digits) return special_float(whole, ret);
@@ -177,8 +175,9 @@ bool sc_parse_f64(struct sc_str text, double *ret) {
     whole.n = (size_t)(s.p - whole.p);
     if (s.p < s.end && strchr("dDfF", *s.p)) s.p++;
     if (!done(&s)) return false;
-    if (!exact || scale > 22 || scale < -22) return slow_f64(whole, ret);
-    double v = scale < 0 ? (double)m / p[-scale] : (double)m * p[scale]; /* both exact: rounds once (Clinger 1990) */
+    if (!exact || scale > 22 || scale < -22 || (scale > 0 && m > UINT64_C(1) << 53)) return slow_f64(whole, ret);
+    double v = scale <= 0 ? sc_digits_to_f64(m, (unsigned)-scale)
+                          : (double)m * sc_pow10_f64[scale]; /* both exact: rounds once (Clinger 1990) */
     *ret = minus ? -v : v;
     return true;
 }

@@ -40,10 +40,21 @@ static size_t put_u64(char *out, uint64_t v, unsigned width) {
         memcpy(out + n - 4, &(uint32_t){(uint32_t)(digits >> 8 * (n - 4))}, 4);
         return n;
     }
+    if (v >= 100000000 && width <= 8) { /* each word overwrites what the one before has too much */
+        const uint64_t zeros = UINT64_C(0x3030303030303030), upper = v / 100000000, top = upper / 100000000,
+                       first = eight_digits(top ? top : upper);
+        const unsigned leading = (unsigned)__builtin_ctzll(first) / 8;
+        memcpy(out, &(uint64_t){(first | zeros) >> 8 * leading}, 8);
+        n = 8 - leading;
+        if (top)
+            memcpy(out + n, &(uint64_t){eight_digits(upper % 100000000) | zeros}, 8);
+        n += top ? 8 : 0;
+        memcpy(out + n, &(uint64_t){eight_digits(v % 100000000) | zeros}, 8);
+        return n + 8;
+    }
     if (v >= 100000000) {
-        const size_t high = put_u64(out, v / 100000000, width > 8 ? width - 8 : 1);
-        memcpy(out + high, &(uint64_t){eight_digits(v % 100000000) | UINT64_C(0x3030303030303030)}, 8);
-        return high + 8;
+        const size_t high = put_u64(out, v / 100000000, width - 8);
+        return high + put_u64(out + high, v % 100000000, 8);
     }
     do d[n++] = (char)('0' + v % 10);
     while (v /= 10);
@@ -53,9 +64,9 @@ static size_t put_u64(char *out, uint64_t v, unsigned width) {
 }
 
 size_t sc_text_i64(char *out, int64_t v) {
-    if (v >= 0) return put_u64(out, (uint64_t)v, 1);
+    const uint64_t is_negative = (uint64_t)v >> 63;
     out[0] = '-';
-    return 1 + put_u64(out + 1, -(uint64_t)v, 1);
+    return is_negative + put_u64(out + is_negative, ((uint64_t)v ^ -is_negative) + is_negative, 1);
 }
 
 size_t sc_text_decimal(char *out, sc_i128 unscaled, unsigned scale) {
@@ -104,7 +115,7 @@ size_t sc_text_decimal_scientific(char *out, sc_i128 unscaled, unsigned scale) {
 /* Numbers written with few digits, such as prices: an integer m for which m / 10^k is v. Both are exact and the division rounds
  * correctly, and of so few digits no two texts read back as the same number. So one try with the most places finds it, with zeros behind. */
 static bool find_short(double v, bool is_float, struct sc_float_digits *r) {
-    static const double powers[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+    const double *powers = sc_pow10_f64;
     const double most = is_float ? 1e6 : 1e15;
     uint64_t bits;
     if (v >= most) return false;
@@ -130,6 +141,12 @@ static size_t put_float(char *out, double v, bool is_float) {
     struct sc_float_digits r;
     if (!find_short(fabs(v), is_float, &r)) r = sc_float_digits(fabs(v), is_float);
     int before = r.exp >= -3 && r.exp < 7 ? r.exp + 1 : 1, i = 0; /* digits before the point */
+    if (r.exp >= 0 && r.exp < 7 && r.n > before && r.d[r.n - 1] != '0') { /* the usual case, by copies of a fixed size */
+        memcpy(out + n, r.d, 8);
+        memcpy(out + n + before + 1, r.d + before, sizeof r.d - 8);
+        out[n + (size_t)before] = '.';
+        return n + (size_t)r.n + 1;
+    }
     if (before <= 0) {
         out[n++] = '0';
         out[n++] = '.';

@@ -19,11 +19,14 @@
 #include "regions.h"
 #include "spill.h"
 
+#include "base/recycle.h"
+
 #ifndef MADV_POPULATE_WRITE
 #define MADV_POPULATE_WRITE 23
 #endif
 
 #define KEPT_HEAP_BYTES ((size_t)8 << 20)
+#define RECYCLED_PARTS 16 /* of the limit, for base/recycle.h */
 #define KEPT_HEAP_PARTS 64u /* of the limit, of which that is at most one */
 #define WAIT_MS 20
 #define WAITS 500u /* ten seconds for other tasks to give back memory */
@@ -86,6 +89,7 @@ struct sc_error *sc_memory_new(size_t limit_bytes, struct sc_memory **ret) {
     SC_TRY_ALLOC(m);
     if (!limit_bytes) limit_bytes = (size_t)sysconf(_SC_PHYS_PAGES) / 4 * 3 * (size_t)sysconf(_SC_PAGESIZE);
     keep_freed_heap(limit_bytes);
+    sc_recycle_set_limit(limit_bytes / RECYCLED_PARTS);
     m->budget = m->limit = limit_bytes;
     m->statm = -1;
     pthread_mutex_init(&m->lock, NULL);
@@ -126,6 +130,7 @@ static void measure_overhead(struct sc_memory *m, size_t taken) {
     if (m->statm < 0 || m->unsampled < SAMPLE_BYTES || before + taken < m->limit / 2) return;
     m->unsampled = 0;
     pthread_mutex_unlock(&m->lock);
+    sc_recycle_expire();
     const size_t resident = resident_bytes(m->statm);
     pthread_mutex_lock(&m->lock);
     const size_t counted = SC_MAX(before, counted_bytes(m));
@@ -139,6 +144,7 @@ void sc_memory_free(struct sc_memory *m) {
     pthread_mutex_unlock(&m->lock);
     pthread_cond_signal(&m->ending);
     pthread_join(m->releaser, NULL);
+    sc_recycle_set_limit(0);
     sc_regions_unmap(&m->regions);
     if (m->statm >= 0) close(m->statm);
     pthread_cond_destroy(&m->changed);
@@ -357,6 +363,9 @@ static void *release_idle_blocks(void *arg) {
         m->is_short &= m->used > m->budget / 2;
         sc_cond_wait_for(&m->ending, &m->lock, SC_MEM_IDLE_MS);
         while (!m->ends && m->least_cached) release_blocks(m, m->least_cached);
+        pthread_mutex_unlock(&m->lock);
+        sc_recycle_expire();
+        pthread_mutex_lock(&m->lock);
     }
     pthread_mutex_unlock(&m->lock);
     return NULL;

@@ -95,7 +95,7 @@ struct sc_error *sc_prepare_zone(struct sc_arena *a, const struct sc_expr *e, st
     (void)e;
     const struct sc_zone *zone;
     SC_TRY(sc_env_zone(env, &zone));
-    *ret = zone;
+    *ret = sc_zone_unless_utc(zone);
     return NULL;
 }
 
@@ -103,6 +103,6 @@ struct sc_error *sc_prepare_argument_zone(struct sc_arena *a, const struct sc_ex
     (void)a;
     const struct sc_zone *zone = NULL;
     if (e->args[0]->type->id == SC_T_TIMESTAMP) SC_TRY(sc_env_zone(env, &zone));
-    *ret = zone;
+    *ret = sc_zone_unless_utc(zone);
     return NULL;
 }

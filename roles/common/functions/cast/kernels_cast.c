@@ -316,7 +316,7 @@ static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e
     (void)a;
     const struct sc_zone *zone = NULL;
     if (e->type->id == SC_T_TIMESTAMP || e->args[0]->type->id == SC_T_TIMESTAMP) SC_TRY(sc_env_zone(env, &zone));
-    *ret = zone;
+    *ret = sc_zone_unless_utc(zone);
     return NULL;
 }
 
@@ -324,6 +324,15 @@ static struct sc_error *k_moment(struct sc_call *c) {
     unsigned from = c->e->args[0]->type->id, to = c->e->type->id;
     const struct sc_zone *zone = c->state;
     struct sc_zone_span span = {0};
+    if (!zone && from != SC_T_DATE && to != SC_T_TIME) {
+        int32_t *days = c->out;
+        if (to != SC_T_DATE)
+            sc_vec_gather(c->args, c->rows, c->n, c->out, false);
+        else
+            SC_EACH(c, i)
+                days[i] = (int32_t)sc_floor_div(SC_ARG(c, int64_t, 0, i), SC_DAY_US);
+        return NULL;
+    }
     SC_EACH(c, i) {
         int64_t local = 0;
         if (from == SC_T_DATE) {

@@ -239,11 +239,24 @@ static inline int64_t cut(int64_t local, struct unit u) {
     return sc_days_of(d.year, month, 1) * SC_DAY_US;
 }
 
+static inline __attribute__((always_inline)) struct sc_error *floor_times(struct sc_call *c, int64_t unit_us) {
+    const int64_t *t = c->v[1];
+    int64_t *o = c->out;
+    SC_EACH(c, i)
+        o[i] = (int64_t)((uint64_t)sc_floor_div(t[i], unit_us) * (uint64_t)unit_us);
+    return NULL;
+}
+
 static struct sc_error *k_date_trunc(struct sc_call *c) {
     struct unit u = {0};
     struct sc_zone_span span = {0};
     int64_t *o = c->out, last_start = 0, last_utc = sc_zone_to_utc(c->state, 0);
     bool is_unit = false;
+    if (!c->state && !c->mask[0] && unit_of(sc_arg_str(c, 0, 0), &u) && u.us && u.us <= SC_DAY_US) {
+#define FLOOR(us) floor_times(c, us)
+        return BY_UNIT(u.us, FLOOR);
+#undef FLOOR
+    }
     SC_EACH(c, i) {
         if (SC_IS_NEW(c, 0, i)) is_unit = unit_of(sc_arg_str(c, 0, i), &u);
         if (!is_unit) {

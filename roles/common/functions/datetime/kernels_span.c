@@ -36,7 +36,7 @@ static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e
     (void)a;
     const struct sc_zone *zone = NULL;
     if (e->args[1]->type->id == SC_T_TIMESTAMP) SC_TRY(sc_env_zone(env, &zone));
-    *ret = zone;
+    *ret = sc_zone_unless_utc(zone);
     return NULL;
 }
 

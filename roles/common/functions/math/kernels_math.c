@@ -24,7 +24,7 @@ SC_WIDE SC_UNARY(k_sqrt, double, double, int32_t, f_sqrt, to_null)
 
 #define GATHERED_ROWS 128u
 
-static struct sc_error *k_elementary(struct sc_call *c) {
+SC_WIDE static struct sc_error *k_elementary(struct sc_call *c) {
     const unsigned fn = c->e->fn;
     void (*const f)(const double *, size_t, double *) = fn == SC_F_EXP ? sc_exp : fn == SC_F_SIN ? sc_sin : fn == SC_F_COS ? sc_cos : fn == SC_F_LOG10 ? sc_log10 : sc_log;
     const double *x = c->v[0];
@@ -37,10 +37,11 @@ static struct sc_error *k_elementary(struct sc_call *c) {
         for (uint32_t j = 0; j < m; j++) o[c->rows[k + j]] = out[j];
     }
     if (f != sc_log && f != sc_log10) return NULL;
-    SC_EACH(c, i) {
-        if (x[i] <= 0) sc_call_null(c, i);
-        if (fn == SC_F_LOG2) o[i] /= 0.6931471805599453;
-    }
+    int64_t has_null = c->rows != NULL;
+    for (uint32_t i = 0, n = c->rows ? 0 : c->n; i < n; i++)
+        has_null |= x[i] <= 0 ? 1 : 0;
+    if (has_null) SC_EACH(c, i) if (x[i] <= 0) sc_call_null(c, i);
+    if (fn == SC_F_LOG2) SC_EACH(c, i) o[i] /= 0.6931471805599453;
     return NULL;
 }
 
@@ -142,14 +143,23 @@ INTEGER(int32_t, INT32_MAX)
 INTEGER(int64_t, INT64_MAX)
 #undef INTEGER
 
-static inline int32_t to_long(double x, int64_t *r) {
-    *r = sc_saturate_i64(x);
-    return 0;
+/* Below 2^50, adding 1.5 * 2^52 leaves the integer in the low bits: AVX2 has no conversion to 64 bits. */
+SC_WIDE static struct sc_error *k_whole(struct sc_call *c) {
+    const double *restrict x = c->v[0], shift = 0x1.8p52;
+    int64_t *restrict o = c->out, is_large = c->rows != NULL;
+    const double sign = c->e->fn == SC_F_CEIL ? -1 : 1;
+    for (uint32_t i = 0, n = c->rows ? 0 : c->n; i < n; i++) {
+        const double whole = floor(x[i] * sign) * sign + shift;
+        uint64_t bits;
+        memcpy(&bits, &whole, sizeof bits);
+        o[i] = (int64_t)(bits - UINT64_C(0x4338000000000000));
+        is_large |= fabs(x[i]) < 0x1p50 ? 0 : 1;
+    }
+    if (is_large)
+        SC_EACH(c, i)
+            o[i] = sc_saturate_i64(floor(x[i] * sign) * sign);
+    return NULL;
 }
-static inline int32_t f_ceil(double x, int64_t *r) { return to_long(ceil(x), r); }
-static inline int32_t f_floor(double x, int64_t *r) { return to_long(floor(x), r); }
-SC_WIDE SC_UNARY(k_ceil, double, int64_t, int32_t, f_ceil, to_null)
-SC_WIDE SC_UNARY(k_floor, double, int64_t, int32_t, f_floor, to_null)
 
 #define D SC_M(DOUBLE)
 #define I SC_M(INT)
@@ -166,7 +176,7 @@ SC_WIDE SC_UNARY(k_floor, double, int64_t, int32_t, f_floor, to_null)
 static const struct sc_kernel sc_kernels_math_table[] = {
     {SC_F_SQRT, SC_K_DENSE, {D}, D, k_sqrt}, {SC_F_POW, SC_K_DENSE, {D, D}, D, k_pow},
     ELEMENTARY(EXP), ELEMENTARY(LN), ELEMENTARY(LOG2), ELEMENTARY(LOG10), ELEMENTARY(SIN), ELEMENTARY(COS),
-    {SC_F_CEIL, SC_K_DENSE, {D}, SC_M(LONG), k_ceil}, {SC_F_FLOOR, SC_K_DENSE, {D}, SC_M(LONG), k_floor},
+    {SC_F_CEIL, SC_K_DENSE, {D}, SC_M(LONG), k_whole}, {SC_F_FLOOR, SC_K_DENSE, {D}, SC_M(LONG), k_whole},
     WHOLE(CEIL), WHOLE(FLOOR), ROUND(DECIMAL, decimal), ROUND(DOUBLE, double), ROUND(FLOAT, float),
     ROUND(BYTE, int8_t), ROUND(SHORT, int16_t), ROUND(INT, int32_t), ROUND(LONG, int64_t),
 };

@@ -2,6 +2,7 @@
  * Parts of an argument are not copied: they refer to its bytes, which live as long as the batch. */
 #include "base/utf8.h"
 #include "roles/common/column/collation.h"
+#include "roles/common/column/short_string.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/find.h"
 #include "roles/common/expr/eval/kernel.h"
@@ -74,18 +75,41 @@ static struct sc_error *k_trim(struct sc_call *c) {
 /* Room for n bytes of a result; the caller fills them and calls put. */
 static char *room(struct sc_call *c, size_t n) { return n > INT32_MAX ? NULL : sc_arena_alloc(c->heap, n); }
 
+#define CONCAT_ROWS 64u
+
+/* An argument at a time for some rows, whose branches are then alike. A short part is copied with its padding, for
+ * which there is room. */
 static struct sc_error *k_concat(struct sc_call *c) {
-    SC_EACH(c, i) {
-        size_t n = 0;
-        for (uint32_t k = 0; k < c->n_args; k++) n += ((const struct sc_strv *)c->args[k].data)[sc_vec_index(&c->args[k], i)].n;
-        char small[SC_STRV_INLINE], *to = n > SC_STRV_INLINE ? room(c, n) : small, *p = to;
-        SC_TRY_ALLOC(to);
-        for (uint32_t k = 0; k < c->n_args; k++) {
-            const struct sc_strv *s = &((const struct sc_strv *)c->args[k].data)[sc_vec_index(&c->args[k], i)];
-            memcpy(p, sc_strv_ptr(s), s->n);
-            p += s->n;
+    for (uint32_t first = 0; first < c->n; first += CONCAT_ROWS) {
+        const uint32_t m = SC_MIN(c->n - first, CONCAT_ROWS);
+        uint32_t rows[CONCAT_ROWS];
+        size_t lengths[CONCAT_ROWS] = {0}, bytes = 0, longest = 0;
+        char *ends[CONCAT_ROWS];
+        for (uint32_t j = 0; j < m; j++)
+            rows[j] = c->rows ? c->rows[first + j] : first + j;
+        for (const struct sc_vec *arg = c->args; arg < c->args + c->n_args; arg++) {
+            const struct sc_strv *parts = arg->data;
+            for (uint32_t j = 0, mask = arg->form == SC_CONST ? 0 : UINT32_MAX; j < m; j++)
+                lengths[j] += parts[rows[j] & mask].n;
         }
-        put(c, i, to, n);
+        for (uint32_t j = 0; j < m; j++) {
+            bytes += lengths[j] + SC_STRV_INLINE;
+            longest = SC_MAX(longest, lengths[j]);
+        }
+        char small[CONCAT_ROWS * 2 * SC_STRV_INLINE], *to = longest <= SC_STRV_INLINE ? small
+                                                            : longest > INT32_MAX     ? NULL
+                                                                                      : sc_arena_alloc(c->heap, bytes);
+        SC_TRY_ALLOC(to);
+        for (uint32_t j = 0; j < m; to += lengths[j++] + SC_STRV_INLINE)
+            ends[j] = to;
+        for (const struct sc_vec *arg = c->args; arg < c->args + c->n_args; arg++) {
+            const struct sc_strv *parts = arg->data;
+            for (uint32_t j = 0, mask = arg->form == SC_CONST ? 0 : UINT32_MAX; j < m; j++)
+                ends[j] = sc_strv_append(ends[j], &parts[rows[j] & mask]);
+        }
+        for (uint32_t j = 0; j < m; j++)
+            sc_strv_store((struct sc_strv *)c->out + rows[j], ends[j] - lengths[j], (uint32_t)lengths[j],
+                          ends[j] + SC_STRV_INLINE);
     }
     return NULL;
 }
@@ -267,20 +291,20 @@ static struct sc_error *k_affix(struct sc_call *c) {
     return NULL;
 }
 
-static struct sc_error *k_contains(struct sc_call *c) {
+SC_WIDE static struct sc_error *k_contains(struct sc_call *c) {
     uint8_t *o = c->out;
-    SC_EACH(c, i) {
-        struct sc_str s = sc_arg_str(c, 0, i), find = sc_arg_str(c, 1, i);
-        o[i] = sc_find(s, find) != NULL;
-    }
+    size_t probe = 0;
+    SC_EACH(c, i)
+        o[i] = sc_find_next(sc_arg_str(c, 0, i), sc_arg_str(c, 1, i), &probe) != NULL;
     return NULL;
 }
 
 static struct sc_error *k_instr(struct sc_call *c) {
     int32_t *o = c->out;
+    size_t probe = 0;
     SC_EACH(c, i) {
         struct sc_str s = sc_arg_str(c, 0, i), find = sc_arg_str(c, 1, i);
-        const char *hit = find.n ? sc_find(s, find) : s.p;
+        const char *hit = find.n ? sc_find_next(s, find, &probe) : s.p;
         o[i] = hit ? (int32_t)sc_chars((struct sc_str){s.p, (size_t)(hit - s.p)}) + 1 : 0;
     }
     return NULL;

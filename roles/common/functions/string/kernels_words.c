@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "base/utf8.h"
 #include "roles/common/column/collation.h"
+#include "roles/common/column/short_string.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/value/string/find.h"
 #include "roles/common/expr/eval/kernel.h"
@@ -190,13 +191,6 @@ static struct sc_error *concat_ws(struct sc_call *c, uint32_t i, struct sc_buf *
     return NULL;
 }
 
-/* A short string is copied with its padding, for which `to` has room. */
-static inline char *append_string(char *to, const struct sc_strv *s) {
-    if (s->n <= SC_STRV_INLINE) memcpy(to, (const char *)s + offsetof(struct sc_strv, prefix), SC_STRV_INLINE);
-    else memcpy(to, s->ptr, s->n);
-    return to + s->n;
-}
-
 static inline const struct sc_strv *string_at(const struct sc_vec *v, uint32_t row) {
     return sc_vec_is_null(v, row) ? NULL : (const struct sc_strv *)v->data + (v->form == SC_CONST ? 0 : row);
 }
@@ -215,7 +209,7 @@ static struct sc_error *k_concat_ws(struct sc_call *c) {
         SC_TRY_ALLOC(text);
         for (uint32_t k = 1; k < c->n_args; k++) {
             if (!(s = string_at(&c->args[k], i))) continue;
-            end = append_string(any ? append_string(end, separator) : end, s);
+            end = sc_strv_append(any ? sc_strv_append(end, separator) : end, s);
             any = true;
         }
         ((struct sc_strv *)c->out)[i] = sc_strv_make(text, (uint32_t)(end - text));

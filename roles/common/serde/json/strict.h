@@ -115,7 +115,9 @@ JSON_INLINE const char *json_strict_name(const char *p, struct json_token *t) {
 /* A number that numeral.h reads, as most are. */
 JSON_INLINE const char *json_strict_numeral(const char *p, struct sc_numeral *ret) {
     uint32_t stops = json_stops(p, '}', ']', ',');
-    size_t n = (size_t)__builtin_ctz(stops | 1u << 16);
+    if (!stops && p[15] >= '0' && p[15] <= '9') /* the text goes on */
+        stops = json_stops(p + 16, '}', ']', ',') << 16;
+    size_t n = (size_t)__builtin_ctz(stops | 1u << 31);
     if (!stops || !n || !sc_numeral_read((struct sc_str){p, n}, ret))
         return NULL;
     return p[ret->minus] == '0' && (unsigned)(p[ret->minus + 1] - '0') <= 9 ? NULL : p + n;

@@ -28,9 +28,17 @@ static inline uint64_t copy_word(unsigned char *to, const char *from, size_t byt
 static inline bool copy_plain(unsigned char *to, struct sc_str s) {
     if (s.n < 4) return !s.n || !(copy_word(to, s.p, 1) | copy_word(to + s.n / 2, s.p + s.n / 2, 1) | copy_word(to + s.n - 1, s.p + s.n - 1, 1));
     if (s.n < 8) return !(copy_word(to, s.p, 4) | copy_word(to + s.n - 4, s.p + s.n - 4, 4));
-    for (size_t i = 0; i + 8 < s.n; i += 8)
-        if (copy_word(to + i, s.p + i, 8)) return false;
-    return !copy_word(to + s.n - 8, s.p + s.n - 8, 8);
+    if (s.n < 16)
+        return !(copy_word(to, s.p, 8) | copy_word(to + s.n - 8, s.p + s.n - 8, 8));
+    unsigned char __attribute__((vector_size(16))) x, escapes = {0};
+    uint64_t words[2];
+    for (size_t i = 0; i < s.n; i += 16) {
+        memcpy(&x, s.p + SC_MIN(i, s.n - 16), 16);
+        memcpy(to + SC_MIN(i, s.n - 16), &x, 16);
+        escapes |= (__typeof__(x))((x < 0x20) | (x == '"') | (x == '\\'));
+    }
+    memcpy(words, &escapes, sizeof words);
+    return !(words[0] | words[1]);
 }
 
 void sc_json_put_string(struct sc_buf *out, struct sc_str s) {

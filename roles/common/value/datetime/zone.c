@@ -50,6 +50,10 @@ struct sc_zone_span sc_zone_at(const struct sc_zone *z, int64_t utc_s) {
     return (struct sc_zone_span){lo ? z->at[lo - 1] + moved : INT64_MIN, lo < z->n ? z->at[lo] + moved : INT64_MAX, z->offsets[lo]};
 }
 
+const struct sc_zone *sc_zone_unless_utc(const struct sc_zone *z) {
+    return z && (z->n || z->offsets[0]) ? z : NULL;
+}
+
 const char *sc_zone_id(const struct sc_zone *z) { return z ? z->id : "UTC"; }
 
 struct sc_zone_name sc_zone_name_at(const struct sc_zone *z, int64_t utc_s) {

@@ -19,6 +19,9 @@ struct sc_zone_span {
 };
 struct sc_zone_span sc_zone_at(const struct sc_zone *z, int64_t utc_s);
 
+/* z, or NULL if its offset is always 0, as that of Etc/UTC: for callers that need no name. */
+const struct sc_zone *sc_zone_unless_utc(const struct sc_zone *z);
+
 const char *sc_zone_id(const struct sc_zone *z); /* as it was asked for */
 struct sc_zone_name {
     const char *std, *summer; /* abbreviations of today; "" when tzdata has none of letters */

@@ -1,14 +1,13 @@
 /* Where a short string stands in another. glibc's memmem prepares a table on each call, which costs more than the search in
- * strings of a column's size. Here the needle's first and last byte are looked for at 16 places at once (Wojciech Muła, "SIMD-friendly
- * algorithms for substring searching"), and only where both fit is the rest compared. */
+ * strings of a column's size. Here three bytes of the needle are looked for at 16 places at once (Wojciech Muła, "SIMD-friendly
+ * algorithms for substring searching"), and only where they fit is the rest compared. They are the
+ * first, the last, and the one that has most recently told a near miss from the needle: the rows of a column are alike. */
 #ifndef SC_EXPR_FIND_H
 #define SC_EXPR_FIND_H
 
 #include <string.h>
 #ifdef __SSE2__
 #include <emmintrin.h>
-#elif defined __aarch64__
-#include <arm_neon.h>
 #endif
 
 #include "base/str.h"
@@ -25,53 +24,77 @@ static inline uint32_t sc_find_bits_(struct sc_str s, char x) {
 }
 #endif
 
-/* The first place, or NULL. An empty needle is found at the start. */
-static inline const char *sc_find(struct sc_str hay, struct sc_str needle) {
-    size_t m = needle.n;
+/* Is the needle at p? If not, *probe becomes a position where it differs. */
+static inline bool sc_find_is_at_(const char *p, struct sc_str needle, size_t *probe) {
+    for (size_t i = 1; needle.n < 8 && i + 1 < needle.n; i++)
+        if (p[i] != needle.p[i])
+            return *probe = i, false;
+    for (size_t i = 0; needle.n >= 8 && i < needle.n; i += 8) {
+        const size_t at = SC_MIN(i, needle.n - 8);
+        uint64_t x, y;
+        memcpy(&x, p + at, 8);
+        memcpy(&y, needle.p + at, 8);
+        if (x != y)
+            return *probe = at + (size_t)__builtin_ctzll(x ^ y) / 8, false;
+    }
+    return true;
+}
+
+/* A bit for each of the 16 places from p on at which the three bytes fit. */
+static inline uint64_t sc_find_block_(const char *p, size_t last, size_t probe, const char bytes[3]) {
+    typedef signed char block __attribute__((vector_size(16)));
+    block a, b, c;
+    memcpy(&a, p, 16);
+    memcpy(&b, p + last, 16);
+    memcpy(&c, p + probe, 16);
+    const block fits = (a == bytes[0]) & (b == bytes[1]) & (c == bytes[2]);
+#ifdef __SSE2__
+    return (uint32_t)_mm_movemask_epi8((__m128i)fits);
+#else
+    uint64_t words[2];
+    memcpy(words, &fits, 16);
+    for (int k = 0; k < 2; k++)
+        words[k] = (words[k] & UINT64_C(0x0101010101010101)) * UINT64_C(0x0102040810204080) >> 56;
+    return words[0] | words[1] << 8;
+#endif
+}
+
+/* The first place, or NULL. An empty needle is found at the start. *probe is any number, best that of the last call for
+ * this needle. */
+static inline __attribute__((always_inline)) const char *sc_find_next(struct sc_str hay, struct sc_str needle,
+                                                                      size_t *probe) {
+    const size_t m = needle.n;
     if (m == 0) return hay.n ? hay.p : "";
     if (m > hay.n) return NULL;
 #ifdef __SSE2__
     if (hay.n >= 8 && hay.n <= 32) {
         for (uint32_t hits = sc_find_bits_(hay, needle.p[0]) & sc_find_bits_(hay, needle.p[m - 1]) >> (m - 1); hits; hits &= hits - 1)
-            if (m <= 2 || memcmp(hay.p + __builtin_ctz(hits) + 1, needle.p + 1, m - 2) == 0) return hay.p + __builtin_ctz(hits);
+            if (sc_find_is_at_(hay.p + __builtin_ctz(hits), needle, probe)) return hay.p + __builtin_ctz(hits);
         return NULL;
     }
 #endif
     if (m == 1) return memchr(hay.p, needle.p[0], hay.n);
-    size_t places = hay.n - m + 1, i = 0;
-#ifdef __SSE2__
-    if (places >= 16) {
-        const __m128i first = _mm_set1_epi8(needle.p[0]), last = _mm_set1_epi8(needle.p[m - 1]);
-        for (;;) {
-            __m128i a = _mm_loadu_si128((const __m128i *)(const void *)(hay.p + i)), b = _mm_loadu_si128((const __m128i *)(const void *)(hay.p + i + m - 1));
-            unsigned hits = (unsigned)_mm_movemask_epi8(_mm_and_si128(_mm_cmpeq_epi8(a, first), _mm_cmpeq_epi8(b, last)));
-            for (; hits; hits &= hits - 1) {
-                const char *p = hay.p + i + __builtin_ctz(hits);
-                if (memcmp(p + 1, needle.p + 1, m - 1) == 0) return p;
-            }
-            if (i + 16 >= places) return NULL;
-            i = SC_MIN(i + 16, places - 16); /* the last block overlaps the one before */
+    const size_t places = hay.n - m + 1, third = *probe < m ? *probe : 0;
+    const char bytes[3] = {needle.p[0], needle.p[m - 1], needle.p[third]};
+    for (size_t i = 0; places >= 16 && i < places; i += 64) { /* blocks overlap at the end, so that the length decides no branch */
+        const size_t first = SC_MIN(i, places - 16);
+        uint64_t hits = 0;
+#pragma GCC unroll 4
+        for (size_t k = 0; k < 64; k += 16) {
+            const size_t at = SC_MIN(i + k, places - 16);
+            hits |= sc_find_block_(hay.p + at, m - 1, third, bytes) << (at - first);
         }
+        for (; hits; hits &= hits - 1)
+            if (sc_find_is_at_(hay.p + first + __builtin_ctzll(hits), needle, probe))
+                return hay.p + first + __builtin_ctzll(hits);
     }
-#elif defined __aarch64__
-    if (places >= 16) {
-        const uint8x16_t first = vdupq_n_u8((uint8_t)needle.p[0]), last = vdupq_n_u8((uint8_t)needle.p[m - 1]);
-        for (;;) {
-            const uint8_t *at = (const uint8_t *)hay.p + i;
-            uint8x16_t both = vceqq_u8(vld1q_u8(at), first) & vceqq_u8(vld1q_u8(at + m - 1), last);
-            uint64_t nibbles = vget_lane_u64(vreinterpret_u64_u8(vshrn_n_u16(vreinterpretq_u16_u8(both), 4)), 0); /* one for each place */
-            for (uint64_t hits = nibbles & UINT64_C(0x1111111111111111); hits; hits &= hits - 1) {
-                const char *p = hay.p + i + __builtin_ctzll(hits) / 4;
-                if (memcmp(p + 1, needle.p + 1, m - 1) == 0) return p;
-            }
-            if (i + 16 >= places) return NULL;
-            i = SC_MIN(i + 16, places - 16);
-        }
-    }
-#endif
-    for (; i < places; i++)
-        if (hay.p[i] == needle.p[0] && hay.p[i + m - 1] == needle.p[m - 1] && memcmp(hay.p + i + 1, needle.p + 1, m - 1) == 0) return hay.p + i;
+    for (size_t i = 0; places < 16 && i < places; i++)
+        if (hay.p[i] == bytes[0] && hay.p[i + m - 1] == bytes[1] && sc_find_is_at_(hay.p + i, needle, probe)) return hay.p + i;
     return NULL;
+}
+
+static inline const char *sc_find(struct sc_str hay, struct sc_str needle) {
+    return sc_find_next(hay, needle, &(size_t){needle.n / 2});
 }
 
 #endif

@@ -4,6 +4,7 @@
 #include "cells.h"
 #include "codes.h"
 #include "roles/common/column/bitmap.h"
+#include "roles/common/column/loops.h"
 #include "roles/executor/memory/each.h"
 
 struct agg_state {

@@ -1,5 +1,6 @@
 /* Groups as columns: to save them for later, and to merge what was saved. */
 #include "roles/common/column/bitmap.h"
+#include "roles/common/column/loops.h"
 #include "aggregate.h"
 #include "roles/executor/memory/each.h"
 

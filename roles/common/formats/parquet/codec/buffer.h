@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/recycle.h"
 #include "unpack.h"
 
 struct sc_pq_buf {
@@ -18,15 +19,15 @@ static inline bool sc_pq_buf_reserve(struct sc_pq_buf *b, size_t n) {
     size_t size;
     if (!sc_size_add(n, n / 4 + SC_PQ_SLACK + 4096, &size)) return false;
     size = size & ~(size_t)4095;
-    free(b->p);
-    b->p = aligned_alloc(64, size);
+    sc_recycle_free(b->p, b->cap + SC_PQ_SLACK);
+    b->p = sc_recycle_alloc_aligned(size);
     b->cap = b->p ? size - SC_PQ_SLACK : 0;
     if (b->p) __builtin_memset(b->p + b->cap, 0, SC_PQ_SLACK);
     return b->p != NULL;
 }
 
 static inline void sc_pq_buf_free(struct sc_pq_buf *b) {
-    free(b->p);
+    sc_recycle_free(b->p, b->cap + SC_PQ_SLACK);
     *b = (struct sc_pq_buf){0};
 }
 

@@ -114,5 +114,6 @@ bool sc_pq_decompress(struct sc_pq_codecs *c, uint8_t codec, const unsigned char
 void sc_pq_codecs_free(struct sc_pq_codecs *c) {
     if (c->zstd) ZSTD_freeDCtx(c->zstd);
     libdeflate_free_decompressor(c->deflate);
+    sc_pq_buf_free(&c->input);
     *c = (struct sc_pq_codecs){0};
 }

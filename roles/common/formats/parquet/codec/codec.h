@@ -3,9 +3,11 @@
 #define SC_PARQUET_CODEC_H
 
 #include "base/error.h"
+#include "buffer.h"
 
 struct sc_pq_codecs { /* one thread's; zeroed is ready */
     void *zstd, *deflate;
+    struct sc_pq_buf input; /* for the caller: a large page while it is decompressed */
 };
 
 /* NULL when the codec is read here, else its name or number for a message, written to buf. */

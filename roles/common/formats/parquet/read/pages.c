@@ -59,6 +59,23 @@ static struct sc_error *fetch(struct sc_pq_pages *p, uint64_t off, size_t n, uns
     return n ? sc_reader_env_read(p->env, p->file->file, off, to, n) : NULL;
 }
 
+/* The stored bytes of a page, until the next one of any column. All columns share the buffer of large pages, so that it
+ * stays in the cache; the next page's header is read along, and moves to the column's own buffer. */
+static struct sc_error *look_at_body(struct sc_pq_pages *p, const struct sc_pq_header *h, const unsigned char **ret) {
+    struct sc_pq_buf *shared = &p->codecs->input;
+    if (h->size <= READ_AHEAD)
+        return look(p, h->body, h->size, ret);
+    const size_t more = (size_t)SC_MIN((uint64_t)HEADER_FIRST, p->end - h->body - h->size);
+    if (!sc_pq_buf_reserve(shared, h->size + more) || !sc_pq_buf_reserve(&p->in, more))
+        return sc_error_no_memory();
+    SC_TRY(fetch(p, h->body, h->size + more, shared->p));
+    memcpy(p->in.p, shared->p + h->size, more);
+    p->in_off = h->body + h->size;
+    p->in_n = more;
+    *ret = shared->p;
+    return NULL;
+}
+
 static int64_t int_up_to(struct sc_thrift *t, const struct sc_thrift_field *f, int64_t most) {
     int64_t v = sc_thrift_int(t, f);
     if (v < 0 || v > most) t->r.failed = true;
@@ -167,10 +184,14 @@ struct sc_error *sc_pq_pages_load(struct sc_pq_pages *p, const struct sc_pq_head
     size_t levels_at = levels ? sc_round_up(plain + SC_PQ_SLACK, 64) : 0;
     if (!to || !sc_pq_buf_reserve(to, levels ? levels_at + levels : plain)) return sc_error_no_memory();
     const unsigned char *body = NULL;
-    if (packed || h->has_crc) SC_TRY(look(p, h->body, h->size, &body));
+    if (packed || h->has_crc) SC_TRY(look_at_body(p, h, &body));
     if (h->has_crc && libdeflate_crc32(0, body, h->size) != h->crc) return sc_pq_corrupt(p->file->path, h->at, "a page's checksum does not match");
-    if (levels) SC_TRY(fetch(p, h->body, levels, to->p + levels_at));
-    if (!packed) SC_TRY(fetch(p, h->body + levels, size, to->p));
+    if (levels && body)
+        memcpy(to->p + levels_at, body, levels);
+    else if (levels) SC_TRY(fetch(p, h->body, levels, to->p + levels_at));
+    if (!packed && body)
+        memcpy(to->p, body + levels, size);
+    else if (!packed) SC_TRY(fetch(p, h->body + levels, size, to->p));
     else if (!sc_pq_decompress(p->codecs, p->codec, body + levels, size, to->p, plain))
         return errno == ENOMEM ? sc_error_no_memory() : sc_pq_corrupt(p->file->path, h->at, "a page cannot be decompressed");
     *ret = (struct sc_pq_page){.levels = to->p + levels_at, .values = to->p, .n = plain};

@@ -1,5 +1,7 @@
 #include "cells.h"
 
+#include <math.h>
+
 #include "roles/common/column/loops.h"
 
 #define JULIAN_1970 2440588
@@ -114,16 +116,20 @@ void sc_pq_cells_put(struct sc_buf *b, enum sc_pq_cell c, uint32_t width, const 
 
 #define RANGE_REAL(T, member)                                  \
     {                                                          \
-        const T *x = cells;                                    \
-        for (uint32_t i = 0; i < n; i++) {                     \
-            if (x[i] != x[i]) {                                \
-                r->has_nan = true;                             \
-                continue;                                      \
-            }                                                  \
-            if (!r->set || x[i] < r->min.member) r->min.member = x[i]; \
-            if (!r->set || x[i] > r->max.member) r->max.member = x[i]; \
-            r->set = true;                                     \
-        }                                                      \
+        const T *x = cells;                                                                      \
+        T lo = r->set ? r->min.member : (T)INFINITY, hi = r->set ? r->max.member : (T)-INFINITY; \
+        uint32_t nans = 0;                                                                       \
+        for (uint32_t i = 0; i < n; i++) {                                                       \
+            nans += x[i] != x[i];                                                                \
+            lo = x[i] < lo ? x[i] : lo;                                                          \
+            hi = x[i] > hi ? x[i] : hi;                                                          \
+        }                                                                                        \
+        r->has_nan |= nans != 0;                                                                 \
+        if (nans == n)                                                                           \
+            return true;                                                                         \
+        r->min.member = lo;                                                                      \
+        r->max.member = hi;                                                                      \
+        r->set = true;                                                                           \
         return true;                                           \
     }
 

@@ -2,6 +2,7 @@
 
 #include <libdeflate.h>
 
+#include "roles/common/column/loops.h"
 #include "roles/common/column/sizes.h"
 #include "roles/common/formats/parquet/meta/bloom.h"
 #include "roles/common/formats/parquet/codec/encodings.h"
@@ -13,14 +14,20 @@
 
 #define PIECE 1024u /* slots between looks at the page's size */
 
+static void begin_chunk(struct sc_pq_chunk_out *c) {
+    c->is_undecided = c->may_dict && (c->cell == SC_PQ_C_I32 || c->cell == SC_PQ_C_I64 || c->cell == SC_PQ_C_F32 ||
+                                      c->cell == SC_PQ_C_F64);
+    c->is_dict = c->may_dict && !c->is_undecided;
+}
+
 struct sc_error *sc_pq_chunk_init(struct sc_pq_chunk_out *c) {
     c->cell = (uint8_t)sc_pq_cell_of(c->leaf);
     c->div = c->type->id == SC_T_TIME || (c->leaf->logical == SC_PQ_TIMESTAMP && c->leaf->unit == SC_PQ_MILLIS) ? 1000 : 1;
     c->dict.cell = c->cell;
     c->dict.size = (uint8_t)sc_pq_cell_size((enum sc_pq_cell)c->cell);
     c->may_dict &= c->cell != SC_PQ_C_BOOL;
-    c->is_dict = c->may_dict;
-    struct sc_buf *all[] = {&c->def, &c->rep, &c->codes, &c->plain, &c->raw, &c->tmp};
+    begin_chunk(c);
+    struct sc_buf *all[] = {&c->def, &c->rep, &c->codes, &c->plain, &c->scratch->raw, &c->scratch->tmp};
     for (size_t i = 0; i < SC_COUNTOF(all); i++) all[i]->limit = INT32_MAX;
     if (!c->bloom_fpp) return NULL;
     c->bloom = calloc(c->bloom_most, SC_PQ_BLOOM_BLOCK);
@@ -30,7 +37,7 @@ struct sc_error *sc_pq_chunk_init(struct sc_pq_chunk_out *c) {
 /* ---- values ---- */
 
 static void put_bloom(struct sc_pq_chunk_out *c, const unsigned char *cells, uint32_t n) {
-    struct sc_buf *b = &c->tmp;
+    struct sc_buf *b = &c->scratch->tmp;
     if (!c->bloom) return;
     if (c->cell == SC_PQ_C_STR) {
         const struct sc_strv *s = (const struct sc_strv *)(const void *)cells;
@@ -84,8 +91,8 @@ static struct sc_error *put_values(struct sc_pq_chunk_out *c, const struct sc_ve
     enum sc_pq_cell cell = (enum sc_pq_cell)c->cell;
     if (!n) return NULL;
     if (c->is_dict && cell == SC_PQ_C_STR && v->form == SC_DICT) return put_codes(c, v, rows, NULL, n) ? NULL : sc_error_no_memory();
-    c->raw.n = 0; /* free between pages: room for the values, and for those of another width */
-    unsigned char *to = sc_buf_reserve(&c->raw, (size_t)n * 32 + 16);
+    c->scratch->raw.n = 0; /* free between pages: room for the values, and for those of another width */
+    unsigned char *to = sc_buf_reserve(&c->scratch->raw, (size_t)n * 32 + 16);
     SC_TRY_ALLOC(to);
     to += -(uintptr_t)to & 15;
     sc_pq_cells_get(cell, v, rows, n, to + (size_t)n * 16, to);
@@ -112,7 +119,7 @@ static struct sc_error *leave_dictionary(struct sc_pq_chunk_out *c) {
 
 /* Values in their encoding, appended to `raw`. */
 static void encode_values(struct sc_pq_chunk_out *c, uint8_t *encoding) {
-    struct sc_buf *b = &c->raw;
+    struct sc_buf *b = &c->scratch->raw;
     uint32_t width = (uint32_t)c->leaf->length;
     *encoding = SC_PQ_PLAIN;
     if (!c->values) return;
@@ -146,7 +153,7 @@ static void encode_values(struct sc_pq_chunk_out *c, uint8_t *encoding) {
 
 /* Levels, led by their length in pages of the first version. */
 static uint32_t encode_levels(struct sc_pq_chunk_out *c, const struct sc_buf *levels, uint8_t most) {
-    struct sc_buf *b = &c->raw;
+    struct sc_buf *b = &c->scratch->raw;
     size_t at = b->n;
     if (!most) return 0;
     if (!c->o->v2) sc_put_u32(b, 0);
@@ -181,23 +188,23 @@ static void put_data_header(struct sc_buf *b, int *last, const struct sc_pq_chun
     sc_thrift_put_end(b);
 }
 
-/* Compresses c->raw (but for the levels of a second-version page) and puts header and body into the chunk's memory. */
+/* Compresses c->scratch->raw (but for the levels of a second-version page) and puts header and body into the chunk's memory. */
 static struct sc_error *make_page(struct sc_pq_chunk_out *c, const struct body *k, struct sc_pq_page_out *ret) {
-    size_t levels = k->kind == SC_PQ_DATA_V2 ? (size_t)k->rep_len + k->def_len : 0, n = c->raw.n - levels;
-    const unsigned char *values = c->raw.p + levels;
-    if (c->raw.failed) return sc_error_no_memory();
+    size_t levels = k->kind == SC_PQ_DATA_V2 ? (size_t)k->rep_len + k->def_len : 0, n = c->scratch->raw.n - levels;
+    const unsigned char *values = c->scratch->raw.p + levels;
+    if (c->scratch->raw.failed) return sc_error_no_memory();
     if (c->packer->codec) {
-        SC_TRY(sc_pq_pack(c->packer, values, n, &c->packed, &n));
-        values = c->packed.p;
+        SC_TRY(sc_pq_pack(c->packer, values, n, &c->scratch->packed, &n));
+        values = c->scratch->packed.p;
     }
-    struct sc_buf *head = &c->tmp;
+    struct sc_buf *head = &c->scratch->tmp;
     int last = 0;
     head->n = 0;
     sc_thrift_put_int(head, &last, 1, SC_THRIFT_I32, k->kind);
-    sc_thrift_put_int(head, &last, 2, SC_THRIFT_I32, (int64_t)c->raw.n);
+    sc_thrift_put_int(head, &last, 2, SC_THRIFT_I32, (int64_t)c->scratch->raw.n);
     sc_thrift_put_int(head, &last, 3, SC_THRIFT_I32, (int64_t)(levels + n));
     if (c->o->checksums) {
-        uint32_t crc = levels ? libdeflate_crc32(0, c->raw.p, levels) : 0;
+        uint32_t crc = levels ? libdeflate_crc32(0, c->scratch->raw.p, levels) : 0;
         sc_thrift_put_int(head, &last, 4, SC_THRIFT_I32, (int32_t)(n ? libdeflate_crc32(crc, values, n) : crc));
     }
     put_data_header(head, &last, c, k);
@@ -207,9 +214,9 @@ static struct sc_error *make_page(struct sc_pq_chunk_out *c, const struct body *
     ret->p = sc_arena_alloc(&c->mem, ret->n);
     SC_TRY_ALLOC(ret->p);
     memcpy(ret->p, head->p, head->n);
-    if (levels) memcpy(ret->p + head->n, c->raw.p, levels);
+    if (levels) memcpy(ret->p + head->n, c->scratch->raw.p, levels);
     if (n) memcpy(ret->p + head->n + levels, values, n);
-    c->plain_bytes += head->n + c->raw.n;
+    c->plain_bytes += head->n + c->scratch->raw.n;
     c->packed_bytes += ret->n;
     return NULL;
 }
@@ -227,13 +234,47 @@ static bool dictionary_pays(const struct sc_pq_chunk_out *c) {
     return packed + c->dict.bytes < plain;
 }
 
+#define COUNTING_BITS 18
+
+/* Are nine tenths of the page's numbers distinct, at least? A dictionary of them would not pay. Counting their hashes
+ * costs far less than making it. */
+static bool hardly_repeats(const struct sc_pq_chunk_out *c) {
+    uint64_t seen[SC_BITS_WORDS(1 << COUNTING_BITS)];
+    uint32_t distinct = 0;
+    if (c->values < PIECE)
+        return false;
+    memset(seen, 0, sizeof seen);
+    for (uint32_t i = 0; i < c->values; i++) {
+        const uint64_t x = c->dict.size == 4 ? ((const uint32_t *)(const void *)c->plain.p)[i]
+                                             : ((const uint64_t *)(const void *)c->plain.p)[i];
+        const uint32_t bit = (uint32_t)((x ^ x >> 32) * UINT64_C(0x9e3779b97f4a7c15) >> (64 - COUNTING_BITS));
+        distinct += !sc_bit(seen, bit);
+        sc_bit_set(seen, bit);
+    }
+    return distinct >= c->values / 10 * 9;
+}
+
+static struct sc_error *decide(struct sc_pq_chunk_out *c) {
+    c->is_undecided = false;
+    c->is_dict = !hardly_repeats(c);
+    if (!c->is_dict)
+        return NULL;
+    c->plain.n = 0;
+    if (!put_codes(c, NULL, NULL, c->plain.p, c->values))
+        return sc_error_no_memory();
+    sc_buf_free(&c->plain);
+    return c->dict.bytes > c->o->dict_bytes ? leave_dictionary(c) : NULL;
+}
+
 static struct sc_error *end_page(struct sc_pq_chunk_out *c) {
     struct sc_pq_page_out page = {.rows = c->rows, .nulls = c->slots - c->values, .all_null = !c->values, .range = c->range};
     page.range.set &= !sc_pq_is_geospatial(c->leaf); /* shapes have no order */
     struct body k = {.values = c->slots, .nulls = c->slots - c->values, .rows = (uint32_t)c->rows, .kind = c->o->v2 ? SC_PQ_DATA_V2 : SC_PQ_DATA};
     if (!c->slots) return NULL;
+    if (c->is_undecided && c->values)
+        SC_TRY(decide(c));
     if (c->is_dict && c->values && !c->dict_pages && !dictionary_pays(c)) SC_TRY(leave_dictionary(c));
-    c->raw.n = 0;
+    c->scratch->raw.n = 0;
     k.rep_len = encode_levels(c, &c->rep, c->leaf->max_rep);
     k.def_len = encode_levels(c, &c->def, c->leaf->max_def);
     encode_values(c, &k.encoding);
@@ -254,14 +295,19 @@ static struct sc_error *end_page(struct sc_pq_chunk_out *c) {
 
 static struct sc_error *put_piece(struct sc_pq_chunk_out *c, const struct sc_vec *v, const struct sc_pq_slots *s, uint32_t from, uint32_t n) {
     uint32_t m = 0;
-    c->tmp.n = 0;
-    uint32_t *rows = (uint32_t *)(void *)sc_buf_reserve(&c->tmp, (size_t)n * 4);
+    c->scratch->tmp.n = 0;
+    uint32_t *rows = (uint32_t *)(void *)sc_buf_reserve(&c->scratch->tmp, (size_t)n * 4);
     SC_TRY_ALLOC(rows);
-    for (uint32_t i = from; i < from + n; i++) {
-        rows[m] = s->row[i];
-        m += s->row[i] != SC_PQ_NO_ROW;
+    const uint32_t *all = s->row + from;
+    uint32_t absent = 0;
+    for (uint32_t i = 0; i < n; i++)
+        absent += all[i] == SC_PQ_NO_ROW;
+    for (uint32_t i = 0; absent && i < n; i++) {
+        rows[m] = all[i];
+        m += all[i] != SC_PQ_NO_ROW;
     }
-    c->tmp.n = (size_t)n * 4;
+    m = n - absent;
+    c->scratch->tmp.n = (size_t)n * 4;
     if (c->leaf->max_def) sc_put_bytes(&c->def, s->def + from, n);
     if (c->leaf->max_rep) sc_put_bytes(&c->rep, s->rep + from, n);
     if (c->def.failed || c->rep.failed) return sc_error_no_memory();
@@ -273,7 +319,7 @@ static struct sc_error *put_piece(struct sc_pq_chunk_out *c, const struct sc_vec
     c->rows += begun;
     c->slots += n;
     c->values += m;
-    return put_values(c, v, rows, m);
+    return put_values(c, v, absent ? rows : all, m);
 }
 
 static bool is_full(const struct sc_pq_chunk_out *c) {
@@ -300,8 +346,8 @@ struct sc_error *sc_pq_chunk_end(struct sc_pq_chunk_out *c, struct sc_pq_page_ou
     SC_TRY(end_page(c));
     if (c->is_dict) put_bloom(c, c->dict.cells, c->dict.n);
     if (!c->dict_pages) return NULL;
-    c->raw.n = 0;
-    sc_pq_cells_put(&c->raw, (enum sc_pq_cell)c->cell, (uint32_t)c->leaf->length, c->dict.cells, c->dict.n);
+    c->scratch->raw.n = 0;
+    sc_pq_cells_put(&c->scratch->raw, (enum sc_pq_cell)c->cell, (uint32_t)c->leaf->length, c->dict.cells, c->dict.n);
     return make_page(c, &(struct body){.kind = SC_PQ_DICTIONARY, .values = c->dict.n, .encoding = c->o->v2 ? SC_PQ_PLAIN : SC_PQ_PLAIN_DICT}, dict);
 }
 
@@ -315,16 +361,21 @@ void sc_pq_chunk_clear(struct sc_pq_chunk_out *c) {
     sc_pq_dict_out_clear(&c->dict);
     if (c->stamps) memset(c->stamps, 0, (size_t)c->n_stamps * sizeof *c->stamps);
     if (c->bloom) memset(c->bloom, 0, (size_t)c->bloom_most * SC_PQ_BLOOM_BLOCK);
-    c->is_dict = c->may_dict;
+    begin_chunk(c);
     c->dict_pages = 0;
     memset(c->used, 0, sizeof c->used);
     c->all_slots = c->all_nulls = c->plain_bytes = c->packed_bytes = 0;
 }
 
+void sc_pq_scratch_free(struct sc_pq_scratch *s) {
+    sc_buf_free(&s->raw);
+    sc_buf_free(&s->tmp);
+    sc_pq_buf_free(&s->packed);
+}
+
 void sc_pq_chunk_free(struct sc_pq_chunk_out *c) {
-    struct sc_buf *all[] = {&c->def, &c->rep, &c->codes, &c->plain, &c->raw, &c->tmp};
+    struct sc_buf *all[] = {&c->def, &c->rep, &c->codes, &c->plain};
     for (size_t i = 0; i < SC_COUNTOF(all); i++) sc_buf_free(all[i]);
-    sc_pq_buf_free(&c->packed);
     sc_pq_dict_out_free(&c->dict);
     sc_arena_free(&c->mem);
     free(c->stamps);

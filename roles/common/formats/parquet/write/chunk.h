@@ -19,12 +19,20 @@ struct sc_pq_page_out {
     struct sc_pq_range range;
 };
 
+/* Room for the work of one call, which all chunks of a file share. */
+struct sc_pq_scratch {
+    struct sc_buf raw, tmp;
+    struct sc_pq_buf packed;
+};
+void sc_pq_scratch_free(struct sc_pq_scratch *s);
+
 struct sc_pq_chunk_out {
     /* Set by the owner, for good. */
     const struct sc_pq_node *leaf;
     const struct sc_type *type;
     const struct sc_pq_write_options *o;
     struct sc_pq_packer *packer;
+    struct sc_pq_scratch *scratch;
     bool may_dict;
     double bloom_fpp; /* 0: no Bloom filter */
     uint32_t bloom_most; /* blocks, a power of two */
@@ -36,6 +44,7 @@ struct sc_pq_chunk_out {
     SC_VEC(struct sc_pq_page_out) pages;
     struct sc_pq_dict_out dict;
     bool is_dict;        /* codes are being collected */
+    bool is_undecided;              /* numbers are collected plain, until the first page shows whether they repeat */
     uint32_t dict_pages; /* that have codes */
     uint32_t used[SC_PQ_ENCODINGS]; /* data pages of each encoding */
     uint32_t *bloom;     /* bloom_most blocks */
@@ -49,8 +58,6 @@ struct sc_pq_chunk_out {
     struct sc_pq_range range;
 
     uint64_t all_slots, all_nulls, plain_bytes, packed_bytes; /* of the chunk's finished pages, headers included */
-    struct sc_buf raw, tmp;
-    struct sc_pq_buf packed;
 };
 
 struct sc_error *sc_pq_chunk_init(struct sc_pq_chunk_out *c);

@@ -1,5 +1,6 @@
 #include "shred.h"
 
+#include "roles/common/column/loops.h"
 #include "variants.h"
 
 struct shredder {
@@ -119,7 +120,10 @@ struct sc_error *sc_pq_shred(struct sc_arena *a, const struct sc_pq_tree *t, uin
     struct shredder w = {a, t, leaf, ctx};
     struct sc_pq_slots s;
     SC_TRY(make_slots(a, n, &s));
-    for (uint32_t i = 0; i < n; i++) s.row[i] = sel ? sel[i] : i;
+    if (sel)
+        memcpy(s.row, sel, (size_t)n * sizeof *sel);
+    for (uint32_t i = 0, *row = s.row; !sel && i < n; i++)
+        row[i] = i;
     const struct sc_pq_node *top = &t->nodes[node];
     const bool is_dense = top->is_leaf && !v->valid && v->phys != SC_P_NONE; /* every slot has a value */
     memset(s.def, is_dense && top->repetition == SC_PQ_OPTIONAL, n);

@@ -21,6 +21,7 @@ struct writer {
     struct sc_arena mem, batch; /* the file's; one batch's */
     struct sc_pq_tree tree;
     struct sc_pq_chunk_out *chunks; /* one a leaf */
+    struct sc_pq_scratch scratch;
     struct sc_pq_total *totals;     /* likewise, for a table's data file; else NULL */
     SC_VEC(struct sc_pq_done_group) groups;
     uint64_t at, rows, group_rows; /* bytes written; rows of finished groups, of this one */
@@ -80,6 +81,7 @@ static struct sc_error *set_up_chunk(struct writer *w, uint32_t leaf) {
     c->type = w->tree.types[w->tree.leaves[leaf]];
     c->calendar = sc_pq_calendar_for(&w->calendar, c->leaf, c->type);
     c->o = &w->o;
+    c->scratch = &w->scratch;
     c->packer = &w->o.packer;
     c->may_dict = !sc_pq_option_for(&w->o, "parquet.enable.dictionary", path, &s) || !sc_str_ieqc(s, "false");
     SC_TRY(choose_bloom(w, path, c));
@@ -152,6 +154,7 @@ void sc_pq_discard(struct sc_file_writer *base) {
     if (!base) return;
     struct writer *w = writer_of(base);
     for (uint32_t i = 0; w->chunks && i < w->tree.n_leaves; i++) sc_pq_chunk_free(&w->chunks[i]);
+    sc_pq_scratch_free(&w->scratch);
     sc_pq_packer_free(&w->o.packer);
     sc_arena_free(&w->batch);
     sc_arena_free(&w->mem);

@@ -155,7 +155,8 @@ static void write_lists(struct sc_arena *a, struct sc_pq_node *nodes, uint32_t n
     struct sc_pq_slots s = {6, (uint32_t[]){0, 1, SC_PQ_NO_ROW, SC_PQ_NO_ROW, 2, 3}, (uint8_t[]){(uint8_t)top, (uint8_t)top, 0, (uint8_t)(top - 1), (uint8_t)top, (uint8_t)top},
                             (uint8_t[]){0, 1, 0, 0, 0, 0}};
     ok(sc_pq_write_options_read(NULL, 0, &o));
-    struct sc_pq_chunk_out c = {.leaf = &nodes[leaf], .type = types[leaf], .o = &o, .packer = &o.packer};
+    struct sc_pq_scratch scratch = {0};
+    struct sc_pq_chunk_out c = {.leaf = &nodes[leaf], .type = types[leaf], .o = &o, .packer = &o.packer, .scratch = &scratch};
     struct sc_pq_page_out dict;
     struct sc_pq_done done;
     struct sc_field f = {nodes[1].name, sc_type_of(SC_T_INT), true};
@@ -171,6 +172,7 @@ static void write_lists(struct sc_arena *a, struct sc_pq_node *nodes, uint32_t n
     sc_put_u32(file, (uint32_t)(file->n - at));
     sc_put_bytes(file, "PAR1", 4);
     sc_pq_chunk_free(&c);
+    sc_pq_scratch_free(&scratch);
 }
 
 static void check_lists(struct sc_pq_node *nodes, uint32_t n_nodes, bool has_null) {
