@@ -9,8 +9,12 @@ static inline __attribute__((always_inline)) void put_base(struct sc_buf *b, str
     if (!to) return;
     for (size_t g = 0; g < groups; g++) {
         uint64_t all = 0;
-#pragma GCC unroll 8
-        for (size_t k = 0; k < bytes; k++) all = all << 8 | (g * bytes + k < s.n ? (unsigned char)s.p[g * bytes + k] : 0);
+        if (s.n >= 8) { /* the last words overlap */
+            const size_t at = SC_MIN(g * bytes, s.n - 8);
+            memcpy(&all, s.p + at, 8);
+            all = __builtin_bswap64(all) << 8 * (g * bytes - at) >> (64 - 8 * bytes);
+        }
+        for (size_t k = 0; s.n < 8 && k < bytes; k++) all = all << 8 | (g * bytes + k < s.n ? (unsigned char)s.p[g * bytes + k] : 0);
 #pragma GCC unroll 8
         for (unsigned k = 0; k < group; k++) to[g * group + k] = alphabet[all >> (group - 1 - k) * bits & ((1u << bits) - 1)];
     }

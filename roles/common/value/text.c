@@ -21,8 +21,7 @@ static inline uint64_t eight_digits(uint64_t v) {
     return tens | (quarters - tens * 10) << 8;
 }
 
-/* At least `width` digits. */
-static size_t put_u64(char *out, uint64_t v, unsigned width) {
+static size_t put_any_u64(char *out, uint64_t v, unsigned width) {
     char d[20];
     unsigned n = 0;
     if (v < 100000000 && width && width <= 8) {
@@ -53,14 +52,23 @@ static size_t put_u64(char *out, uint64_t v, unsigned width) {
         return n + 8;
     }
     if (v >= 100000000) {
-        const size_t high = put_u64(out, v / 100000000, width - 8);
-        return high + put_u64(out + high, v % 100000000, 8);
+        const size_t high = put_any_u64(out, v / 100000000, width - 8);
+        return high + put_any_u64(out + high, v % 100000000, 8);
     }
     do d[n++] = (char)('0' + v % 10);
     while (v /= 10);
     while (n < width) d[n++] = '0';
     for (unsigned i = 0; i < n; i++) out[i] = d[n - 1 - i];
     return n;
+}
+
+/* At least `width` digits. Those of dates and times are few, and their number is known. */
+static inline __attribute__((always_inline)) size_t put_u64(char *out, uint64_t v, unsigned width) {
+    if (!(width == 2 && v < 100) && !(width == 4 && v < 10000)) return put_any_u64(out, v, width);
+    uint32_t rest = (uint32_t)v;
+#pragma GCC unroll 4
+    for (unsigned i = width; i-- > 0; rest /= 10) out[i] = (char)('0' + rest % 10);
+    return width;
 }
 
 size_t sc_text_i64(char *out, int64_t v) {

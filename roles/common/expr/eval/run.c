@@ -577,6 +577,12 @@ static struct sc_error *run_dispatch(struct sc_run *r, const struct step *s) {
 
 /* ---- values put together from several ---- */
 
+/* Sets the words from `first` to `last`, which cover the selection. */
+static void selection_bits(const struct selection *sel, uint32_t first, uint32_t last, uint64_t *bits) {
+    for (uint32_t w = first; w <= last; w++) bits[w] = sel->rows ? 0 : sc_bitmap_first(sel->n - w * 64);
+    if (sel->rows) sc_bitmap_of_rows(sel->rows, sel->n, bits);
+}
+
 /* Starts or goes on: the register has a buffer of its own and bits for every row. */
 static struct sc_error *run_blend(struct sc_run *r, const struct step *s) {
     const struct selection *sel = &r->sels[s->sel];
@@ -594,8 +600,7 @@ static struct sc_error *run_blend(struct sc_run *r, const struct step *s) {
     if (!is_null && !valid && s->kind == STEP_FIRST) return NULL;
     uint64_t chosen[SC_BITS_WORDS(SC_BATCH_ROWS_MAX)];
     const uint32_t first = sel->rows ? sel->rows[0] / 64 : 0, last = (sel->rows ? sel->rows[sel->n - 1] : sel->n - 1) / 64;
-    for (uint32_t w = first; w <= last; w++) chosen[w] = sel->rows ? 0 : sc_bitmap_first(sel->n - w * 64);
-    if (sel->rows) sc_bitmap_of_rows(sel->rows, sel->n, chosen);
+    selection_bits(sel, first, last, chosen);
     for (uint32_t w = first; w <= last; w++) /* a COALESCE comes back to rows that were null; bits past the rows stay set, for run_logic */
         out->valid[w] = (out->valid[w] & ~chosen[w]) | (is_null ? 0 : valid ? valid[w] & chosen[w] : chosen[w]);
     return NULL;
@@ -629,13 +634,15 @@ static struct sc_error *run_logic(struct sc_run *r, const struct step *s) {
             for (uint32_t i = 0; i < r->rows; i++) o[i] &= x[i];
         return NULL;
     }
-    if (!sel->rows && m) {
+    if (m && sel->n >= r->rows / 8) { /* a row that is not selected is as if it had the value that changes nothing */
         const uint64_t flip = is_or ? 0 : UINT64_MAX;
-        for (uint32_t i = 0, n = sel->n; i < n; i += 64) {
-            const uint64_t a_valid = out->valid[i / 64], b_valid = v.valid ? v.valid[i / 64] : UINT64_MAX;
-            const uint64_t decided = ((sc_bitmap_pack(o + i, n - i) ^ flip) & a_valid) | ((sc_bitmap_pack(x + i, n - i) ^ flip) & b_valid);
+        uint64_t chosen[SC_BITS_WORDS(SC_BATCH_ROWS_MAX)];
+        selection_bits(sel, 0, (r->rows - 1) / 64, chosen);
+        for (uint32_t i = 0, n = r->rows; i < n; i += 64) {
+            const uint64_t a_valid = out->valid[i / 64], b_valid = (v.valid ? v.valid[i / 64] : UINT64_MAX) | ~chosen[i / 64];
+            const uint64_t decided = ((sc_bitmap_pack(o + i, n - i) ^ flip) & a_valid) | ((sc_bitmap_pack(x + i, n - i) ^ flip) & b_valid & chosen[i / 64]);
             sc_bitmap_unpack(decided ^ flip, n - i, o + i);
-            out->valid[i / 64] = decided | (a_valid & b_valid) | ~sc_bitmap_first(n - i);
+            out->valid[i / 64] = decided | (a_valid & b_valid);
         }
         return NULL;
     }

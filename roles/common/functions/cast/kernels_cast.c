@@ -132,8 +132,8 @@ static sc_kernel_fn choose_decimal(const struct sc_expr *e, uint8_t *flags) {
                                              {k_up_int32_t_int64_t, k_up_int32_t_sc_i128}, {k_up_int64_t_int64_t, k_up_int64_t_sc_i128},
                                              {NULL, k_up_sc_i128_sc_i128}};
     const struct sc_type *from = e->args[0]->type, *to = e->type;
-    if (from->id == SC_T_BOOLEAN || to->scale < from->scale || !sc_cast_is_total(from, to)) return k_exact;
-    sc_kernel_fn f = table[e->args[0]->phys - SC_P_I8][e->phys == SC_P_I128];
+    if (to->scale < from->scale || !(from->id == SC_T_BOOLEAN ? to->precision > to->scale : sc_cast_is_total(from, to))) return k_exact;
+    sc_kernel_fn f = table[from->id == SC_T_BOOLEAN ? 0 : e->args[0]->phys - SC_P_I8][e->phys == SC_P_I128];
     if (f) *flags |= SC_K_DENSE;
     return f ? f : k_exact;
 }

@@ -315,7 +315,7 @@ static struct sc_error *k_sort(struct sc_call *c) { /* sort_array: nulls are sma
         struct sc_build *to = sc_call_open(c, i);
         struct sc_items l = sc_call_items(c, 0, i), keys = sc_call_items(c, c->n_args > 2 ? 2 : 0, i); /* of collated strings */
         const bool up = SC_ARG(c, uint8_t, 1, i);
-        if (c->n_args == 2 && l.n <= FEW_ELEMENTS && has_plain_integers(l.v) && l.v->phys == to->phys) {
+        if (keys.v->data == l.v->data && keys.off == l.off && l.n <= FEW_ELEMENTS && has_plain_integers(l.v) && l.v->phys == to->phys) {
             put_few_sorted(l, up, to);
             continue;
         }

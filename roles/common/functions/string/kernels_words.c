@@ -142,8 +142,8 @@ static struct sc_error *k_locate(struct sc_call *c) {
 /* ---- put together ---- */
 
 static struct sc_error *overlay(struct sc_call *c, uint32_t i, struct sc_buf *b) {
-    bool bytes = is_binary(c);
     struct sc_str s = sc_arg_str(c, 0, i), with = sc_arg_str(c, 1, i);
+    const bool bytes = is_binary(c) || (sc_is_ascii(s) && sc_is_ascii(with));
     int64_t pos = SC_ARG(c, int32_t, 2, i), len = SC_ARG(c, int32_t, 3, i);
     if (len < 0) len = (int64_t)(bytes ? with.n : sc_chars(with));
     put_text(b, sc_substring(s, 1, pos - 1, bytes));
@@ -277,8 +277,9 @@ static struct sc_error *translate(struct sc_call *c, uint32_t i, struct sc_buf *
         unsigned char *to = sc_buf_reserve(b, s.n);
         size_t n = 0;
         for (size_t k = 0; to && k < s.n; k++) {
-            to[n] = table[(unsigned char)s.p[k]];
-            n += table[(unsigned char)s.p[k]] != DELETED;
+            const uint8_t x = table[(unsigned char)s.p[k]];
+            to[n] = x;
+            n += x != DELETED;
         }
         b->n += n;
         return NULL;
