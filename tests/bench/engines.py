@@ -182,7 +182,7 @@ def polars(tables, runs, queries, answers):
 def clickhouse(tables, runs, queries, answers):
     from chdb.session import Session
     db, formats = Session(), {"parquet": "Parquet", "csv": "CSVWithNames", "json": "JSONEachRow"}
-    for setting in f"max_threads = {CORES}", "join_use_nulls = 1", "aggregate_functions_null_for_empty = 1":
+    for setting in f"max_threads = {CORES}", "join_use_nulls = 1", "aggregate_functions_null_for_empty = 1", "use_query_condition_cache = 0":
         db.query(f"SET {setting}")
     for t, (f, path) in tables.items():
         db.query(f"CREATE VIEW {t} AS SELECT * FROM file('{path}{'/*.parquet' if os.path.isdir(path) else ''}', {formats[f]})")

@@ -37,7 +37,7 @@ static const struct sc_type *sum_type(unsigned scale) {
 
 static void init_count(void *s) { *(int64_t *)s = 0; }
 
-static struct sc_error *update_count(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
+SC_WIDE static struct sc_error *update_count(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, const uint32_t *sel,
                                      uint32_t n, struct sc_agg_heap *heap) {
     (void)f;
     (void)heap;
@@ -88,7 +88,7 @@ static void init_exact(void *s) { memset(s, 0, sizeof(struct exact)); }
 /* The sum of the numbers x[sel[i]], or x[i], at most SC_AGG_CHUNK of them. Numbers within 53 bits, the usual case, cannot overflow 64;
  * halves of others cannot either. */
 #define TOTAL(T)                                                                                                                  \
-    static sc_i128 total_##T(const T *x, const uint32_t *sel, uint32_t n) {                                                       \
+    SC_WIDE static sc_i128 total_##T(const T *x, const uint32_t *sel, uint32_t n) {                                               \
         const uint64_t bound = (uint64_t)1 << 53;                                                                                 \
         uint64_t sum = 0, wide = 0, low = 0;                                                                                      \
         int64_t high = 0;                                                                                                         \
@@ -117,7 +117,7 @@ TOTAL(int64_t)
 #undef TOTAL
 
 #define EXACT(T)                                                                                                                  \
-    static struct sc_error *update_##T(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, \
+    SC_WIDE static struct sc_error *update_##T(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, \
                                        const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap) {                               \
         (void)f, (void)n_args, (void)heap;                                                                                        \
         T buf[SC_AGG_CHUNK];                                                                                                      \

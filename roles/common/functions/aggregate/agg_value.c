@@ -33,7 +33,7 @@ static struct sc_error *keep(struct sc_agg_heap *heap, struct sc_strv v, struct 
 #define LESS_REAL(x, y) (((x) < (y)) | (((x) == (x)) & ((y) != (y)))) /* NaN is the greatest */
 
 #define EXTREME(name, T, member, less)                                                                                            \
-    static struct sc_error *update_##name(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, \
+    SC_WIDE static struct sc_error *update_##name(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *args, uint32_t n_args, \
                                           const uint32_t *sel, uint32_t n, struct sc_agg_heap *heap) {                            \
         (void)n_args, (void)heap;                                                                                                 \
         T buf[SC_AGG_CHUNK];                                                                                                      \

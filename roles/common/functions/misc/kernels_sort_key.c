@@ -47,7 +47,7 @@ static struct sc_error *encode_row(struct sc_call *c, uint32_t row, struct sc_bu
     return NULL;
 }
 
-/* The same bytes, a column at a time, for 64-bit integers without nulls. */
+/* The same bytes, a column at a time, for 64-bit integers whose nulls, if any, make the result null. */
 static struct sc_error *encode_words(struct sc_call *c, uint32_t width) {
     const size_t size = (size_t)c->n * width;
     char *bytes = sc_arena_alloc(c->heap, size), *column = bytes;
@@ -72,10 +72,12 @@ static struct sc_error *k_sort_key(struct sc_call *c) {
     uint32_t width = 0;
     for (uint32_t k = 1; k < c->n_args; k++) {
         const struct sc_vec *key = &c->args[k];
-        if (key->form != SC_FLAT || key->valid || key->phys != SC_P_I64 || sc_phys_of(key->type) != SC_P_I64)
+        const bool marks_nulls = key->valid && !(order_of(c->e, k) & SC_KEY_REQUIRED);
+        if (key->form != SC_FLAT || marks_nulls || key->phys != SC_P_I64 || sc_phys_of(key->type) != SC_P_I64)
             return sc_call_texts(c, encode_row);
         width += (uint32_t)sizeof(uint64_t) + !(order_of(c->e, k) & SC_KEY_REQUIRED);
     }
+    c->made_null = sc_merge_valid(c->args, c->n_args, c->total, c->valid);
     return encode_words(c, width);
 }
 

@@ -304,6 +304,10 @@ static bool waits(const struct agg_state *s) {
     return b && (b->is_on || (!s->has_runs && s->rows < s->table->n * HOT_ROWS && sc_agg_buffer_pays(b, s->table, s->op->spills[s->w->thread].used)));
 }
 
+SC_WIDE static void repeat_group(unsigned char **rows, size_t n, unsigned char *group) {
+    for (size_t i = 0; i < n; i++) rows[i] = group;
+}
+
 static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum sc_flow *flow) {
     struct agg_state *s = state;
     struct sc_aggregate *op = s->op;
@@ -328,8 +332,7 @@ static struct sc_error *push_batch(void *state, const struct sc_batch *in, enum 
     } else { /* one group for all */
         uint32_t one = 1;
         if (!s->table->n) SC_TRY(sc_groups_find(s->table, NULL, NULL, NULL, 1, m->rows, &one));
-        unsigned char **rows = m->rows, *only = sc_rows_first(&s->table->rows, 0);
-        for (uint32_t i = 0; i < n; i++) rows[i] = only;
+        repeat_group(m->rows, n, sc_rows_first(&s->table->rows, 0));
         SC_TRY(update(s, in, sel, n, m->rows));
     }
     return sc_agg_compact(m, s->table);

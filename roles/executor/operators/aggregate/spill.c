@@ -61,10 +61,11 @@ struct sc_error *sc_agg_table_init(struct sc_aggregate *op, struct sc_groups *g)
     return NULL;
 }
 
-void sc_agg_states(const struct sc_agg_call *c, unsigned char *const *rows, uint32_t n, void **states) {
-    const size_t offset = c->state;
-    for (uint32_t i = 0; i < n; i++) states[i] = rows[i] + offset;
+SC_WIDE static void add_offset(unsigned char *const *rows, uint32_t n, size_t offset, void **states) {
+    for (size_t i = 0; i < n; i++) states[i] = rows[i] + offset;
 }
+
+void sc_agg_states(const struct sc_agg_call *c, unsigned char *const *rows, uint32_t n, void **states) { add_offset(rows, n, c->state, states); }
 
 static struct sc_error *pick_rows(struct sc_agg_mover *m, const struct sc_agg_call *c, const struct sc_vec *cols, bool merges, const uint32_t *sel, uint32_t n,
                                   unsigned char *const *groups) {

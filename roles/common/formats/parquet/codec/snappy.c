@@ -44,6 +44,8 @@ struct state {
 };
 
 typedef void eights_fn(struct state *s, const unsigned char *in_stop, const unsigned char *out_stop);
+typedef bool elements_fn(struct state *s, const unsigned char *in_stop, const unsigned char *out_stop);
+static elements_fn run_any;
 
 static inline uint64_t load(const unsigned char *p) {
     uint64_t w;
@@ -284,10 +286,51 @@ AVX2 static void eights_avx2(struct state *s, const unsigned char *in_stop, cons
     s->op = op;
 }
 
+/* As `copies`, but a literal has no offset, and the rare elements have a length that is too large. */
+#define ELEMENT(t)                                                                                    \
+    {((t) & 3) == 1 ? 0xff : ((t) & 3) == 2 ? 0xffff : 0, ((t) & 3) == 1 ? ((t) & 0xe0) << 3 : 0,     \
+     ((t) & 3) == 1 ? 4 + ((t) >> 2 & 7) : ((t) & 3) == 3 || (((t) & 3) == 0 && (t) >= 240) ? 255 : ((t) >> 2) + 1}
+#define ELEMENT4(t) ELEMENT(t), ELEMENT((t) + 1), ELEMENT((t) + 2), ELEMENT((t) + 3)
+#define ELEMENT16(t) ELEMENT4(t), ELEMENT4((t) + 4), ELEMENT4((t) + 8), ELEMENT4((t) + 12)
+#define ELEMENT64(t) ELEMENT16(t), ELEMENT16((t) + 16), ELEMENT16((t) + 32), ELEMENT16((t) + 48)
+static const struct copy elements[256] = {ELEMENT64(0), ELEMENT64(64), ELEMENT64(128), ELEMENT64(192)};
+
+/* As run_any, for strings, where literals and copies come in no pattern. The next tag is loaded for both cases, and conditional moves choose:
+ * compilers would make a branch of them. */
+AVX2 static bool run_branchless(struct state *s, const unsigned char *in_stop, const unsigned char *out_stop) {
+    while (s->ip < in_stop && s->op < out_stop) {
+        const unsigned char *ip = s->ip, *out = s->out;
+        unsigned char *op = s->op;
+        for (size_t tag = *ip; ip < in_stop && op < out_stop;) {
+            const struct copy *c = &elements[tag];
+            const size_t kind = tag & 3, len = c->len, off = (load(ip + 1) & c->mask) + c->high;
+            const unsigned char *next = ip + kind + 1, *behind_literal = ip + (tag >> 2) + 2;
+            size_t from = (uintptr_t)op - off, most = off, next_tag = *next;
+            __asm__("test %[kind], %[kind]; cmovz %[its_tag], %[tag]; cmovz %[literal], %[from]; cmovz %[behind], %[next]; cmovz %[longest], %[most]"
+                    : [tag] "+&r"(next_tag), [from] "+&r"(from), [next] "+&r"(next), [most] "+&r"(most)
+                    : [kind] "r"(kind), [its_tag] "r"((size_t)*behind_literal), [literal] "r"(ip + 1), [behind] "r"(behind_literal), [longest] "r"((size_t)64)
+                    : "cc");
+            if (SC_UNLIKELY(len > most || off > (size_t)(op - out))) break;
+            _mm256_storeu_si256((__m256i *)(void *)op, load32((const unsigned char *)from));
+            if (SC_UNLIKELY(len > 32)) _mm256_storeu_si256((__m256i *)(void *)(op + 32), load32((const unsigned char *)from + 32));
+            op += len;
+            ip = next;
+            tag = next_tag;
+        }
+        s->ip = ip;
+        s->op = op;
+        if (ip < in_stop && op < out_stop && !step(s)) return false;
+    }
+    return true;
+}
+
+static elements_fn *best_elements(void) { return __builtin_cpu_supports("avx2") ? run_branchless : run_any; }
+
 static eights_fn *best_eights(void) {
     return __builtin_cpu_supports("avx512vbmi") ? eights_wide : __builtin_cpu_supports("avx2") ? eights_avx2 : eights;
 }
 #else
+static elements_fn *best_elements(void) { return run_any; }
 static eights_fn *best_eights(void) { return eights; }
 #endif
 
@@ -325,7 +368,7 @@ static bool run_any(struct state *s, const unsigned char *in_stop, const unsigne
 }
 
 /* Tries both ways in turn; the general one for longer each time that the other finds nothing. */
-static bool run(struct state *s, eights_fn *put_eights) {
+static bool run(struct state *s, eights_fn *put_eights, elements_fn *put_strings) {
     const unsigned char *in_stop = s->in_end - IN_MARGIN, *out_stop = s->out_end - OUT_MARGIN;
     for (size_t stretch = 1; s->ip < in_stop && s->op < out_stop;) {
         const unsigned char *begin = s->op;
@@ -333,14 +376,14 @@ static bool run(struct state *s, eights_fn *put_eights) {
         size_t got = (size_t)(s->op - begin);
         stretch = got >= 32 ? 1 : SC_MIN(stretch * 2, (size_t)8192);
         while (s->ip < in_stop && s->op < out_stop) {
-            if (!run_any(s, in_stop, s->op + SC_MIN(stretch, (size_t)(out_stop - s->op)))) return false;
+            if (!(stretch < 1024 ? run_any : put_strings)(s, in_stop, s->op + SC_MIN(stretch, (size_t)(out_stop - s->op)))) return false;
             if (got < 32 || (s->op - begin) % 8 == 0) break; /* else a value has begun already */
         }
     }
     return true;
 }
 
-static bool decode(const unsigned char *from, size_t n, unsigned char *to, size_t plain, eights_fn *put_eights) {
+static bool decode(const unsigned char *from, size_t n, unsigned char *to, size_t plain, eights_fn *put_eights, elements_fn *put_strings) {
     struct state s = {from, from + n, to, to, to + plain};
     uint64_t len = 0;
     for (unsigned shift = 0;; shift += 7) {
@@ -349,11 +392,11 @@ static bool decode(const unsigned char *from, size_t n, unsigned char *to, size_
         if (!(*s.ip++ & 0x80)) break;
     }
     if (len != plain) return false;
-    if (n > IN_MARGIN && plain > OUT_MARGIN && !run(&s, put_eights)) return false;
+    if (n > IN_MARGIN && plain > OUT_MARGIN && !run(&s, put_eights, put_strings)) return false;
     while (s.ip < s.in_end && s.op < s.out_end)
         if (!step(&s)) return false;
     return s.ip == s.in_end && s.op == s.out_end;
 }
 
-bool sc_snappy_decode(const unsigned char *from, size_t n, unsigned char *to, size_t plain) { return decode(from, n, to, plain, best_eights()); }
-bool sc_snappy_decode_portable(const unsigned char *from, size_t n, unsigned char *to, size_t plain) { return decode(from, n, to, plain, eights); }
+bool sc_snappy_decode(const unsigned char *from, size_t n, unsigned char *to, size_t plain) { return decode(from, n, to, plain, best_eights(), best_elements()); }
+bool sc_snappy_decode_portable(const unsigned char *from, size_t n, unsigned char *to, size_t plain) { return decode(from, n, to, plain, eights, run_any); }
