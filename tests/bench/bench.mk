@@ -12,6 +12,10 @@ bench-kernels: $(BUILD)/bench_kernels ## nanoseconds a row of the expression ker
 bench-functions: all $(BUILD)/bench-venv/ready ## nanoseconds a row of every SQL function and cast beside the peers, the worst first; ONLY=regex of names
 	$(BENCH_VENV)/bin/python tests/bench/function_costs.py $(BIN) '$(ONLY)'
 
+.PHONY: bench-formats
+bench-formats: all ## milliseconds to write and read each format and codec; ONLY=regex such as narrow-csv
+	python3 tests/bench/bench_formats.py $(BIN) '$(ONLY)'
+
 .PHONY: bench-floor
 $(BUILD)/bench_floor: $(BUILD)/obj/tests/bench/bench_floor.o $(LIB_A)
 	$(call say,LINK,$@)

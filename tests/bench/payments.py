@@ -73,6 +73,24 @@ STEPS = (
     Step("previous", "rows", windowed("lag(amount)", f"PARTITION BY card {IN_TURN}")),
 )
 
+BY_DAY = "SELECT date_trunc('day', paid_at) AS d, count(*) AS n FROM payments GROUP BY d"
+# The second sample of the work in scans.py.
+SCANS = (
+    Step("by-day", "rows", summary("max(n) AS most", BY_DAY)),
+    Step("by-clock", "rows", f"SELECT EXTRACT(HOUR FROM paid_at) AS h, {TOTALS} FROM payments GROUP BY h"),
+    Step("score", "rows", "SELECT avg(1 / (1 + exp(-risk)) + ln(risk + 1) * cos(risk * 3)) AS v FROM payments"),
+    Step("bands", "rows", "SELECT sum(CASE WHEN risk > 0.9 OR email IS NULL THEN amount ELSE 0 END) AS v FROM payments"),
+    Step("mail-like", "rows", f"SELECT {TOTALS} FROM payments WHERE email LIKE '%ab%c@%'"),
+    Step("masked", "rows", "SELECT max(concat(substr(iban, 1, 4), '****', lower(right(iban, 6)))) AS v FROM payments"),
+    Step("domains", "rows", "SELECT sum(length(replace(email, '@example', '@'))) AS v FROM payments"),
+    Step("card-digits", "rows", "SELECT min(reverse(CAST(card AS VARCHAR(20)))) AS v FROM payments"),
+    Step("risky", "rows", "SELECT max(iban) AS i, min(email) AS e, max(card) AS c FROM payments WHERE risk > 0.998"),
+    Step("euros", "parquet", "SELECT * FROM payments WHERE currency = 'EUR'"),
+    Step("statement", "csv", "SELECT card, iban, booked_on, amount, currency FROM payments WHERE risk < 0.3"),
+    Step("feed", "json", "SELECT payment_id, merchant_id, iban, risk FROM payments WHERE risk > 0.7"),
+)
+STEPS += SCANS
+
 
 def queries(scratch: Path) -> list[tuple[str, list[str], str, list[str]]]:
     """As suites.queries. All engines get the same text."""

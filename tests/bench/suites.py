@@ -17,7 +17,7 @@ import tpch  # noqa: E402
 import tpcds  # noqa: E402
 
 SUITES = ("tpch", "shuffled", "tpcds", "h2o", "clickbench", "sort", "csv", "json", "parquet")
-GROUPS = {"scans": [step.name for step in scans.STEPS]}  # what stands for several names of queries
+GROUPS = {"scans": [step.name for step in scans.STEPS + payments.SCANS]}  # what stands for several names of queries
 
 
 def split(text):

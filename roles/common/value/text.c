@@ -13,13 +13,16 @@ static size_t put_text(char *out, const char *s) {
     return n;
 }
 
-/* The eight digits of v < 10^8 as bytes 0 … 9 of a word, the first one lowest: halves, quarters and eighths are divided at once. */
-static inline uint64_t eight_digits(uint64_t v) {
-    uint64_t halves = v / 10000 | v % 10000 << 32;
-    uint64_t hundreds = halves * 10486 >> 20 & UINT64_C(0x7f0000007f), quarters = hundreds | (halves - hundreds * 100) << 16;
-    uint64_t tens = quarters * 103 >> 10 & UINT64_C(0x000f000f000f000f);
-    return tens | (quarters - tens * 10) << 8;
+/* The digits of 0 … 99 as bytes 0 … 9 of a word, the first one lowest. */
+#define TEN(x) (x), (x) + 0x100, (x) + 0x200, (x) + 0x300, (x) + 0x400, (x) + 0x500, (x) + 0x600, (x) + 0x700, (x) + 0x800, (x) + 0x900
+static const uint16_t two_digits[100] = {TEN(0), TEN(1), TEN(2), TEN(3), TEN(4), TEN(5), TEN(6), TEN(7), TEN(8), TEN(9)};
+
+static inline uint64_t four_digits(uint32_t v) {
+    const uint32_t high = v * 5243 >> 19; /* v / 100 */
+    return two_digits[high] | (uint32_t)two_digits[v - high * 100] << 16;
 }
+
+static inline uint64_t eight_digits(uint64_t v) { return four_digits((uint32_t)v / 10000) | four_digits((uint32_t)v % 10000) << 32; }
 
 static size_t put_any_u64(char *out, uint64_t v, unsigned width) {
     char d[20];

@@ -10,5 +10,6 @@ struct sc_call;
 struct sc_charset *sc_call_charset(struct sc_call *c, struct sc_str name, enum sc_charset_direction direction);
 /* Makes the first argument the result. False, with the result undefined, if a row is not valid UTF-8. */
 bool sc_call_pass_utf8(struct sc_call *c);
+struct sc_error *sc_kernel_replace(struct sc_call *c); /* of the first three arguments */
 
 #endif

@@ -1,6 +1,7 @@
 /* Functions of regular expressions. */
 #include "base/buf.h"
 #include "base/map.h"
+#include "converters.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/expr/eval/kernel.h"
 #include "roles/common/value/string/regex.h"
@@ -178,7 +179,19 @@ static struct sc_error *replace(struct sc_call *c, uint32_t i, struct sc_buf *b)
     sc_put_bytes(b, s.p + done, s.n - done);
     return NULL;
 }
-SC_TEXTS(k_replace, replace)
+
+/* Is argument k a constant that has none of these characters, and only ASCII? */
+static bool is_plain(const struct sc_call *c, uint32_t k, const char *special) {
+    const struct sc_str s = c->mask[k] ? SC_STR("\\") : sc_arg_str(c, k, 0);
+    for (size_t i = 0; i < s.n; i++)
+        if (s.p[i] < 0 || strchr(special, s.p[i])) return false;
+    return true;
+}
+
+static struct sc_error *k_replace(struct sc_call *c) {
+    const bool is_literal = is_plain(c, 1, "\\^$.|?*+()[]{}") && sc_arg_str(c, 1, 0).n && is_plain(c, 2, "\\$") && !c->mask[3] && SC_ARG(c, int32_t, 3, 0) == 1;
+    return is_literal && sc_call_pass_utf8(c) ? sc_kernel_replace(c) : sc_call_texts(c, replace);
+}
 
 static struct sc_error *prepare_replace(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)env;

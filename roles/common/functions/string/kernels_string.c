@@ -1,6 +1,7 @@
 /* Functions of strings. Positions count characters; in a string of ASCII only they are bytes, which is looked at first.
  * Parts of an argument are not copied: they refer to its bytes, which live as long as the batch. */
 #include "base/utf8.h"
+#include "converters.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/column/short_string.h"
 #include "roles/common/value/string/chars.h"
@@ -195,7 +196,7 @@ static struct sc_error *k_case(struct sc_call *c) {
     return NULL;
 }
 
-static struct sc_error *k_replace(struct sc_call *c) {
+struct sc_error *sc_kernel_replace(struct sc_call *c) {
     SC_EACH(c, i) {
         struct sc_str s = sc_arg_str(c, 0, i), find = sc_arg_str(c, 1, i), with = c->n_args > 2 ? sc_arg_str(c, 2, i) : SC_STR("");
         const char *p = s.p, *end = s.p + s.n, *hit = find.n ? sc_find(s, find) : NULL;
@@ -322,7 +323,7 @@ static const struct sc_kernel sc_kernels_string_table[] = {
     {SC_F_RTRIM, 0, {S}, S, k_trim}, {SC_F_RTRIM, 0, {S, S}, S, k_trim},
     {SC_F_UPPER, 0, {S}, S, k_case}, {SC_F_LOWER, 0, {S}, S, k_case},
     {SC_F_CONCAT, SC_K_VARIADIC, {SB, SB}, SB, k_concat},
-    {SC_F_REPLACE, 0, {S, S}, S, k_replace}, {SC_F_REPLACE, 0, {S, S, S}, S, k_replace},
+    {SC_F_REPLACE, 0, {S, S}, S, sc_kernel_replace}, {SC_F_REPLACE, 0, {S, S, S}, S, sc_kernel_replace},
     {SC_F_LPAD, 0, {SB, I}, SB, k_pad}, {SC_F_LPAD, 0, {SB, I, SB}, SB, k_pad},
     {SC_F_RPAD, 0, {SB, I}, SB, k_pad}, {SC_F_RPAD, 0, {SB, I, SB}, SB, k_pad},
     {SC_F_REVERSE, 0, {SB}, SB, k_reverse},
