@@ -79,7 +79,9 @@ SCANS = (
     Step("by-day", "rows", summary("max(n) AS most", BY_DAY)),
     Step("by-clock", "rows", f"SELECT EXTRACT(HOUR FROM paid_at) AS h, {TOTALS} FROM payments GROUP BY h"),
     Step("score", "rows", "SELECT avg(1 / (1 + exp(-risk)) + ln(risk + 1) * cos(risk * 3)) AS v FROM payments"),
-    Step("bands", "rows", "SELECT sum(CASE WHEN risk > 0.9 OR email IS NULL THEN amount ELSE 0 END) AS v FROM payments"),
+    Step(
+        "bands", "rows", "SELECT sum(CASE WHEN risk > 0.9 OR email IS NULL THEN amount ELSE 0 END) AS v FROM payments"
+    ),
     Step("mail-like", "rows", f"SELECT {TOTALS} FROM payments WHERE email LIKE '%ab%c@%'"),
     Step("masked", "rows", "SELECT max(concat(substr(iban, 1, 4), '****', lower(right(iban, 6)))) AS v FROM payments"),
     Step("domains", "rows", "SELECT sum(length(replace(email, '@example', '@'))) AS v FROM payments"),

@@ -1,4 +1,5 @@
-/* The converters of character sets that a kernel keeps from row to row (kernels_charset.c). */
+/* What the files of string kernels share, such as the converters of character sets that a kernel keeps from row to row.
+ */
 #ifndef SC_FUNCTIONS_CONVERTERS_H
 #define SC_FUNCTIONS_CONVERTERS_H
 
