@@ -9,7 +9,7 @@ static char out[1 << 16];
 static void put_value(const struct sc_vec *v, uint32_t row) {
     struct sc_buf b = {0};
     struct sc_error *e = sc_value_print(&b, v, row, NULL, true);
-    if (!e) strncat(out, (const char *)b.p, b.n);
+    if (!e) strncat(out, sc_buf_str(&b).p, b.n);
     sc_error_free(e);
     sc_buf_free(&b);
 }

@@ -16,7 +16,7 @@ from engine import DISTRIBUTION_SEED, Engine, QueryError
 OVERFLOWS_OF_A_MEAN = {"!ARITHMETIC_OVERFLOW", "!NUMERIC_VALUE_OUT_OF_RANGE.WITH_SUGGESTION"}
 # The C library and Java may round these differently, and the statistics add in another order.
 INEXACT = re.compile(
-    r"(a?(sin|cos|tan)[h2]?|cot|csc|sec|cbrt|exp|expm1|ln|log\w*|pow|power|hypot"
+    r"(a?(sin|cos|tan)[h2]?|cot|csc|sec|cbrt|expm1|log1p|pow|power|hypot"
     r"|std\w*|var_\w+|variance|covar_\w+|corr|regr_\w+|skewness|kurtosis)\("
 )
 TOLERANCE = 1e-14
