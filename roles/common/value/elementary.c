@@ -65,7 +65,7 @@ INLINE double log_of_parts(double m, double k) {
     const double near_root = half_square - (s * (half_square + series) + low);
     const double near_one = f * f * (0.5 - 0.33333333333333333 * f) - low;
     double rest = s * (f - series) - low;
-    rest = (m >= 0x1.6147ap0) & (m < 0x1.6b852p0) ? near_root : rest;
+    rest = ((m >= 0x1.6147ap0) & (m < 0x1.6b852p0)) ? near_root : rest;
     rest = m < 0x1.00001p0 ? near_one : rest;
     rest = m >= 0x1.ffffep0 ? near_one : rest;
     return k * LN2_HIGH - (rest - f);
