@@ -1,6 +1,8 @@
 #include "base/recycle.h"
 
+#include <malloc.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "base/checked.h"
@@ -8,7 +10,8 @@
 #define ALIGNMENT 64u
 #define LEAST_BITS 16
 #define MOST_BITS 23
-#define STEPS 4 /* sizes for each power of two */
+#define LIMIT_PARTS 16 /* under a small limit, rounding a large buffer up would waste too much */
+#define STEPS 4        /* sizes for each power of two */
 #define CLASSES ((size_t)(MOST_BITS - LEAST_BITS) * STEPS)
 
 struct waiting {
@@ -17,11 +20,13 @@ struct waiting {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct waiting *young[CLASSES], *old[CLASSES];
-static size_t waiting_bytes, limit_bytes;
+static size_t waiting_bytes;
+static atomic_size_t limit_bytes;
 
 /* CLASSES: it is not recycled. The checked builds find more if every buffer goes back to malloc. */
 static size_t class_of(size_t bytes) {
-    if (SC_ASAN || bytes <= (size_t)1 << LEAST_BITS || bytes > (size_t)1 << MOST_BITS)
+    if (SC_ASAN || bytes <= (size_t)1 << LEAST_BITS || bytes > (size_t)1 << MOST_BITS ||
+        bytes > limit_bytes / LIMIT_PARTS)
         return CLASSES;
     const size_t bits = 63 - (size_t)__builtin_clzll(bytes - 1);
     return (bits - LEAST_BITS) * STEPS + ((bytes - 1) >> (bits - 2)) % STEPS;
@@ -29,6 +34,31 @@ static size_t class_of(size_t bytes) {
 
 static size_t bytes_of(size_t size_class) {
     return (STEPS + 1 + size_class % STEPS) << (LEAST_BITS - 2 + size_class / STEPS);
+}
+
+/* Takes buffers of at least so many bytes in all, or all there are, as a list. The caller holds the lock. */
+static struct waiting *evict(size_t bytes) {
+    struct waiting *evicted = NULL;
+    for (size_t i = 0, taken = 0; i < 2 * CLASSES && taken < bytes;) {
+        struct waiting **list = i < CLASSES ? &old[i] : &young[i - CLASSES], *w = *list;
+        if (!w) {
+            i++;
+            continue;
+        }
+        *list = w->next;
+        w->next = evicted;
+        evicted = w;
+        taken += bytes_of(i % CLASSES);
+        waiting_bytes -= bytes_of(i % CLASSES);
+    }
+    return evicted;
+}
+
+static void free_list(struct waiting *w) {
+    for (struct waiting *next; w; w = next) {
+        next = w->next;
+        free(w);
+    }
 }
 
 void *sc_recycle_alloc_aligned(size_t bytes) {
@@ -41,7 +71,9 @@ void *sc_recycle_alloc_aligned(size_t bytes) {
         *list = found->next;
         waiting_bytes -= bytes_of(size_class);
     }
+    struct waiting *evicted = found ? NULL : evict(bytes_of(size_class)); /* so that waiting buffers raise no peak */
     pthread_mutex_unlock(&lock);
+    free_list(evicted);
     return found ? found : aligned_alloc(ALIGNMENT, bytes_of(size_class));
 }
 
@@ -51,7 +83,8 @@ void *sc_recycle_alloc(size_t bytes) {
 
 void sc_recycle_free(void *p, size_t bytes) {
     const size_t size_class = class_of(bytes);
-    if (p && size_class < CLASSES) {
+    /* The limit may have been lower when it was allocated. */
+    if (p && size_class < CLASSES && (uintptr_t)p % ALIGNMENT == 0 && malloc_usable_size(p) >= bytes_of(size_class)) {
         struct waiting *w = p;
         pthread_mutex_lock(&lock);
         if (waiting_bytes + bytes_of(size_class) <= limit_bytes) {
@@ -77,10 +110,7 @@ void sc_recycle_expire(void) {
     }
     pthread_mutex_unlock(&lock);
     for (size_t size_class = 0; size_class < CLASSES; size_class++)
-        for (struct waiting *w = expired[size_class], *next; w; w = next) {
-            next = w->next;
-            free(w);
-        }
+        free_list(expired[size_class]);
 }
 
 void sc_recycle_set_limit(size_t bytes) {

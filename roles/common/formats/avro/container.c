@@ -1,6 +1,7 @@
 #include "container.h"
 
 #include <libdeflate.h>
+#include <zlib.h>
 #include <zstd.h>
 
 #include "roles/common/formats/io/pack.h"
@@ -160,14 +161,18 @@ bool sc_avro_unpack(uint8_t codec, struct sc_str from, struct sc_buf *to, struct
     return ok;
 }
 
+/* libdeflate is faster, but its blocks of rows are larger. */
 static struct sc_error *deflate_block(struct sc_str from, int level, struct sc_buf *to) {
-    struct libdeflate_compressor *c = libdeflate_alloc_compressor(level < 0 ? 6 : level);
-    const size_t most = libdeflate_deflate_compress_bound(c, from.n);
-    unsigned char *out = c ? sc_buf_reserve(to, most) : NULL;
-    const size_t written = out ? libdeflate_deflate_compress(c, from.p, from.n, out, most) : 0;
-    to->n += written;
-    libdeflate_free_compressor(c);
-    return written ? NULL : sc_error_no_memory();
+    z_stream z = {.next_in = (Bytef *)(uintptr_t)from.p, .avail_in = (uInt)from.n};
+    if (deflateInit2(&z, level, Z_DEFLATED, -MAX_WBITS, 8, Z_DEFAULT_STRATEGY) != Z_OK) return sc_error_no_memory();
+    size_t most = deflateBound(&z, (uLong)from.n);
+    unsigned char *out = sc_buf_reserve(to, most);
+    z.next_out = out;
+    z.avail_out = (uInt)most;
+    bool ok = out && deflate(&z, Z_FINISH) == Z_STREAM_END;
+    if (ok) to->n += most - z.avail_out;
+    deflateEnd(&z);
+    return ok ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *snap_block(struct sc_str from, struct sc_buf *to) {

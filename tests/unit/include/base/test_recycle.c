@@ -27,19 +27,21 @@ static void the_limit_and_age_decide_what_waits(void **state) {
     const size_t bytes = (size_t)1 << 20;
     if (SC_ASAN) /* nothing waits */
         return;
-    sc_recycle_set_limit(bytes);
-    void *first = sc_recycle_alloc(bytes), *second = sc_recycle_alloc(bytes), *third = sc_recycle_alloc(bytes);
-    sc_recycle_free(first, bytes);
-    sc_recycle_free(second, bytes); /* beyond the limit */
+    void *buffers[18];
+    sc_recycle_set_limit(16 * bytes);
+    for (size_t i = 0; i < SC_COUNTOF(buffers); i++)
+        buffers[i] = sc_recycle_alloc(bytes);
+    for (size_t i = 0; i < 17; i++) /* the last is beyond the limit */
+        sc_recycle_free(buffers[i], bytes);
     sc_recycle_expire();
-    assert_ptr_equal(sc_recycle_alloc(bytes - 1), first);
-    sc_recycle_free(first, bytes - 1);
+    assert_ptr_equal(sc_recycle_alloc(bytes - 1), buffers[15]);
+    sc_recycle_free(buffers[15], bytes - 1);
     sc_recycle_expire();
     sc_recycle_expire();
-    sc_recycle_free(third, bytes); /* there is room again */
-    assert_ptr_equal(sc_recycle_alloc(bytes), third);
+    sc_recycle_free(buffers[17], bytes); /* there is room again */
+    assert_ptr_equal(sc_recycle_alloc(bytes), buffers[17]);
     sc_recycle_set_limit(0);
-    sc_recycle_free(third, bytes);
+    sc_recycle_free(buffers[17], bytes);
 }
 
 int main(void) {

@@ -36,7 +36,8 @@ struct sc_error *sc_pq_packer_choose(struct sc_str name, struct sc_pq_packer *re
 /* Each returns the compressed size, 0 when memory is exhausted; `cap` is the codec's bound for n. */
 
 static size_t gzip(struct sc_pq_packer *p, const unsigned char *from, size_t n, unsigned char *to, size_t cap) {
-    if (!p->state) p->state = libdeflate_alloc_compressor(p->level < 0 ? 6 : p->level);
+    const int level = p->level < 0 ? 6 : p->level; /* zlib's; from 6 on, it takes the next of libdeflate for files that are no larger */
+    if (!p->state) p->state = libdeflate_alloc_compressor(level + (level >= 6));
     return p->state ? libdeflate_gzip_compress(p->state, from, n, to, cap) : 0;
 }
 
