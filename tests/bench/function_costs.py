@@ -103,7 +103,7 @@ class Peer:
                     return max(self.seconds(text) - min(map(self.scan_seconds, columns)), 0) * 1e9 / ROWS
             except KeyboardInterrupt:
                 raise
-            except BaseException:  # each engine has its own for what it lacks, and a panic of Rust is no Exception
+            except BaseException:  # each engine has its own errors, and Rust's panics are not Exceptions
                 continue
         return None
 

@@ -177,7 +177,7 @@ static struct sc_error *k_case(struct sc_call *c) {
         const struct sc_strv *s = &SC_ARG(c, struct sc_strv, 0, i);
         char *to;
         size_t n = s->n;
-        if (n <= SC_STRV_INLINE) { /* its length is no letter */
+        if (n <= SC_STRV_INLINE) { /* the byte of its length is below every letter */
             bytes16 x;
             memcpy(&x, s, sizeof x);
             x = flip_letters(x, first);
