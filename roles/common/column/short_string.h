@@ -5,21 +5,29 @@
 
 #include "type.h"
 
-/* *to = sc_strv_make(p, n), for a string in a buffer that may be read up to `end`. Little-endian. */
+/* *to = sc_strv_make(p, n), without a branch: SC_STRV_INLINE bytes from p on must be readable. Little-endian. */
+static inline void sc_strv_store_padded(struct sc_strv *to, const char *p, uint32_t n) {
+    static const unsigned char keep[2 * SC_STRV_INLINE] = {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
+    const unsigned char *mask = keep + SC_STRV_INLINE - SC_MIN(n, (uint32_t)SC_STRV_INLINE);
+    const uint64_t is_long = 0 - (uint64_t)(n > SC_STRV_INLINE);
+    uint32_t prefix, prefix_mask;
+    uint64_t rest, rest_mask;
+    memcpy(&prefix, p, 4);
+    memcpy(&prefix_mask, mask, 4);
+    memcpy(&rest, p + 4, 8);
+    memcpy(&rest_mask, mask + 4, 8);
+    const uint64_t head = n | (uint64_t)(prefix & prefix_mask) << 32;
+    rest = (rest & rest_mask & ~is_long) | ((uintptr_t)p & is_long);
+    memcpy(to, &head, 8);
+    memcpy(to->rest, &rest, 8);
+}
+
+/* The same for a string in a buffer that may be read up to `end`. */
 static inline void sc_strv_store(struct sc_strv *to, const char *p, uint32_t n, const char *end) {
-    if (n > SC_STRV_INLINE || end - p < (ptrdiff_t)SC_STRV_INLINE) {
+    if (end - p < (ptrdiff_t)SC_STRV_INLINE)
         *to = sc_strv_make(p, n);
-        return;
-    }
-    uint32_t prefix;
-    uint64_t rest;
-    memcpy(&prefix, p, sizeof prefix);
-    memcpy(&rest, p + sizeof prefix, sizeof rest);
-    uint32_t half_bits = n > sizeof prefix ? 4 * (n - (uint32_t)sizeof prefix) : 0; /* a shift by 64 is undefined */
-    prefix &= (uint32_t)((UINT64_C(1) << 8 * SC_MIN(n, (uint32_t)sizeof prefix)) - 1);
-    rest &= (UINT64_C(1) << half_bits << half_bits) - 1;
-    const uint64_t words[] = {n | (uint64_t)prefix << 32, rest};
-    memcpy(to, words, sizeof words);
+    else
+        sc_strv_store_padded(to, p, n);
 }
 
 /* Returns the end of the copy. A short string is copied with its padding, so `to` needs SC_STRV_INLINE bytes at least.

@@ -7,6 +7,7 @@
 #include "detected.h"
 #include "roles/common/conf/option.h"
 #include "roles/common/value/datetime/pattern.h"
+#include "roles/common/column/short_string.h"
 #include "roles/common/column/vector.h"
 
 enum sc_mode { SC_PERMISSIVE, SC_DROPMALFORMED, SC_FAILFAST }; /* what becomes of malformed records */
@@ -63,17 +64,6 @@ bool sc_option_is_on(const struct sc_option *o, uint32_t n, const char *key); /*
 bool sc_forms_parse(const struct sc_forms *f, const struct sc_type *t, struct sc_str s, struct sc_zone_cache *zones, void *to);
 /* The same for every type that is not nested; strings refer to s. */
 bool sc_forms_value(const struct sc_forms *f, const struct sc_type *t, struct sc_str s, struct sc_zone_cache *zones, void *to);
-/* As sc_strv_make, without a branch or a call: SC_STRV_INLINE bytes from s.p on must be readable. */
-static inline void sc_forms_string(struct sc_str s, struct sc_strv *to) {
-    static const unsigned char keep[2 * SC_STRV_INLINE] = {255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
-    const unsigned char *mask = keep + SC_STRV_INLINE - SC_MIN(s.n, (size_t)SC_STRV_INLINE);
-    uint32_t head[2];
-    uint64_t rest[2], is_long = 0 - (uint64_t)(s.n > SC_STRV_INLINE);
-    memcpy(&head[0], s.p, 4), memcpy(&head[1], mask, 4);
-    memcpy(&rest[0], s.p + 4, 8), memcpy(&rest[1], mask + 4, 8);
-    const uint64_t words[2] = {s.n | (uint64_t)(head[0] & head[1]) << 32, (rest[0] & rest[1] & ~is_long) | ((uintptr_t)s.p & is_long)};
-    memcpy(to, &words[0], 8), memcpy(&to->ptr, &words[1], 8);
-}
 /* yyyy-MM-dd exactly, which nearly every date is. */
 bool sc_forms_plain_date(struct sc_str s, int32_t *ret_days);
 /* Whole numbers as Java reads them: a sign and digits, no blanks. */

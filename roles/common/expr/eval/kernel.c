@@ -90,19 +90,27 @@ bool sc_kernel_find(const struct sc_expr *e, struct sc_kernel *ret) {
     return false;
 }
 
-struct sc_error *sc_prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
-    (void)a;
-    (void)e;
+struct sc_error *sc_prepare_named_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
+    (void)a, (void)e;
     const struct sc_zone *zone;
     SC_TRY(sc_env_zone(env, &zone));
+    *ret = zone;
+    return NULL;
+}
+
+struct sc_error *sc_prepare_zone_if(bool is_needed, struct sc_program_env *env, const void **ret) {
+    const struct sc_zone *zone = NULL;
+    if (is_needed) SC_TRY(sc_env_zone(env, &zone));
     *ret = sc_zone_unless_utc(zone);
     return NULL;
 }
 
+struct sc_error *sc_prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
+    (void)a, (void)e;
+    return sc_prepare_zone_if(true, env, ret);
+}
+
 struct sc_error *sc_prepare_argument_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)a;
-    const struct sc_zone *zone = NULL;
-    if (e->args[0]->type->id == SC_T_TIMESTAMP) SC_TRY(sc_env_zone(env, &zone));
-    *ret = sc_zone_unless_utc(zone);
-    return NULL;
+    return sc_prepare_zone_if(e->args[0]->type->id == SC_T_TIMESTAMP, env, ret);
 }

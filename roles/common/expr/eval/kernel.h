@@ -212,5 +212,8 @@ static inline struct sc_str sc_arg_str(const struct sc_call *c, uint32_t k, uint
 /* For `prepare`: the offsets of the session's time zone, but not its name; with the second, NULL unless the first argument is a TIMESTAMP. */
 struct sc_error *sc_prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret);
 struct sc_error *sc_prepare_argument_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret);
+struct sc_error *sc_prepare_zone_if(bool is_needed, struct sc_program_env *env, const void **ret);
+/* The zone with its name, which patterns show. */
+struct sc_error *sc_prepare_named_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret);
 
 #endif

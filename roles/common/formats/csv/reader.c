@@ -255,7 +255,7 @@ static bool put_field(struct reader *r, struct column *c, uint32_t row, struct s
 /* The usual spellings of the usual types; false leaves it to put_field. */
 __attribute__((always_inline)) static inline bool put_usual(enum sc_type_id id, const struct sc_type *t, struct sc_str s, void *to) {
     struct sc_numeral x;
-    if (id == SC_T_STRING) return sc_forms_string(s, to), true;
+    if (id == SC_T_STRING) return sc_strv_store_padded(to, s.p, (uint32_t)s.n), true;
     if (id == SC_T_DATE) return sc_forms_plain_date(s, to);
     return id != SC_T_VOID && sc_numeral_read(s, &x) && sc_numeral_store(&x, id, t, to);
 }

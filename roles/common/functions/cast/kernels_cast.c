@@ -314,10 +314,7 @@ static struct sc_error *k_real_timestamp(struct sc_call *c) {
 
 static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)a;
-    const struct sc_zone *zone = NULL;
-    if (e->type->id == SC_T_TIMESTAMP || e->args[0]->type->id == SC_T_TIMESTAMP) SC_TRY(sc_env_zone(env, &zone));
-    *ret = sc_zone_unless_utc(zone);
-    return NULL;
+    return sc_prepare_zone_if(e->type->id == SC_T_TIMESTAMP || e->args[0]->type->id == SC_T_TIMESTAMP, env, ret);
 }
 
 static struct sc_error *k_moment(struct sc_call *c) {

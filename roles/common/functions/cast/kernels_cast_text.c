@@ -25,10 +25,7 @@ static bool has_moment(const struct sc_type *t) {
 
 static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)a;
-    const struct sc_zone *zone = NULL;
-    if (e->type->id == SC_T_TIMESTAMP || has_moment(e->args[0]->type)) SC_TRY(sc_env_zone(env, &zone));
-    *ret = sc_zone_unless_utc(zone);
-    return NULL;
+    return sc_prepare_zone_if(e->type->id == SC_T_TIMESTAMP || has_moment(e->args[0]->type), env, ret);
 }
 
 /* ---- from strings ---- */

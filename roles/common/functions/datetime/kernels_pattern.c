@@ -100,17 +100,7 @@ static sc_kernel_fn choose_parse(const struct sc_expr *e, uint8_t *flags) { /* o
     return sc_type_is_string(e->args[0]->type) ? k_parse : NULL;
 }
 
-/* With its name, which patterns show. */
-static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env,
-                                     const void **ret) {
-    const struct sc_zone *zone;
-    (void)a, (void)e;
-    SC_TRY(sc_env_zone(env, &zone));
-    *ret = zone;
-    return NULL;
-}
-
-#define F(id, ...) {.fn = SC_F_##id, .prepare = prepare_zone, __VA_ARGS__}
+#define F(id, ...) {.fn = SC_F_##id, .prepare = sc_prepare_named_zone, __VA_ARGS__}
 static const struct sc_kernel sc_kernels_pattern_table[] = {
     F(DATE_FORMAT, .run = k_format), F(FROM_UNIXTIME, .run = k_format), F(TO_DATE, .choose = choose_parse), F(TO_TIMESTAMP_LTZ, .choose = choose_parse),
     F(TO_TIMESTAMP_NTZ, .choose = choose_parse), F(TO_TIME, .run = k_parse), F(UNIX_TIMESTAMP, .choose = choose_unix),

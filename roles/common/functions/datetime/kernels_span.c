@@ -34,10 +34,7 @@ struct buckets {
 
 static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
     (void)a;
-    const struct sc_zone *zone = NULL;
-    if (e->args[1]->type->id == SC_T_TIMESTAMP) SC_TRY(sc_env_zone(env, &zone));
-    *ret = sc_zone_unless_utc(zone);
-    return NULL;
+    return sc_prepare_zone_if(e->args[1]->type->id == SC_T_TIMESTAMP, env, ret);
 }
 
 /* Where bucket k begins: the origin moved by k lengths as + does it, days by the wall clock. Shorter buckets are elapsed time. */

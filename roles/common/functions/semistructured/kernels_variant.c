@@ -39,14 +39,6 @@ static struct sc_error *local_of(struct sc_call *c, struct local **ret) {
     return NULL;
 }
 
-static struct sc_error *prepare_zone(struct sc_arena *a, const struct sc_expr *e, struct sc_program_env *env, const void **ret) {
-    (void)a, (void)e;
-    const struct sc_zone *zone = NULL;
-    SC_TRY(sc_env_zone(env, &zone));
-    *ret = zone;
-    return NULL;
-}
-
 static struct sc_error *damaged(const struct sc_call *c) { return sc_error_at(SC_ERR(MALFORMED_VARIANT, {NULL, NULL}), c->e->at); }
 
 /* ---- from JSON ---- */
@@ -307,10 +299,10 @@ static const struct sc_kernel sc_kernels_variant_table[] = {
     {.fn = SC_F_SCHEMA_OF_VARIANT, .flags = SC_K_RAISES, .run = k_schema_of_variant},
     {SC_F_VARIANT_EXPLODE, SC_K_RAISES, {V}, SC_M(ARRAY), k_variant_explode, NULL, NULL},
     {SC_F_VARIANT_EXPLODE_OUTER, SC_K_RAISES, {V}, SC_M(ARRAY), k_variant_explode, NULL, NULL},
-    {SC_F_VARIANT_GET, SC_K_RAISES, {V, SC_M_STR}, SC_M_ANY, k_variant_get, NULL, prepare_zone},
-    {SC_F_VARIANT_GET, SC_K_RAISES, {V, SC_M_STR, TEXT}, SC_M_ANY, k_variant_get, NULL, prepare_zone},
-    {SC_F_TRY_VARIANT_GET, SC_K_RAISES, {V, SC_M_STR}, SC_M_ANY, k_variant_get, NULL, prepare_zone},
-    {SC_F_TRY_VARIANT_GET, SC_K_RAISES, {V, SC_M_STR, TEXT}, SC_M_ANY, k_variant_get, NULL, prepare_zone},
+    {SC_F_VARIANT_GET, SC_K_RAISES, {V, SC_M_STR}, SC_M_ANY, k_variant_get, NULL, sc_prepare_named_zone},
+    {SC_F_VARIANT_GET, SC_K_RAISES, {V, SC_M_STR, TEXT}, SC_M_ANY, k_variant_get, NULL, sc_prepare_named_zone},
+    {SC_F_TRY_VARIANT_GET, SC_K_RAISES, {V, SC_M_STR}, SC_M_ANY, k_variant_get, NULL, sc_prepare_named_zone},
+    {SC_F_TRY_VARIANT_GET, SC_K_RAISES, {V, SC_M_STR, TEXT}, SC_M_ANY, k_variant_get, NULL, sc_prepare_named_zone},
     {SC_F_VARIANT_INSERT, SC_K_RAISES, {V, SC_M_STR, V}, V, k_variant_edit, NULL, NULL},
     {SC_F_TRY_VARIANT_INSERT, SC_K_RAISES, {V, SC_M_STR, V}, V, k_variant_edit, NULL, NULL},
     {SC_F_VARIANT_SET, SC_K_RAISES | SC_K_VARIADIC, {V, SC_M_STR, V | SC_M(BOOLEAN)}, V, k_variant_edit, NULL, NULL},
@@ -320,7 +312,7 @@ static const struct sc_kernel sc_kernels_variant_table[] = {
     {.fn = SC_F_VARIANT_DELETE, .flags = SC_K_NULLS | SC_K_RAISES, .run = k_variant_delete},
     {.fn = SC_F_VARIANT_STRIP_NULLS, .flags = SC_K_RAISES, .run = k_variant_strip},
     {.fn = SC_F_IS_VALID_VARIANT, .run = k_is_valid_variant},
-    {SC_K_CAST, SC_K_RAISES, {V}, SC_M_ANY, k_variant_get, NULL, prepare_zone},
+    {SC_K_CAST, SC_K_RAISES, {V}, SC_M_ANY, k_variant_get, NULL, sc_prepare_named_zone},
     {SC_K_CAST, SC_K_RAISES, {SC_M_ANY}, V, k_to_variant, NULL, NULL},
 };
 SC_KERNELS(sc_kernels_variant);

@@ -15,7 +15,7 @@ static inline bool put_usual(const struct sc_forms *forms, struct sc_build *to, 
     if (number) /* json_number tells -0 from -0.0 */
         return (number->digits || !number->minus) && sc_numeral_store(number, id, to->type, slot) && sc_build_slot(to);
     if (id == SC_T_STRING)
-        return sc_forms_string(s, slot), sc_build_slot(to);
+        return sc_strv_store_padded(slot, s.p, (uint32_t)s.n), sc_build_slot(to);
     if (id == SC_T_TIMESTAMP)
         return !forms->timestamp && sc_parse_timestamp(s, forms->zone, slot) && sc_build_slot(to);
     return id == SC_T_DATE && !forms->date && sc_forms_plain_date(s, slot) && sc_build_slot(to);

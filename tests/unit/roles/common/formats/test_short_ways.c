@@ -46,7 +46,7 @@ static void strings_have_zeros_behind_them(void **s) {
     static const char p[] = "abcdefghijklmnopqrstuvwxyz";
     for (uint32_t n = 0; n < sizeof p; n++) {
         struct sc_strv got, want = sc_strv_make(p, n);
-        sc_forms_string((struct sc_str){p, n}, &got);
+        sc_strv_store_padded(&got, p, (uint32_t)n);
         assert_memory_equal(&got, &want, sizeof got);
     }
 }
