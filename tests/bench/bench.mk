@@ -12,6 +12,10 @@ bench-kernels: $(BUILD)/bench_kernels ## nanoseconds a row of the expression ker
 bench-functions: all $(BUILD)/bench-venv/ready ## nanoseconds a row of every SQL function and cast beside the peers, the worst first; ONLY=regex of names
 	$(BENCH_VENV)/bin/python tests/bench/function_costs.py $(BIN) '$(ONLY)'
 
+.PHONY: bench-results
+bench-results: all $(BUILD)/bench-venv/ready $(BUILD)/tpch-1/ready ## rows through sparkc sql and the C API, beside DuckDB and Polars
+	$(BENCH_VENV)/bin/python tests/bench/bench_results.py $(BUILD) $(BUILD)/tpch-1 3
+
 .PHONY: bench-formats
 bench-formats: all ## milliseconds to write and read each format and codec; ONLY=regex such as narrow-csv
 	python3 tests/bench/bench_formats.py $(BIN) '$(ONLY)'

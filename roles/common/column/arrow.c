@@ -1,6 +1,7 @@
 #include "arrow.h"
 
 #include "base/utf8.h"
+#include "short_string.h"
 
 /* ---- schemas ---- */
 
@@ -140,7 +141,7 @@ struct column {
 /* Bit i set: row i is not null. NULL stays where no row is. */
 static bool put_validity(struct column *c) {
     uint64_t *bits = NULL;
-    for (uint32_t i = 0; i < c->n; i++) {
+    for (uint32_t i = 0; (c->v->valid || c->v->phys == SC_P_NONE) && i < c->n; i++) {
         if (!sc_vec_is_null(c->v, sc_batch_row(c->b, i))) continue;
         if (!bits) {
             bits = sc_arena_alloc(c->a, SC_BITS_WORDS(c->n) * 8);
@@ -170,17 +171,27 @@ static bool put_bits(struct column *c) {
     return true;
 }
 
-/* Fixed-width values, widened to `to` bytes where the engine carries them narrower (little-endian, signed). */
+/* The selected values, with zeros for nulls. */
+static void gather(const struct column *c, uint32_t size, void *to) {
+    sc_vec_gather(c->v, c->b->sel, c->n, to, true);
+    for (uint32_t i = 0; c->out->null_count && i < c->n; i++)
+        if (!sc_bit(c->out->buffers[0], i)) memset((char *)to + (size_t)i * size, 0, size);
+}
+
+/* Fixed-width values, resized to `to` bytes where the engine carries integers otherwise (little-endian). */
 static bool put_fixed(struct column *c, uint32_t from, uint32_t to) {
-    unsigned char *data = sc_arena_zalloc(c->a, (size_t)c->n + 1, to);
+    unsigned char *data = sc_arena_alloc(c->a, ((size_t)c->n + 1) * to);
     if (!data) return false;
-    for (uint32_t i = 0; i < c->n; i++) {
-        const unsigned char *x = value_at(c, i, from);
-        if (!x) continue;
-        memcpy(data + (size_t)i * to, x, SC_MIN(from, to));
-        if (to > from && x[from - 1] & 0x80) memset(data + (size_t)i * to + from, 0xff, to - from);
-    }
     c->out->buffers[1] = data;
+    if (from == to) return gather(c, to, data), true;
+    const struct sc_vec v = *c->v; /* a copy, which the stores below cannot alias */
+    const struct sc_batch b = *c->b;
+    for (uint32_t i = 0, n = c->n; i < n; i++) {
+        const uint32_t row = sc_batch_row(&b, i);
+        const sc_i128 x = sc_vec_is_null(&v, row) ? 0 : sc_int_at(sc_vec_values(&v), v.phys, sc_vec_index(&v, row));
+        if (to == sizeof x) ((sc_i128 *)(void *)data)[i] = x;
+        else memcpy(data + (size_t)i * to, &x, to);
+    }
     return true;
 }
 
@@ -200,16 +211,17 @@ static bool replace_invalid_utf8(struct sc_arena *a, struct sc_strv *view) {
 /* Views: short strings lie in them as in struct sc_strv; longer ones say where in the one data buffer they begin. */
 static bool put_strings(struct column *c, bool is_text) {
     uint64_t bytes = 0;
-    struct sc_strv *views = SC_NEW_N(c->a, struct sc_strv, (size_t)c->n + 1);
+    struct sc_strv *views = sc_arena_alloc(c->a, ((size_t)c->n + 1) * sizeof *views);
     int64_t *sizes = SC_NEW(c->a, int64_t);
     if (!views || !sizes) return false;
-    for (uint32_t i = 0; i < c->n; i++) {
-        const struct sc_strv *s = (const void *)value_at(c, i, sizeof *s);
-        if (!s) continue;
-        views[i] = *s;
-        if (is_text && !replace_invalid_utf8(c->a, &views[i]))
+    if (c->v->phys == SC_P_NONE) memset(views, 0, c->n * sizeof *views);
+    else gather(c, sizeof *views, views);
+    for (struct sc_strv *s = views; s < views + c->n; s++) {
+        const bool is_short = s->n <= SC_STRV_INLINE;
+        const bool is_ascii = sc_is_ascii(is_short ? (struct sc_str){(const char *)s, sizeof *s} : (struct sc_str){s->ptr, s->n});
+        if (is_text && !is_ascii && !replace_invalid_utf8(c->a, s))
             return false;
-        if (views[i].n > SC_STRV_INLINE) bytes += views[i].n;
+        if (s->n > SC_STRV_INLINE) bytes += s->n;
     }
     if (bytes > INT32_MAX) return false; /* one batch of at most 8,192 rows */
     char *data = sc_arena_alloc(c->a, (size_t)bytes + 1);
@@ -219,7 +231,7 @@ static bool put_strings(struct column *c, bool is_text) {
         const struct sc_strv *s = &views[i];
         if (s->n <= SC_STRV_INLINE) continue;
         const int32_t place[2] = {0, at}; /* buffer, offset */
-        memcpy(data + at, s->ptr, s->n);
+        sc_strv_append(data + at, s);
         memcpy(views[i].rest, place, sizeof place);
         at += (int32_t)s->n;
     }
@@ -304,8 +316,13 @@ static bool put_column(struct column *c, const struct sc_type *t) {
 static bool make_array(const struct sc_vec *v, const struct sc_batch *b, uint32_t n, const struct sc_type *t, struct ArrowArray *ret) {
     struct sc_arena mem = {0};
     struct column c = {&mem, v, b, n, ret};
-    ret->private_data = put_column(&c, t) ? own(&mem) : NULL;
-    if (ret->private_data) return true;
+    const size_t value_bytes = t->id == SC_T_DECIMAL ? 16 : sc_phys_size(sc_phys_of(t));
+    struct sc_arena *kept = sc_arena_grow_(&mem, n * value_bytes + n / 8 + 512) ? SC_NEW(&mem, struct sc_arena) : NULL; /* most need one block */
+    if (kept && put_column(&c, t)) {
+        *kept = mem;
+        ret->private_data = kept;
+        return true;
+    }
     for (int64_t i = 0; i < ret->n_children; i++) ret->children[i]->release(ret->children[i]);
     sc_arena_free(&mem);
     return false;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/utf8.h"
+#include "cells.h"
 #include "roles/common/value/base64.h"
 #include "roles/common/value/geo.h"
 #include "roles/common/value/text.h"
@@ -245,38 +246,19 @@ struct sc_error *sc_value_print(struct sc_buf *out, const struct sc_vec *v, uint
     return out->failed ? sc_error_no_memory() : NULL;
 }
 
-/* Writes the commonest values, of at most SC_TEXT_MAX bytes. Returns their length, or SIZE_MAX for others. */
-static inline size_t write_plain(char *to, const struct sc_vec *v, uint32_t row) {
-    if (sc_vec_is_null(v, row)) return SIZE_MAX;
-    const void *values = sc_vec_values(v);
-    const uint32_t i = sc_vec_index(v, row);
-    switch (v->type->id) {
-    case SC_T_INT:
-    case SC_T_LONG: return sc_text_i64(to, (int64_t)sc_int_at(values, v->phys, i));
-    case SC_T_DOUBLE: return sc_text_f64(to, ((const double *)values)[i]);
-    case SC_T_STRING: {
-        const struct sc_strv *s = (const struct sc_strv *)values + i;
-        if (s->n > SC_STRV_INLINE) return SIZE_MAX;
-        memcpy(to, (const char *)s + offsetof(struct sc_strv, prefix), SC_STRV_INLINE);
-        return sc_is_ascii((struct sc_str){(const char *)s, sizeof *s}) ? s->n : SIZE_MAX;
-    }
-    default: return SIZE_MAX;
-    }
-}
-
 struct sc_error *sc_batch_print(struct sc_buf *out, const struct sc_batch *b, const struct sc_zone *zone, enum sc_print_as as) {
     const struct style s = {zone, as != SC_PRINT_CAST, as, {0}};
-    for (uint32_t i = 0; i < sc_batch_count(b); i++) {
-        for (uint32_t c = 0; c < b->n_cols; c++) {
-            char *to = (char *)sc_buf_reserve(out, SC_TEXT_MAX + 1);
-            if (!to) return sc_error_no_memory();
-            *to = '\t';
-            const size_t n = write_plain(to + (c > 0), &b->cols[c], sc_batch_row(b, i));
-            out->n += (c > 0) + (n == SIZE_MAX ? 0 : n);
-            if (n == SIZE_MAX) put_value(out, &b->cols[c], sc_batch_row(b, i), &s, false);
+    struct sc_cells cells = {b, {{zone, !s.hive}, .has_times = true, .is_ascii = true}};
+    for (uint32_t i = 0; i < sc_batch_count(b) && !out->failed; i++) {
+        const struct sc_strv *row = sc_cells_of_row(&cells, i);
+        out->failed |= !row;
+        for (uint32_t c = 0; (c = sc_cells_put(out, row, c, b->n_cols, NULL, '\t')) < b->n_cols; c++) {
+            sc_put_bytes(out, "\t", c > 0);
+            put_value(out, &b->cols[c], sc_batch_row(b, i), &s, false);
         }
         sc_put_u8(out, '\n');
     }
+    sc_arena_free(&cells.memory);
     return out->failed ? sc_error_no_memory() : NULL;
 }
 

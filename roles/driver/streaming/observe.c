@@ -38,8 +38,12 @@ static struct sc_error *put_row(const struct sc_session *s, struct sc_result *ro
     while (b && !sc_batch_count(b));
     if (!b)
         return SC_ERR(INTERNAL_ERROR, {"message", "The metrics of an observation are not one row."});
-    sc_json_put_record(&options, out, sc_result_schema(row), b->cols, sc_batch_row(b, 0));
-    return NULL;
+    struct sc_json_writing records;
+    struct sc_error *e = sc_json_writing(&options, sc_result_schema(row)->fields, b, &records);
+    if (!e)
+        sc_json_put_record(&records, out, 0);
+    sc_json_writing_free(&records);
+    return e;
 }
 
 static struct sc_error *put_member(struct sc_stream_query *q, const struct sc_observation *o, struct sc_buf *out) {

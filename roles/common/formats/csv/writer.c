@@ -57,11 +57,16 @@ struct sc_error *sc_csv_create(const struct sc_writer_env *env, const struct sc_
 
 struct sc_error *sc_csv_put_batch(struct sc_file_writer *base, const struct sc_batch *b) {
     struct writer *w = writer_of(base);
-    for (uint32_t i = 0; i < sc_batch_count(b); i++) {
-        SC_TRY(sc_csv_put(&w->options, &w->out.value, &w->out.text, b->cols, w->schema->n, sc_batch_row(b, i)));
+    struct sc_batch written = *b;
+    written.n_cols = w->schema->n;
+    struct sc_csv_writing records = sc_csv_writing(&w->options, &written);
+    struct sc_error *e = NULL;
+    for (uint32_t i = 0; i < sc_batch_count(b) && !e; i++) {
+        e = sc_csv_put(&records, &w->out.value, &w->out.text, i);
         end_record(w);
-        SC_TRY(sc_outlet_flush(&w->out, false));
+        if (!e) e = sc_outlet_flush(&w->out, false);
     }
+    sc_arena_free(&records.cells.memory);
     w->out.rows += sc_batch_count(b);
-    return NULL;
+    return e;
 }

@@ -51,11 +51,17 @@ struct sc_error *sc_json_create(const struct sc_writer_env *env, const struct sc
 struct sc_error *sc_json_put_batch(struct sc_file_writer *base, const struct sc_batch *b) {
     struct writer *w = writer_of(base);
     struct sc_str end = w->options.line_sep.n ? w->options.line_sep : SC_STR("\n");
-    for (uint32_t i = 0; i < sc_batch_count(b); i++) {
-        sc_json_put_record(&w->options, &w->out.text, w->schema, b->cols, sc_batch_row(b, i));
-        sc_put_bytes(&w->out.text, end.p, end.n);
-        SC_TRY(sc_outlet_flush(&w->out, false));
+    struct sc_batch written = *b;
+    written.n_cols = w->schema->n;
+    struct sc_json_writing records;
+    struct sc_error *e = sc_json_writing(&w->options, w->schema->fields, &written, &records);
+    for (uint32_t i = 0; i < sc_batch_count(b) && !e; i++) {
+        sc_json_put_record(&records, &w->out.text, i);
+        if (end.n == 1) sc_put_u8(&w->out.text, (uint8_t)end.p[0]);
+        else sc_put_bytes(&w->out.text, end.p, end.n);
+        e = sc_outlet_flush(&w->out, false);
     }
+    sc_json_writing_free(&records);
     w->out.rows += sc_batch_count(b);
-    return NULL;
+    return e;
 }

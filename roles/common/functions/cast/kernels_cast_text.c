@@ -1,11 +1,10 @@
 /* Casts to and from strings. */
 #include "cast_error.h"
-#include "roles/common/column/short_string.h"
 #include "roles/common/value/decimal.h"
 #include "roles/common/serde/numbers.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/text.h"
-#include "roles/common/value/value_text.h"
+#include "roles/common/value/vector_text.h"
 #include "roles/common/value/datetime/zone.h"
 
 struct sc_error *sc_cast_invalid(const struct sc_call *c, struct sc_str text) {
@@ -132,29 +131,6 @@ static struct sc_error *k_parse(struct sc_call *c) {
 
 /* ---- to strings ---- */
 
-#define PRINTED_ROWS 32u
-
-/* Some rows are written before they are read, since a load that spans several recent stores would stall. */
-static struct sc_error *k_print_integers(struct sc_call *c) {
-    const bool is_long = c->args[0].phys == SC_P_I64;
-    for (uint32_t first = 0; first < c->n; first += PRINTED_ROWS) {
-        const uint32_t m = SC_MIN(c->n - first, PRINTED_ROWS);
-        char text[PRINTED_ROWS][24];
-        uint32_t lengths[PRINTED_ROWS];
-        for (uint32_t k = 0; k < m; k++) {
-            const uint32_t i = c->rows ? c->rows[first + k] : first + k;
-            lengths[k] = (uint32_t)sc_text_i64(text[k], is_long ? SC_ARG(c, int64_t, 0, i) : SC_ARG(c, int32_t, 0, i));
-        }
-        for (uint32_t k = 0; k < m; k++) {
-            char *p = lengths[k] > SC_STRV_INLINE ? sc_arena_alloc(c->heap, sizeof text[k]) : text[k];
-            SC_TRY_ALLOC(p);
-            if (p != text[k]) memcpy(p, text[k], sizeof text[k]);
-            sc_strv_store((struct sc_strv *)c->out + (c->rows ? c->rows[first + k] : first + k), p, lengths[k], p + sizeof text[k]);
-        }
-    }
-    return NULL;
-}
-
 static struct sc_error *k_print_booleans(struct sc_call *c) {
     const struct sc_strv words[] = {sc_strv_make("false", 5), sc_strv_make("true", 4)};
     SC_EACH(c, i) ((struct sc_strv *)c->out)[i] = words[SC_ARG(c, uint8_t, 0, i) != 0];
@@ -162,18 +138,10 @@ static struct sc_error *k_print_booleans(struct sc_call *c) {
 }
 
 static struct sc_error *k_print(struct sc_call *c) {
-    const struct sc_vec *v = &c->args[0];
     const struct sc_type *t = c->e->args[0]->type;
-    if ((t->id == SC_T_INT || t->id == SC_T_LONG) && (v->phys == SC_P_I32 || v->phys == SC_P_I64)) return k_print_integers(c);
+    const struct sc_text_style style = {c->state, .ansi = true, .scientific = c->e->mode == SC_LEGACY};
     if (t->id == SC_T_BOOLEAN) return k_print_booleans(c);
-    bool scientific = c->e->mode == SC_LEGACY && t->id == SC_T_DECIMAL;
-    SC_EACH(c, i) {
-        char text[SC_TEXT_MAX];
-        size_t n = scientific ? sc_value_text_scientific(text, v, t, i, c->state, true)
-                              : sc_value_text(text, v, t, i, c->state, true);
-        if (!sc_call_text(c, i, text, n)) return sc_error_no_memory();
-    }
-    return NULL;
+    return sc_vec_text(c->heap, &c->args[0], t, (struct sc_text_rows){c->rows, c->rows, c->n}, &style, c->out) ? NULL : sc_error_no_memory();
 }
 
 static struct sc_error *k_print_nested(struct sc_call *c) {

@@ -123,13 +123,16 @@ static struct sc_error *k_from_csv(struct sc_call *c) {
 static struct sc_error *k_to_csv(struct sc_call *c) {
     struct local *l;
     SC_TRY(local_of(c, &l));
-    SC_EACH(c, i) {
+    const struct sc_batch fields = sc_texts_fields(c);
+    struct sc_csv_writing records = sc_csv_writing(c->state, &fields);
+    struct sc_error *e = NULL;
+    for (uint32_t k = 0; k < c->n && !e; k++) {
         l->out.n = 0;
-        SC_TRY(sc_csv_put(c->state, &l->text, &l->out, c->args[0].child, c->args[0].n_child, c->args[0].form == SC_CONST ? 0 : i));
-        sc_utf8_repair_buffer(&l->out);
-        if (l->out.failed || !sc_call_text(c, i, (const char *)l->out.p, l->out.n)) return sc_error_no_memory();
+        e = sc_csv_put(&records, &l->text, &l->out, c->args[0].form == SC_CONST ? 0 : k);
+        if (!e) e = sc_texts_put(c, k, &l->out);
     }
-    return NULL;
+    sc_arena_free(&records.cells.memory);
+    return e;
 }
 
 static struct sc_error *k_schema_of_csv(struct sc_call *c) {

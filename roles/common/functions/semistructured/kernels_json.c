@@ -155,13 +155,19 @@ static struct sc_error *k_from_json(struct sc_call *c) {
 static struct sc_error *k_to_json(struct sc_call *c) {
     struct local *l;
     SC_TRY(local_of(c, &l));
-    SC_EACH(c, i) {
+    const struct sc_vec *v = &c->args[0];
+    const bool is_record = v->phys == SC_P_STRUCT && v->form != SC_CONST;
+    const struct sc_batch fields = sc_texts_fields(c);
+    struct sc_json_writing records = {0};
+    struct sc_error *e = is_record ? sc_json_writing(c->state, v->type->fields, &fields, &records) : NULL;
+    for (uint32_t k = 0; k < c->n && !e; k++) {
         l->out.n = 0;
-        sc_json_put(c->state, &l->out, &c->args[0], i);
-        sc_utf8_repair_buffer(&l->out);
-        if (l->out.failed || !sc_call_text(c, i, (const char *)l->out.p, l->out.n)) return sc_error_no_memory();
+        if (is_record) sc_json_put_record(&records, &l->out, k);
+        else sc_json_put(c->state, &l->out, v, c->rows ? c->rows[k] : k);
+        e = sc_texts_put(c, k, &l->out);
     }
-    return NULL;
+    sc_json_writing_free(&records);
+    return e;
 }
 
 static struct sc_error *k_schema_of_json(struct sc_call *c) {

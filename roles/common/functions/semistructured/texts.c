@@ -1,5 +1,18 @@
 #include "texts.h"
 
+#include "base/utf8.h"
+
+struct sc_batch sc_texts_fields(const struct sc_call *c) {
+    const struct sc_vec *v = &c->args[0];
+    if (v->form == SC_CONST) return (struct sc_batch){1, v->n_child, v->child};
+    return (struct sc_batch){c->rows && c->n ? c->rows[c->n - 1] + 1 : c->n, v->n_child, v->child, c->rows, c->n};
+}
+
+struct sc_error *sc_texts_put(struct sc_call *c, uint32_t k, struct sc_buf *text) {
+    sc_utf8_repair_buffer(text);
+    return text->failed || !sc_call_text(c, c->rows ? c->rows[k] : k, (const char *)text->p, text->n) ? sc_error_no_memory() : NULL;
+}
+
 struct sc_error *sc_texts_options(struct sc_arena *a, const struct sc_expr *e, struct sc_option **ret, uint32_t *ret_n) {
     const struct sc_expr *last = e->args[e->n_args - 1];
     *ret = NULL;

@@ -14,6 +14,11 @@ static inline struct sc_str sc_texts_arg(const struct sc_call *c, uint32_t k, ui
     return sc_strv_str(&((const struct sc_strv *)c->args[k].data)[c->args[k].form == SC_CONST ? 0 : row]);
 }
 
+/* The fields of the first argument, a struct, in the rows of the call; one row if it is constant. */
+struct sc_batch sc_texts_fields(const struct sc_call *c);
+/* `text`, repaired if it is not UTF-8, becomes the result of the k-th row of the call. */
+struct sc_error *sc_texts_put(struct sc_call *c, uint32_t k, struct sc_buf *text);
+
 /* Values of any type in the making, one for each row that has one, for kernels whose result is made from texts. */
 struct sc_texts_rows {
     struct sc_build values;

@@ -1,5 +1,7 @@
 #include "write.h"
 
+#include <ctype.h>
+
 #include "../print.h"
 
 typedef signed char bytes16 __attribute__((vector_size(16)));
@@ -84,14 +86,28 @@ static struct sc_error *put_value(const struct sc_csv_options *o, struct sc_buf 
     return text->failed ? sc_error_no_memory() : NULL;
 }
 
-struct sc_error *sc_csv_put(const struct sc_csv_options *o, struct sc_buf *text, struct sc_buf *out, const struct sc_vec *cols, uint32_t n, uint32_t row) {
-    for (uint32_t i = 0; i < n; i++) {
-        if (i) sc_put_bytes(out, o->sep.p, o->sep.n);
-        uint32_t r = cols[i].form == SC_CONST ? 0 : row;
-        if (sc_vec_is_null(&cols[i], r))
-            put_text(o, out, o->null_value, o->quote_nulls ? o->empty_value : SC_STR(""), i == 0);
+/* Could a number or a boolean hold it? */
+static bool is_in_values(char c) { return isalnum((unsigned char)c) || c == '.' || c == '-' || c == '+'; }
+
+struct sc_csv_writing sc_csv_writing(const struct sc_csv_options *o, const struct sc_batch *b) {
+    const struct sc_cell_rules rules = {{o->forms.zone, .ansi = true, .scientific = true}, .marks = {o->sep.p[0], o->quote}, .first_mark = o->comment ? o->comment : '#'};
+    const bool has_cells = !o->quote_all && o->sep.n == 1 && (!o->line_end.n || (unsigned char)o->line_end.p[0] < ' ') && !is_in_values(o->sep.p[0]) &&
+                           !is_in_values(o->quote) && !is_in_values(rules.first_mark);
+    return (struct sc_csv_writing){o, {b, rules}, has_cells};
+}
+
+struct sc_error *sc_csv_put(struct sc_csv_writing *r, struct sc_buf *text, struct sc_buf *out, uint32_t i) {
+    const struct sc_csv_options *o = r->options;
+    const struct sc_batch *b = r->cells.batch;
+    const struct sc_strv *cells = NULL;
+    if (r->has_cells) SC_TRY_ALLOC(cells = sc_cells_of_row(&r->cells, i));
+    for (uint32_t c = 0; (c = sc_cells_put(out, cells, c, b->n_cols, NULL, o->sep.p[0])) < b->n_cols; c++) {
+        if (c) sc_put_bytes(out, o->sep.p, o->sep.n);
+        const uint32_t row = b->cols[c].form == SC_CONST ? 0 : sc_batch_row(b, i);
+        if (sc_vec_is_null(&b->cols[c], row))
+            put_text(o, out, o->null_value, o->quote_nulls ? o->empty_value : SC_STR(""), c == 0);
         else
-            SC_TRY(put_value(o, text, out, &cols[i], r, i == 0));
+            SC_TRY(put_value(o, text, out, &b->cols[c], row, c == 0));
     }
     return NULL;
 }

@@ -94,13 +94,17 @@ static uint32_t next_field(const struct sc_field *fields, uint32_t n, uint32_t l
     return best;
 }
 
+static bool is_omitted(const struct ctx *c, const struct sc_vec *cols, uint32_t i, uint32_t row) {
+    return !c->o->keep_nulls && sc_vec_is_null(&cols[i], row) && !(c->depth == 1 && c->o->writes_null && c->o->writes_null[i]);
+}
+
 static void put_record(struct ctx *c, const struct sc_field *fields, uint32_t n, const struct sc_vec *cols, uint32_t row) {
     bool first = true;
     sc_put_u8(c->out, '{');
     c->depth++;
     for (uint32_t k = 0, i = n; k < n; k++) {
         i = c->o->sort_keys ? next_field(fields, n, i) : k;
-        if (!c->o->keep_nulls && sc_vec_is_null(&cols[i], row) && !(c->depth == 1 && c->o->writes_null && c->o->writes_null[i])) continue;
+        if (is_omitted(c, cols, i, row)) continue;
         open_part(c, first);
         put_name(c, fields[i].name);
         put_value(c, &cols[i], row);
@@ -262,11 +266,52 @@ void sc_json_put(const struct sc_json_options *o, struct sc_buf *out, const stru
     if (o->ascii_only) escape_characters(out, from, 0x80);
 }
 
-void sc_json_put_record(const struct sc_json_options *o, struct sc_buf *out, const struct sc_schema *names, const struct sc_vec *cols, uint32_t row) {
+struct sc_error *sc_json_writing(const struct sc_json_options *o, const struct sc_field *fields, const struct sc_batch *b, struct sc_json_writing *ret) {
+    *ret = (struct sc_json_writing){o, fields, {b, {{o->forms.zone, .ansi = true, .scientific = true}, .marks = {'"', '\\'}}}};
+    if (o->pretty || o->sort_keys) return NULL;
+    SC_TRY_ALLOC(ret->labels = calloc((size_t)b->n_cols + 1, sizeof *ret->labels));
+    for (uint32_t c = 0; c < b->n_cols; c++) {
+        const size_t from = ret->names.n;
+        const bool has_quotes = b->cols[c].phys == SC_P_STR;
+        sc_put_u8(&ret->names, ',');
+        sc_json_put_string(&ret->names, fields[c].name);
+        sc_put_bytes(&ret->names, ":\"", has_quotes ? 2 : 1);
+        ret->labels[c] = (struct sc_label){NULL, (uint32_t)(ret->names.n - from), has_quotes};
+    }
+    SC_TRY_ALLOC(sc_buf_reserve(&ret->names, SC_LABEL_BYTES));
+    for (size_t c = 0, at = 0; c < b->n_cols; at += ret->labels[c++].n) ret->labels[c].before = (const char *)ret->names.p + at;
+    return NULL;
+}
+
+/* The first comma becomes the brace. */
+static void put_cells(struct sc_json_writing *r, struct sc_buf *out, uint32_t i) {
+    const struct sc_batch *b = r->cells.batch;
+    const struct sc_strv *cells = sc_cells_of_row(&r->cells, i);
     const size_t from = out->n;
-    struct ctx c = {o, out, 0};
-    put_record(&c, names->fields, names->n, cols, row);
-    if (o->ascii_only) escape_characters(out, from, 0x80);
+    struct ctx c = {r->options, out, 1};
+    out->failed |= !cells;
+    for (uint32_t k = 0; (k = sc_cells_put(out, cells, k, b->n_cols, r->labels, 0)) < b->n_cols; k++) {
+        if (is_omitted(&c, b->cols, k, sc_batch_row(b, i))) continue;
+        sc_put_bytes(out, r->labels[k].before, r->labels[k].n - r->labels[k].has_quote);
+        put_value(&c, &b->cols[k], sc_batch_row(b, i));
+    }
+    if (out->n == from) sc_put_u8(out, ',');
+    sc_put_u8(out, '}');
+    if (!out->failed) out->p[from] = '{';
+}
+
+void sc_json_put_record(struct sc_json_writing *r, struct sc_buf *out, uint32_t i) {
+    const struct sc_batch *b = r->cells.batch;
+    const size_t from = out->n;
+    if (r->labels) put_cells(r, out, i);
+    else put_record(&(struct ctx){r->options, out, 0}, r->fields, b->n_cols, b->cols, sc_batch_row(b, i));
+    if (r->options->ascii_only) escape_characters(out, from, 0x80);
+}
+
+void sc_json_writing_free(struct sc_json_writing *r) {
+    sc_arena_free(&r->cells.memory);
+    sc_buf_free(&r->names);
+    free(r->labels);
 }
 
 /* Spark writes copied values with Jackson's UTF-8 generator, which escapes characters beyond U+FFFF as surrogates. */
