@@ -1,5 +1,6 @@
 #include "slots.h"
 
+#include "roles/common/column/bitmap.h"
 #include "roles/common/column/loops.h"
 
 #define BLOCK 128u /* slots, whose count fits a byte */
@@ -54,51 +55,58 @@ uint32_t sc_pq_slots_count(const struct sc_pq_slot_rows *s, uint8_t def) {
     return sum;
 }
 
-void sc_pq_slots_mark(const struct sc_pq_slot_rows *s, uint8_t def, uint64_t *valid) {
-    const uint8_t *defs = s->defs, *reps = s->reps ? s->reps : defs;
-    const uint8_t row_rep = s->reps ? s->rep : UINT8_MAX, row_def = s->def;
-    uint64_t word = 0;
-    uint32_t bits = 0;
-    for (uint32_t i = 0, n = s->n; i < n; i++) {
-        uint64_t begins = (reps[i] <= row_rep) & (defs[i] >= row_def);
-        word |= (begins & (defs[i] >= def)) << bits;
-        bits += (uint32_t)begins;
-        if (SC_UNLIKELY(bits == 64)) {
-            *valid++ = word;
-            word = bits = 0;
-        }
-    }
-    *valid = word;
+/* A bit for each of up to 64 slots from `at` on: does it repeat at `rep` or above, and is it defined down to `def`? */
+static inline uint64_t slot_bits(const struct sc_pq_slot_rows *s, uint32_t at, uint8_t rep, uint8_t def) {
+    const uint8_t *defs = s->defs + at, *reps = s->reps ? s->reps + at : defs;
+    const uint8_t most = s->reps ? rep : UINT8_MAX;
+    const uint32_t n = SC_MIN(s->n - at, 64u);
+    uint8_t truth[64];
+    for (uint32_t i = 0; n == 64 && i < 64; i++) /* a known length needs no loop */
+        truth[i] = (reps[i] <= most) & (defs[i] >= def);
+    for (uint32_t i = 0; n < 64 && i < n; i++)
+        truth[i] = (reps[i] <= most) & (defs[i] >= def);
+    return sc_bitmap_pack(truth, n);
 }
 
-#define LONG_LIST 12u /* slots on average, from which it pays to jump to the next row */
+/* How many bits of `all` stand below the lowest of `some`. */
+static inline uint32_t count_below(uint64_t all, uint64_t some) {
+    return (uint32_t)__builtin_popcountll(all & ~some & (some - 1));
+}
 
-/* Where every slot is an item, as in embeddings, a list begins at each repetition level 0. */
-static uint32_t find_full_lists(const struct sc_pq_slot_rows *s, struct sc_listv *lists) {
+SC_WIDE static void mark(const struct sc_pq_slot_rows s, uint8_t def, uint64_t *valid) {
     uint32_t rows = 0;
-    for (const uint8_t *p = s->reps, *end = p + s->n; (p = memchr(p, 0, (size_t)(end - p))); p++)
-        lists[rows++].off = (uint32_t)(p - s->reps);
-    return rows;
+    for (uint32_t at = 0; at < s.n; at += 64) {
+        const uint64_t begins = slot_bits(&s, at, s.rep, s.def), present = slot_bits(&s, at, s.rep, def);
+        const uint32_t n = (uint32_t)__builtin_popcountll(begins);
+        uint64_t word = n == 64 ? present : sc_bitmap_first(n);
+        for (uint64_t nulls = n == 64 ? 0 : begins & ~present; nulls; nulls &= nulls - 1)
+            word ^= UINT64_C(1) << count_below(begins, nulls);
+        valid[rows / 64] |= word << rows % 64;
+        valid[rows / 64 + 1] = word >> 1 >> (63 - rows % 64);
+        rows += n;
+    }
+}
+
+void sc_pq_slots_mark(const struct sc_pq_slot_rows *s, uint8_t def, uint64_t *valid) {
+    mark(*s, def, valid);
+}
+
+SC_WIDE static uint32_t find_lists(const struct sc_pq_slot_rows s, uint8_t item_rep, uint8_t item_def,
+                                   struct sc_listv *lists) {
+    uint32_t rows = 0, n_items = 0;
+    for (uint32_t at = 0; at < s.n; at += 64) {
+        const uint64_t items = slot_bits(&s, at, item_rep, item_def);
+        for (uint64_t begins = slot_bits(&s, at, s.rep, s.def); begins; begins &= begins - 1)
+            lists[rows++].off = n_items + count_below(items, begins);
+        n_items += (uint32_t)__builtin_popcountll(items);
+    }
+    lists[rows].off = n_items;
+    for (uint32_t i = 0; i < rows; i++)
+        lists[i].n = lists[i + 1].off - lists[i].off;
+    return n_items;
 }
 
 uint32_t sc_pq_slots_lists(const struct sc_pq_slot_rows *s, uint8_t item_rep, uint8_t item_def,
                            struct sc_listv *lists) {
-    const uint8_t *defs = s->defs, *reps = s->reps, rep = s->rep, def = s->def;
-    uint32_t rows = 0, items = 0;
-    const struct sc_pq_slot_rows of_items = {reps, defs, s->n, item_rep, item_def};
-    if (s->n && !rep && sc_pq_count_level(reps, s->n, 0) <= s->n / LONG_LIST &&
-        sc_pq_slots_count(&of_items, 0) == s->n) {
-        rows = find_full_lists(s, lists);
-        items = s->n;
-    }
-    for (uint32_t i = items, n = s->n; i < n; i++) {
-        const uint8_t r = reps[i], d = defs[i];
-        lists[rows].off = items;
-        rows += (r <= rep) & (d >= def);
-        items += (r <= item_rep) & (d >= item_def);
-    }
-    lists[rows].off = items;
-    for (uint32_t i = 0; i < rows; i++)
-        lists[i].n = lists[i + 1].off - lists[i].off;
-    return items;
+    return find_lists(*s, item_rep, item_def, lists);
 }

@@ -1,5 +1,5 @@
-/* Loops over the levels of a nested column, a byte a slot (levels.h). They have no branch that depends on a level,
- * since the lengths of lists and the places of nulls cannot be predicted. Pure. */
+/* Loops over the levels of a nested column, a byte a slot (levels.h). They take many slots at a time, since the
+ * lengths of lists and the places of nulls cannot be predicted. Pure. */
 #ifndef SC_PARQUET_SLOTS_H
 #define SC_PARQUET_SLOTS_H
 
@@ -22,7 +22,7 @@ uint32_t sc_pq_slots_of_rows(const uint8_t *reps, uint32_t n, uint64_t rows, uin
 /* The rows whose definition level is also at least `def`. */
 uint32_t sc_pq_slots_count(const struct sc_pq_slot_rows *s, uint8_t def);
 
-/* Sets the bits of those rows. `valid` is zero, with a word to spare. */
+/* Sets the bits of those rows. `valid` is zero, with two words to spare. */
 void sc_pq_slots_mark(const struct sc_pq_slot_rows *s, uint8_t def, uint64_t *valid);
 
 /* A list for each row, of the slots that begin an item. `lists` has a place to spare, and s->reps is not NULL. Returns
