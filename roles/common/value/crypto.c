@@ -1,32 +1,24 @@
 #include "crypto.h"
 
 #include <dlfcn.h>
+#define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <openssl/md5.h>
 #include <openssl/rand.h>
+#include <openssl/sha.h>
 
 #include "sonames.h"
 
-#if OPENSSL_VERSION_NUMBER >= 0x30000000L
-#define FETCHING(F) F(EVP_MD_fetch) F(EVP_MD_free)
-#define FETCH_DIGEST(c, name) (c)->EVP_MD_fetch_(NULL, name, NULL)
-#define FREE_DIGEST(c) (c)->EVP_MD_free_((c)->md)
-#else /* its digests are constants */
-#define FETCHING(F)
-#define FETCH_DIGEST(c, name) (EVP_MD *)(uintptr_t)(c)->EVP_get_digestbyname_(name)
-#define FREE_DIGEST(c) (void)(c)
-#endif
-
+/* Through EVP, to begin a digest takes longer than a short text does. */
+#define DIGESTS(D) D(MD5, MD5_CTX) D(SHA1, SHA_CTX) D(SHA224, SHA256_CTX) D(SHA256, SHA256_CTX) D(SHA384, SHA512_CTX) D(SHA512, SHA512_CTX)
+#define STEPS(name, state) F(name##_Init) F(name##_Update) F(name##_Final)
 #define FUNCTIONS(F)                                                                                                                             \
     F(EVP_get_digestbyname) F(HMAC) F(RAND_bytes) F(EVP_get_cipherbyname) F(EVP_CIPHER_CTX_new) F(EVP_CIPHER_CTX_free) F(EVP_CipherInit_ex) \
-    F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex) FETCHING(F) F(EVP_MD_CTX_new) F(EVP_MD_CTX_free) \
-    F(EVP_DigestInit_ex) F(EVP_DigestUpdate) F(EVP_DigestFinal_ex) F(OPENSSL_init_crypto)
+    F(EVP_CIPHER_CTX_ctrl) F(EVP_CipherUpdate) F(EVP_CipherFinal_ex) DIGESTS(STEPS) F(OPENSSL_init_crypto)
 
 struct sc_crypto {
     void *lib;
-    const char *name; /* of the last digest: looking one up takes longer than a short text does */
-    EVP_MD *md;
-    EVP_MD_CTX *digest;
 #define F(name) __typeof__(&name) name##_;
     FUNCTIONS(F)
 #undef F
@@ -50,20 +42,23 @@ struct sc_error *sc_crypto_open(struct sc_crypto **ret) {
 }
 
 void sc_crypto_close(struct sc_crypto *c) {
-    if (c && c->digest) c->EVP_MD_CTX_free_(c->digest);
-    if (c && c->md) FREE_DIGEST(c);
     free(c); /* the library stays: it has handlers for the end of threads */
 }
 
-unsigned sc_crypto_digest(struct sc_crypto *c, const char *name, struct sc_str data, unsigned char *out) {
-    unsigned n = 0;
-    if (!c->digest) c->digest = c->EVP_MD_CTX_new_();
-    if (c->name != name) {
-        FREE_DIGEST(c);
-        c->md = FETCH_DIGEST(c, c->name = name);
+unsigned sc_crypto_digest(const struct sc_crypto *c, enum sc_digest digest, struct sc_str data, unsigned char *out) {
+    switch (digest) {
+#define D(name, state)                            \
+    case SC_DIGEST_##name: {                      \
+        state s;                                  \
+        c->name##_Init_(&s);                      \
+        c->name##_Update_(&s, data.p, data.n);    \
+        c->name##_Final_(out, &s);                \
+        break;                                    \
     }
-    if (!c->digest || !c->md || !c->EVP_DigestInit_ex_(c->digest, c->md, NULL) || !c->EVP_DigestUpdate_(c->digest, data.p, data.n)) return 0;
-    return c->EVP_DigestFinal_ex_(c->digest, out, &n) ? n : 0;
+        DIGESTS(D)
+#undef D
+    }
+    return digest;
 }
 
 unsigned sc_crypto_hmac(const struct sc_crypto *c, const char *name, struct sc_str key, struct sc_str data, unsigned char *out) {

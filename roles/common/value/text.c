@@ -68,10 +68,13 @@ static size_t put_any_u64(char *out, uint64_t v, unsigned width) {
 /* At least `width` digits. Those of dates and times are few, and their number is known. */
 static inline __attribute__((always_inline)) size_t put_u64(char *out, uint64_t v, unsigned width) {
     if (!(width == 2 && v < 100) && !(width == 4 && v < 10000)) return put_any_u64(out, v, width);
-    uint32_t rest = (uint32_t)v;
-#pragma GCC unroll 4
-    for (unsigned i = width; i-- > 0; rest /= 10) out[i] = (char)('0' + rest % 10);
+    const uint32_t digits = (width == 2 ? two_digits[v] : (uint32_t)four_digits((uint32_t)v)) | 0x30303030;
+    memcpy(out, &digits, width);
     return width;
+}
+
+size_t sc_text_digits(char *out, uint64_t v, unsigned width) {
+    return width == 2 ? put_u64(out, v, 2) : width == 4 ? put_u64(out, v, 4) : put_any_u64(out, v, SC_MIN(width, 20u));
 }
 
 size_t sc_text_i64(char *out, int64_t v) {

@@ -11,6 +11,7 @@
 struct sc_zone; /* zone.h; NULL is UTC */
 
 size_t sc_text_i64(char *out, int64_t v);
+size_t sc_text_digits(char *out, uint64_t v, unsigned width); /* with leading zeros up to that width, at most 20 */
 size_t sc_text_decimal(char *out, sc_i128 unscaled, unsigned scale); /* 1234, 2 -> "12.34" */
 /* As Java's BigDecimal.toString: with an exponent below 1E-6, so 12, 9 -> "1.2E-8" and 0, 9 -> "0E-9". */
 size_t sc_text_decimal_scientific(char *out, sc_i128 unscaled, unsigned scale);

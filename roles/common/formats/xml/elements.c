@@ -34,7 +34,7 @@ static size_t skip_tag(struct sc_str s, size_t i) {
 /* Behind the mark that ends what begins at i: a comment, CDATA or a tag. SIZE_MAX: it does not end here. */
 static size_t skip(struct sc_str s, size_t i) {
     static const char *const marks[][2] = {{"<!--", "-->"}, {"<![CDATA[", "]]>"}, {"<?", "?>"}};
-    for (size_t k = 0; k < SC_COUNTOF(marks); k++) {
+    for (size_t k = 0; k < SC_COUNTOF(marks) && i + 1 < s.n && (s.p[i + 1] == '!' || s.p[i + 1] == '?'); k++) {
         size_t n = strlen(marks[k][0]);
         if (s.n - i < n || memcmp(s.p + i, marks[k][0], n) != 0) continue;
         const char *end = memmem(s.p + i + n, s.n - i - n, marks[k][1], strlen(marks[k][1]));

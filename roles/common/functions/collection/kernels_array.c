@@ -314,7 +314,7 @@ static struct sc_error *k_sort(struct sc_call *c) { /* sort_array: nulls are sma
     SC_EACH(c, i) {
         struct sc_build *to = sc_call_open(c, i);
         struct sc_items l = sc_call_items(c, 0, i), keys = sc_call_items(c, c->n_args > 2 ? 2 : 0, i); /* of collated strings */
-        const bool up = SC_ARG(c, uint8_t, 1, i);
+        const bool up = c->n_args < 2 || SC_ARG(c, uint8_t, 1, i);
         if (keys.v->data == l.v->data && keys.off == l.off && l.n <= FEW_ELEMENTS && has_plain_integers(l.v) && l.v->phys == to->phys) {
             put_few_sorted(l, up, to);
             continue;
@@ -322,7 +322,7 @@ static struct sc_error *k_sort(struct sc_call *c) { /* sort_array: nulls are sma
         uint32_t *rows = SC_NEW_N(c->heap, uint32_t, 2 * (size_t)l.n);
         SC_TRY_ALLOC(rows);
         for (uint32_t j = 0; j < l.n; j++) rows[j] = keys.off + j;
-        sc_sort_rows(keys.v, rows, l.n, !up, up && c->e->fn != SC_F_ARRAY_SORT_BY, rows + l.n);
+        sc_sort_rows(keys.v, rows, l.n, !up, up && c->e->fn != SC_F_ARRAY_SORT_BY && c->e->fn != SC_F_ARRAY_SORT, rows + l.n);
         for (uint32_t j = 0; j < l.n; j++) sc_build_copy(to, l.v, rows[j] - keys.off + l.off);
     }
     return NULL;
@@ -495,6 +495,7 @@ static const struct sc_kernel sc_kernels_array_table[] = {
     {SC_F_ARRAY_INSERT, SC_K_NULLS, {A, SC_M(INT), ANY}, A, k_insert}, {SC_F_ARRAY_MAX, 0, {A}, ANY, k_extreme}, {SC_F_ARRAY_MIN, 0, {A}, ANY, k_extreme},
     {SC_F_SLICE, 0, {A, SC_M(INT), SC_M(INT)}, A, k_slice}, {SC_F_REVERSE, 0, {A}, A, k_reverse}, {SC_F_CONCAT, SC_K_VARIADIC, {A}, A, k_concat},
     {SC_F_ARRAY_MAX_BY, 0, {A, A}, ANY, k_extreme}, {SC_F_ARRAY_MIN_BY, 0, {A, A}, ANY, k_extreme}, {SC_F_SORT_ARRAY_BY, 0, {A, SC_M(BOOLEAN), A}, A, k_sort},
+    {SC_F_ARRAY_SORT, 0, {A}, A, k_sort},
     {SC_F_ARRAY_SORT_BY, 0, {A, SC_M(BOOLEAN), A}, A, k_sort}, {SC_F_SORT_ARRAY, 0, {A, SC_M(BOOLEAN)}, A, k_sort}, {SC_F_SHUFFLE, SC_K_ROWWISE, {A, SC_M(LONG)}, A, k_shuffle},
     {SC_F_ARRAY_REPEAT, SC_K_NULLS, {ANY, SC_M(INT)}, A, k_repeat}, {SC_F_FLATTEN, 0, {A}, A, k_flatten}, {SC_F_ARRAYS_ZIP, SC_K_VARIADIC, {A}, A, k_zip},
     {SC_F_SEQUENCE, SC_K_VARIADIC, {ANY, ANY}, A, k_sequence, .prepare = sc_prepare_argument_zone}, F(ARRAY_JOIN, .run = k_join),

@@ -497,19 +497,6 @@ static struct sc_error *k_aggregate(struct sc_call *c) {
 
 /* ---- array_sort ---- */
 
-static struct sc_error *k_sort(struct sc_call *c) {
-    uint32_t *rows = SC_NEW_N(c->heap, uint32_t, c->args[0].child_rows), *room = SC_NEW_N(c->heap, uint32_t, c->args[0].child_rows);
-    if (!rows || !room) return sc_error_no_memory();
-    SC_EACH(c, i) {
-        struct sc_items l = sc_call_items(c, 0, i);
-        struct sc_build *to = sc_call_open(c, i);
-        for (uint32_t k = 0; k < l.n; k++) rows[k] = l.off + k;
-        sc_sort_rows(l.v, rows, l.n, false, false, room);
-        for (uint32_t k = 0; k < l.n; k++) sc_build_copy(to, l.v, rows[k]);
-    }
-    return NULL;
-}
-
 /* Two sorted runs of neighbouring elements that become one. */
 struct merge {
     uint32_t row, i, mid, k, end, out;
@@ -640,7 +627,6 @@ static const struct sc_kernel sc_kernels_lambda_table[] = {
     {SC_F_ZIP_WITH, L, {SC_M(ARRAY), SC_M(ARRAY), SC_M_ANY}, SC_M(ARRAY), k_zip_with},
     {SC_F_MAP_ZIP_WITH, L, {SC_M(MAP), SC_M(MAP), SC_M_ANY}, SC_M(MAP), k_map_zip_with},
     {SC_F_AGGREGATE, L, {SC_M(ARRAY), SC_M_ANY, SC_M_ANY}, SC_M_ANY, k_aggregate},
-    {SC_F_ARRAY_SORT, 0, {SC_M(ARRAY)}, SC_M(ARRAY), k_sort},
     {SC_F_ARRAY_SORT, SC_K_NULLS, {SC_M(ARRAY), SC_M(INT)}, SC_M(ARRAY), k_sort_by},
 };
 #undef L

@@ -1,5 +1,6 @@
 /* Functions of maps, and those that split strings into arrays and maps. */
 #include "base/utf8.h"
+#include "roles/common/value/string/find.h"
 #include "roles/common/value/string/chars.h"
 #include "roles/common/column/short_string.h"
 #include "roles/common/expr/eval/nested.h"
@@ -141,13 +142,15 @@ static int only_character(struct sc_str pattern) {
 
 static void split_at(struct sc_str s, int separator, int64_t limit, struct sc_build *to) {
     const char *p = s.p, *end = s.p + s.n;
-    for (int64_t n = 1;; n++) {
-        const char *hit = n == limit ? NULL : memchr(p, separator, (size_t)(end - p));
-        struct sc_strv *part = sc_build_slot(to);
-        if (part) sc_strv_store(part, p, (uint32_t)((hit ? hit : end) - p), end);
-        if (!hit) return;
-        p = hit + 1;
-    }
+    int64_t n = 1;
+    struct sc_strv *part;
+    for (size_t at = 0; at < s.n && n != limit; at += 64)
+        for (uint64_t hits = sc_find_byte_bits(sc_str_sub(s, at, s.n), (char)separator); hits && n != limit; hits &= hits - 1, n++) {
+            const char *hit = s.p + at + __builtin_ctzll(hits);
+            if ((part = sc_build_slot(to))) sc_strv_store(part, p, (uint32_t)(hit - p), end);
+            p = hit + 1;
+        }
+    if ((part = sc_build_slot(to))) sc_strv_store(part, p, (uint32_t)(end - p), end);
 }
 
 static struct sc_error *k_split(struct sc_call *c) {

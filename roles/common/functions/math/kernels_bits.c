@@ -1,4 +1,5 @@
 /* Bits of whole numbers. */
+#include "roles/common/column/loops.h"
 #include "roles/common/expr/eval/kernel.h"
 
 static struct sc_error *never(const struct sc_call *c, uint32_t i) {
@@ -53,7 +54,7 @@ static int64_t whole_at(const struct sc_call *c, uint32_t i) {
     }
 }
 
-static struct sc_error *k_bit_count(struct sc_call *c) {
+SC_WIDE static struct sc_error *k_bit_count(struct sc_call *c) {
     SC_EACH(c, i) ((int32_t *)c->out)[i] = __builtin_popcountll((uint64_t)whole_at(c, i));
     return NULL;
 }

@@ -46,21 +46,16 @@ static void put_hex(struct sc_buf *b, const unsigned char *p, unsigned n) {
 }
 
 static struct sc_error *digest(struct sc_call *c, uint32_t i, struct sc_buf *b) {
-    static const struct {
-        int32_t bits;
-        const char *name;
-    } sha2[] = {{0, "SHA256"}, {224, "SHA224"}, {256, "SHA256"}, {384, "SHA384"}, {512, "SHA512"}};
-    const char *name = c->e->fn == SC_F_MD5 ? "MD5" : c->e->fn == SC_F_SHA1 ? "SHA1" : NULL;
-    for (size_t k = 0; k < SC_COUNTOF(sha2) && !name; k++)
-        if (sha2[k].bits == SC_ARG(c, int32_t, 1, i)) name = sha2[k].name;
+    const int32_t bits = c->e->fn == SC_F_MD5 || c->e->fn == SC_F_SHA1 ? 0 : SC_ARG(c, int32_t, 1, i);
+    if (bits && bits != 224 && bits != 256 && bits != 384 && bits != 512) {
+        sc_call_null(c, i); /* other lengths there are none */
+        return NULL;
+    }
+    const enum sc_digest kind = c->e->fn == SC_F_MD5 ? SC_DIGEST_MD5 : c->e->fn == SC_F_SHA1 ? SC_DIGEST_SHA1 : bits ? (enum sc_digest)(bits / 8) : SC_DIGEST_SHA256;
     struct sc_crypto *lib;
     unsigned char out[SC_DIGEST_MAX];
     SC_TRY(crypto(c, &lib));
-    unsigned n = name ? sc_crypto_digest(lib, name, sc_arg_str(c, 0, i), out) : 0;
-    if (n)
-        put_hex(b, out, n);
-    else
-        sc_call_null(c, i); /* other lengths there are none */
+    put_hex(b, out, sc_crypto_digest(lib, kind, sc_arg_str(c, 0, i), out));
     return NULL;
 }
 SC_TEXTS(k_digest, digest)

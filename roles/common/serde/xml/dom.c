@@ -68,7 +68,7 @@ void sc_xml_close(struct sc_xml *x) {
 
 /* Nothing is loaded from elsewhere, entities stay as they are, messages are not printed. */
 static xmlDoc *parse(struct sc_xml *x, struct sc_str text) {
-    const int options = XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NOCDATA;
+    const int options = XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NOCDATA | XML_PARSE_COMPACT;
     return text.n && text.n < INT32_MAX ? x->read(text.p, (int)text.n, NULL, NULL, options) : NULL;
 }
 

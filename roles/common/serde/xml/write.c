@@ -174,7 +174,9 @@ static void put_element(const struct ctx *c, struct sc_str name, const struct va
         c->out->n--;
         put_str(c->out, SC_STR("/>"));
     } else {
-        sc_put_fmt(c->out, "</" SC_STR_FMT ">", SC_STR_ARG(name));
+        put_str(c->out, SC_STR("</"));
+        put_str(c->out, name);
+        sc_put_u8(c->out, '>');
     }
 }
 

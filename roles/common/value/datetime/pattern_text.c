@@ -104,16 +104,6 @@ static size_t put_str(char *out, struct sc_str s) {
     return s.n;
 }
 
-static size_t put_digits(char *out, uint64_t v, unsigned width) {
-    char d[20];
-    unsigned n = 0;
-    do d[n++] = (char)('0' + v % 10);
-    while (v /= 10);
-    while (n < width && n < sizeof d) d[n++] = '0';
-    for (unsigned i = 0; i < n; i++) out[i] = d[n - 1 - i];
-    return n;
-}
-
 /* 1 for Monday. */
 static unsigned weekday_of(int32_t days) { return (unsigned)sc_floor_mod((int64_t)days + 3, 7) + 1; }
 
@@ -161,31 +151,31 @@ static int64_t value_of(const struct moment *m, enum pattern_field f) {
 static size_t put_number(char *out, const struct pattern_item *i, int64_t v) {
     uint64_t m = v < 0 ? -(uint64_t)v : (uint64_t)v;
     size_t n = 0;
-    if (i->kind == PK_REDUCED) return put_digits(out, m % 100, 2);
+    if (i->kind == PK_REDUCED) return sc_text_digits(out, m % 100, 2);
     if (v < 0) out[n++] = '-';
     if (v >= 0 && i->sign == PS_EXCEEDS) {
         uint64_t least = 1;
         for (unsigned k = 0; k < i->min; k++) least *= 10;
         if (m >= least) out[n++] = '+';
     }
-    return n + put_digits(out + n, m, i->min);
+    return n + sc_text_digits(out + n, m, i->min);
 }
 
 static size_t put_fraction(char *out, const struct pattern_item *i, uint32_t micros) {
     char d[20];
-    put_digits(d, (uint64_t)micros * 1000, 9);
+    sc_text_digits(d, (uint64_t)micros * 1000, 9);
     memcpy(out, d, i->max);
     return i->max;
 }
 
 static size_t put_hms(char *out, uint32_t s, bool colon, bool minutes, bool seconds) {
-    size_t n = put_digits(out, s / 3600, 2);
+    size_t n = sc_text_digits(out, s / 3600, 2);
     if (!minutes) return n;
     if (colon) out[n++] = ':';
-    n += put_digits(out + n, s / 60 % 60, 2);
+    n += sc_text_digits(out + n, s / 60 % 60, 2);
     if (!seconds) return n;
     if (colon) out[n++] = ':';
-    return n + put_digits(out + n, s % 60, 2);
+    return n + sc_text_digits(out + n, s % 60, 2);
 }
 
 /* +HH, +HHmm, +HHMM, +HH:MM, +HHMMss, +HH:MM:ss: small letters only when they are not 0. */
@@ -203,14 +193,14 @@ static size_t put_gmt_offset(char *out, unsigned style, int32_t offset_s) {
     if (!s) return n;
     out[n++] = offset_s < 0 ? '-' : '+';
     if (style == 4) return n + put_hms(out + n, s, true, true, s % 60);
-    n += put_digits(out + n, s / 3600, 1);
+    n += sc_text_digits(out + n, s / 3600, 1);
     if (s % 3600) {
         out[n++] = ':';
-        n += put_digits(out + n, s / 60 % 60, 2);
+        n += sc_text_digits(out + n, s / 60 % 60, 2);
     }
     if (s % 60) {
         out[n++] = ':';
-        n += put_digits(out + n, s % 60, 2);
+        n += sc_text_digits(out + n, s % 60, 2);
     }
     return n;
 }

@@ -59,6 +59,17 @@ static inline uint64_t sc_find_block_(const char *p, size_t last, size_t probe, 
 #endif
 }
 
+/* A bit for each of the first 64 bytes of s that is x. */
+static inline uint64_t sc_find_byte_bits(struct sc_str s, char x) {
+    const size_t n = SC_MIN(s.n, (size_t)64);
+    uint64_t bits = 0;
+    for (size_t i = 0; n < 16 && i < n; i++)
+        bits |= (uint64_t)(s.p[i] == x) << i;
+    for (size_t i = 0; n >= 16 && i < 64; i += 16)
+        bits |= sc_find_block_(s.p + SC_MIN(i, n - 16), 0, 0, (const char[]){x, x, x}) << SC_MIN(i, n - 16);
+    return bits;
+}
+
 /* The first place, or NULL. An empty needle is found at the start. *probe is any number, best that of the last call for
  * this needle. */
 static inline __attribute__((always_inline)) const char *sc_find_next(struct sc_str hay, struct sc_str needle,

@@ -83,6 +83,17 @@ static char *map_by_table(struct sc_case_map *m, struct sc_str s, char *to) {
     if (m->needs_context || (!m->known && !(m->known = calloc(BMP_CHARS, sizeof *m->known))) || !sc_utf8_is_valid(s)) return NULL;
     for (const unsigned char *p = (const unsigned char *)s.p, *end = p + s.n; p < end;) {
         uint32_t c = *p, n = 1;
+        if (c < 0x80 && end - p >= 8) { /* all ASCII characters that begin the next word */
+            const uint64_t ones = UINT64_C(0x0101010101010101), first = m->kind == SC_CASE_LOWER ? 'A' : 'a';
+            uint64_t word;
+            memcpy(&word, p, 8);
+            n = word & ones << 7 ? (uint32_t)__builtin_ctzll(word & ones << 7) / 8 : 8;
+            word ^= ((word + ones * (0x80 - first)) & ~(word + ones * (0x80 - first - 26)) & ones << 7) >> 2;
+            memcpy(to, &word, 8);
+            to += n;
+            p += n;
+            continue;
+        }
         if (c >= 0xf0) {
             if (((c & 7) << 18 | (p[1] & 63u) << 12) < CASELESS_FROM) return NULL;
             to = mempcpy(to, p, 4);

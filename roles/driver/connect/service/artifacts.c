@@ -2,6 +2,7 @@
  * All but the cached blobs are shared with the executors. */
 #include <errno.h>
 #include <fcntl.h>
+#include <libdeflate.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -234,7 +235,7 @@ static struct sc_error *add_chunk(struct upload *u, const Connect__AddArtifactsR
         return sc_request_invalid("a chunk belongs to no artifact");
     if (data.len > u->total_bytes - u->received.bytes)
         return sc_request_invalid(SC_F("the artifact %s is longer than announced", u->name));
-    uLong crc = data.len ? crc32_z(0, data.data, data.len) : 0;
+    uLong crc = data.len ? libdeflate_crc32(0, data.data, data.len) : 0;
     u->intact &= (int64_t)crc == (m ? m->crc : 0);
     u->received.crc = (uint32_t)crc32_combine(u->received.crc, crc, (z_off_t)data.len);
     u->received.bytes += data.len;
