@@ -26,36 +26,16 @@ static bool wins(const struct sc_agg_fn *f, const struct state *s, struct sc_str
 
 #define NO_ROW UINT32_MAX
 
-/* The best of the run of rows of one state from *at on, which it moves behind them. Numbers need not be packed for that. */
-static uint32_t best_number(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *order, const uint32_t *sel, uint32_t n, uint32_t *at) {
-    const void *s = states[*at], *values = sc_vec_values(order);
-    const int64_t flip = f->agg->fn == SC_F_MAX_BY ? 0 : -1;
-    const bool takes_last = f->agg->n_args == 2;
-    uint32_t best = NO_ROW, i = *at;
-    for (int64_t best_key = INT64_MIN; i < n && states[i] == s; i++) {
-        const uint32_t row = sel ? sel[i] : i, k = sc_vec_index(order, row);
-        if (order->form == SC_DICT && !order->dict->n) continue;
-        const int64_t key = flip ^ (order->phys == SC_P_I64 ? ((const int64_t *)values)[k] : order->phys == SC_P_I32 ? ((const int32_t *)values)[k]
-                                                                                           : sc_agg_real_key(((const double *)values)[k] + 0.0));
-        if (key < best_key || sc_vec_is_null(order, row) || (key == best_key && !takes_last && best != NO_ROW)) continue;
-        best = row;
-        best_key = key;
-    }
-    *at = i;
-    return best;
-}
-
 /* The last row of a run of rows of one state, from *at on, that wins over those before: in sorted input all do, and only this one is kept. `by` has
  * its order then; `b` is room. */
 static uint32_t winner(const struct sc_agg_fn *f, void *const *states, const struct sc_vec *order, const uint32_t *sel, uint32_t n, uint32_t *at, struct sc_buf *by,
                        struct sc_buf *b) {
     struct state best = *(const struct state *)states[*at];
     const void *s = states[*at];
-    const bool is_number = order->phys == SC_P_I32 || order->phys == SC_P_I64 || order->phys == SC_P_F64;
     uint32_t won = NO_ROW;
-    while (*at < n && states[*at] == s && !b->failed) {
-        const uint32_t row = is_number ? best_number(f, states, order, sel, n, at) : sel ? sel[(*at)++] : (*at)++;
-        if (row == NO_ROW || sc_vec_is_null(order, row)) continue;
+    for (; *at < n && states[*at] == s && !b->failed; ++*at) {
+        uint32_t row = sel ? sel[*at] : *at;
+        if (sc_vec_is_null(order, row)) continue;
         b->n = 0;
         sc_pack(b, order, row, true);
         if (b->failed || !wins(f, &best, (struct sc_str){(const char *)b->p, b->n})) continue;

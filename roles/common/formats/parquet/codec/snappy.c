@@ -30,10 +30,11 @@ struct copy {
 #define COPY(t)                                                                            \
     {((t) & 3) == 1 ? 0xff : ((t) & 3) == 2 ? 0xffff : 0xffffffff, ((t) & 3) == 1 ? ((t) & 0xe0) << 3 : 0, \
      ((t) & 3) == 1 ? 4 + ((t) >> 2 & 7) : ((t) >> 2) + 1}
-#define COPY4(t) COPY(t), COPY((t) + 1), COPY((t) + 2), COPY((t) + 3)
-#define COPY16(t) COPY4(t), COPY4((t) + 4), COPY4((t) + 8), COPY4((t) + 12)
-#define COPY64(t) COPY16(t), COPY16((t) + 16), COPY16((t) + 32), COPY16((t) + 48)
-static const struct copy copies[256] = {COPY64(0), COPY64(64), COPY64(128), COPY64(192)};
+#define EACH4(M, t) M(t), M((t) + 1), M((t) + 2), M((t) + 3)
+#define EACH16(M, t) EACH4(M, t), EACH4(M, (t) + 4), EACH4(M, (t) + 8), EACH4(M, (t) + 12)
+#define EACH64(M, t) EACH16(M, t), EACH16(M, (t) + 16), EACH16(M, (t) + 32), EACH16(M, (t) + 48)
+#define EACH_TAG(M) EACH64(M, 0), EACH64(M, 64), EACH64(M, 128), EACH64(M, 192)
+static const struct copy copies[256] = {EACH_TAG(COPY)};
 
 struct state {
     const unsigned char *ip, *in_end;
@@ -290,10 +291,7 @@ AVX2 static void eights_avx2(struct state *s, const unsigned char *in_stop, cons
 #define ELEMENT(t)                                                                                    \
     {((t) & 3) == 1 ? 0xff : ((t) & 3) == 2 ? 0xffff : 0, ((t) & 3) == 1 ? ((t) & 0xe0) << 3 : 0,     \
      ((t) & 3) == 1 ? 4 + ((t) >> 2 & 7) : ((t) & 3) == 3 || (((t) & 3) == 0 && (t) >= 240) ? 255 : ((t) >> 2) + 1}
-#define ELEMENT4(t) ELEMENT(t), ELEMENT((t) + 1), ELEMENT((t) + 2), ELEMENT((t) + 3)
-#define ELEMENT16(t) ELEMENT4(t), ELEMENT4((t) + 4), ELEMENT4((t) + 8), ELEMENT4((t) + 12)
-#define ELEMENT64(t) ELEMENT16(t), ELEMENT16((t) + 16), ELEMENT16((t) + 32), ELEMENT16((t) + 48)
-static const struct copy elements[256] = {ELEMENT64(0), ELEMENT64(64), ELEMENT64(128), ELEMENT64(192)};
+static const struct copy elements[256] = {EACH_TAG(ELEMENT)};
 
 /* As run_any, for strings, where literals and copies come in no pattern. The next tag is loaded for both cases, and conditional moves choose:
  * compilers would make a branch of them. */
