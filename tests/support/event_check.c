@@ -26,8 +26,9 @@ static struct span *find_open(struct event_check *c, const struct sc_event *e, c
 
 static void begin(struct event_check *c, const struct sc_event *e, const char *key, const char *parent) {
     struct span *s = SC_NEW(&c->mem, struct span);
-    require(!sc_map_get(&c->spans, sc_str_c(key)), e, SC_F("%s has started before", key));
-    require(s && sc_map_put(&c->mem, &c->spans, sc_str_c(key), s), e, "out of memory");
+    const struct sc_str name = {key, strlen(key)};
+    require(!sc_map_get(&c->spans, name), e, SC_F("%s has started before", key));
+    require(s && sc_map_put(&c->mem, &c->spans, name, s), e, "out of memory");
     *s = (struct span){parent ? find_open(c, e, parent) : NULL, .executor = e->executor};
     if (s->parent)
         s->parent->n_children++;
