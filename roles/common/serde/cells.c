@@ -63,7 +63,7 @@ static bool is_finite(const struct sc_vec *v, uint32_t row) {
     return v->phys == SC_P_F64 ? isfinite(((const double *)values)[i]) : isfinite(((const float *)values)[i]);
 }
 
-static bool take_column(struct sc_cells *c, const uint32_t batch_rows[ROWS], uint32_t column) {
+static bool take_column(struct sc_text_cells *c, const uint32_t batch_rows[ROWS], uint32_t column) {
     const struct sc_vec *v = &c->batch->cols[column];
     const bool is_real = v->phys == SC_P_F64 || v->phys == SC_P_F32;
     const uint32_t n = c->n, n_columns = c->batch->n_cols;
@@ -89,7 +89,7 @@ static bool take_column(struct sc_cells *c, const uint32_t batch_rows[ROWS], uin
     return v->phys == SC_P_STR || !is_wanted || sc_vec_text(&c->memory, v, v->type, rows, &c->rules.style, c->texts);
 }
 
-static bool take_rows(struct sc_cells *c, uint32_t first) {
+static bool take_rows(struct sc_text_cells *c, uint32_t first) {
     uint32_t rows[ROWS] = {0};
     sc_arena_reset(&c->memory);
     c->first = first;
@@ -106,7 +106,7 @@ static bool take_rows(struct sc_cells *c, uint32_t first) {
     return true;
 }
 
-const struct sc_strv *sc_cells_of_row(struct sc_cells *c, uint32_t i) {
+const struct sc_strv *sc_cells_of_row(struct sc_text_cells *c, uint32_t i) {
     if (i - c->first >= c->n && !take_rows(c, i))
         c->texts = NULL;
     return c->texts ? c->texts + (size_t)(i - c->first) * c->batch->n_cols : NULL;

@@ -5,7 +5,7 @@
 
 #include "base/buf.h"
 #include "roles/common/column/short_string.h"
-#include "roles/common/value/vector_text.h"
+#include "roles/common/serde/vector_text.h"
 
 /* Nulls, bytes, nested values, infinities and NaN never get a cell. */
 struct sc_cell_rules {
@@ -18,7 +18,7 @@ struct sc_cell_rules {
 };
 
 /* Zeroed but for the first two members. Free `memory` in the end. */
-struct sc_cells {
+struct sc_text_cells {
     const struct sc_batch *batch;
     struct sc_cell_rules rules;
     struct sc_arena memory;
@@ -27,12 +27,12 @@ struct sc_cells {
 };
 
 /* One for each column of the i-th selected row, valid until the next call. NULL: out of memory. */
-const struct sc_strv *sc_cells_of_row(struct sc_cells *c, uint32_t i);
+const struct sc_strv *sc_cells_of_row(struct sc_text_cells *c, uint32_t i);
 
 #define SC_LABEL_BYTES 32u
 
 /* What stands around a column's cells. */
-struct sc_label {
+struct sc_cell_label {
     const char *before; /* SC_LABEL_BYTES more are readable behind it */
     uint32_t n;
     bool has_quote; /* after the cell */
@@ -41,7 +41,7 @@ struct sc_label {
 /* Appends a row's cells from column `c` on, each with its label, or without labels with the separator unless it is the
  * first. Stops at one that does not exist or for which `out` would have to grow, and returns its column, or else n. */
 static inline uint32_t sc_cells_put(struct sc_buf *out, const struct sc_strv *cells, uint32_t c, uint32_t n,
-                                    const struct sc_label *labels, char separator) {
+                                    const struct sc_cell_label *labels, char separator) {
     if (!cells || !out->p || out->failed)
         return c;
     char *to = (char *)out->p + out->n;

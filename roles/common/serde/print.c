@@ -248,7 +248,7 @@ struct sc_error *sc_value_print(struct sc_buf *out, const struct sc_vec *v, uint
 
 struct sc_error *sc_batch_print(struct sc_buf *out, const struct sc_batch *b, const struct sc_zone *zone, enum sc_print_as as) {
     const struct style s = {zone, as != SC_PRINT_CAST, as, {0}};
-    struct sc_cells cells = {b, {{zone, !s.hive}, .has_times = true, .is_ascii = true}};
+    struct sc_text_cells cells = {b, {{zone, !s.hive}, .has_times = true, .is_ascii = true}};
     for (uint32_t i = 0; i < sc_batch_count(b) && !out->failed; i++) {
         const struct sc_strv *row = sc_cells_of_row(&cells, i);
         out->failed |= !row;

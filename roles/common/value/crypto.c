@@ -45,7 +45,7 @@ void sc_crypto_close(struct sc_crypto *c) {
     free(c); /* the library stays: it has handlers for the end of threads */
 }
 
-unsigned sc_crypto_digest(const struct sc_crypto *c, enum sc_digest digest, struct sc_str data, unsigned char *out) {
+unsigned sc_crypto_digest(const struct sc_crypto *c, enum sc_digest_kind digest, struct sc_str data, unsigned char *out) {
     switch (digest) {
 #define D(name, state)                            \
     case SC_DIGEST_##name: {                      \

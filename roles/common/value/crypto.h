@@ -13,9 +13,9 @@ void sc_crypto_close(struct sc_crypto *c); /* NULL is fine */
 
 #define SC_DIGEST_MAX 64u
 /* The value of each is its size in bytes. */
-enum sc_digest { SC_DIGEST_MD5 = 16, SC_DIGEST_SHA1 = 20, SC_DIGEST_SHA224 = 28, SC_DIGEST_SHA256 = 32, SC_DIGEST_SHA384 = 48, SC_DIGEST_SHA512 = 64 };
+enum sc_digest_kind { SC_DIGEST_MD5 = 16, SC_DIGEST_SHA1 = 20, SC_DIGEST_SHA224 = 28, SC_DIGEST_SHA256 = 32, SC_DIGEST_SHA384 = 48, SC_DIGEST_SHA512 = 64 };
 /* Writes the digest and returns its size. */
-unsigned sc_crypto_digest(const struct sc_crypto *c, enum sc_digest digest, struct sc_str data, unsigned char *out);
+unsigned sc_crypto_digest(const struct sc_crypto *c, enum sc_digest_kind digest, struct sc_str data, unsigned char *out);
 /* The message authentication code HMAC (RFC 2104), likewise. */
 unsigned sc_crypto_hmac(const struct sc_crypto *c, const char *name, struct sc_str key, struct sc_str data, unsigned char *out);
 

@@ -4,7 +4,7 @@
 #include "roles/common/serde/numbers.h"
 #include "roles/common/serde/print.h"
 #include "roles/common/value/text.h"
-#include "roles/common/value/vector_text.h"
+#include "roles/common/serde/vector_text.h"
 #include "roles/common/value/datetime/zone.h"
 
 struct sc_error *sc_cast_invalid(const struct sc_call *c, struct sc_str text) {

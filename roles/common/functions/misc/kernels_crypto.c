@@ -51,7 +51,7 @@ static struct sc_error *digest(struct sc_call *c, uint32_t i, struct sc_buf *b) 
         sc_call_null(c, i); /* other lengths there are none */
         return NULL;
     }
-    const enum sc_digest kind = c->e->fn == SC_F_MD5 ? SC_DIGEST_MD5 : c->e->fn == SC_F_SHA1 ? SC_DIGEST_SHA1 : bits ? (enum sc_digest)(bits / 8) : SC_DIGEST_SHA256;
+    const enum sc_digest_kind kind = c->e->fn == SC_F_MD5 ? SC_DIGEST_MD5 : c->e->fn == SC_F_SHA1 ? SC_DIGEST_SHA1 : bits ? (enum sc_digest_kind)(bits / 8) : SC_DIGEST_SHA256;
     struct sc_crypto *lib;
     unsigned char out[SC_DIGEST_MAX];
     SC_TRY(crypto(c, &lib));

@@ -8,7 +8,7 @@
 /* The rows of a batch, which it borrows like the options. Free `cells.memory` in the end. */
 struct sc_csv_writing {
     const struct sc_csv_options *options;
-    struct sc_cells cells;
+    struct sc_text_cells cells;
     bool has_cells;
 };
 

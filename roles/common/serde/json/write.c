@@ -276,7 +276,7 @@ struct sc_error *sc_json_writing(const struct sc_json_options *o, const struct s
         sc_put_u8(&ret->names, ',');
         sc_json_put_string(&ret->names, fields[c].name);
         sc_put_bytes(&ret->names, ":\"", has_quotes ? 2 : 1);
-        ret->labels[c] = (struct sc_label){NULL, (uint32_t)(ret->names.n - from), has_quotes};
+        ret->labels[c] = (struct sc_cell_label){NULL, (uint32_t)(ret->names.n - from), has_quotes};
     }
     SC_TRY_ALLOC(sc_buf_reserve(&ret->names, SC_LABEL_BYTES));
     for (size_t c = 0, at = 0; c < b->n_cols; at += ret->labels[c++].n) ret->labels[c].before = (const char *)ret->names.p + at;

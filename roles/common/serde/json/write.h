@@ -13,8 +13,8 @@ void sc_json_put(const struct sc_json_options *o, struct sc_buf *out, const stru
 struct sc_json_writing {
     const struct sc_json_options *options;
     const struct sc_field *fields; /* one for each column */
-    struct sc_cells cells;
-    struct sc_label *labels; /* of each column: a comma, its name, a colon and perhaps a quote. NULL: no cells are used */
+    struct sc_text_cells cells;
+    struct sc_cell_label *labels; /* of each column: a comma, its name, a colon and perhaps a quote. NULL: no cells are used */
     struct sc_buf names;
 };
 

@@ -1,8 +1,8 @@
 /* Many values of a vector as text, as sc_value_text writes each. Any thread. */
-#ifndef SC_VALUE_VECTOR_TEXT_H
-#define SC_VALUE_VECTOR_TEXT_H
+#ifndef SC_SERDE_VECTOR_TEXT_H
+#define SC_SERDE_VECTOR_TEXT_H
 
-#include "value_text.h"
+#include "roles/common/value/value_text.h"
 
 struct sc_text_style {
     const struct sc_zone *zone;

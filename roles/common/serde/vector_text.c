@@ -3,8 +3,8 @@
 
 #include "roles/common/column/loops.h"
 #include "roles/common/column/short_string.h"
-#include "decimal.h"
-#include "text.h"
+#include "roles/common/value/decimal.h"
+#include "roles/common/value/text.h"
 
 #define ROWS 64u
 #define WORD_DIGITS 8u
