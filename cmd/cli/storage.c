@@ -11,8 +11,10 @@
 #include "cmd/api/trial.h"
 #include "cmd/api/warnings.h"
 #include "cmd/cmd.h"
+#include "cmd/jvm/ivy.h"
 #include "net/store/store.h"
 #include "net/store/trial/trial.h"
+#include "roles/common/conf/coordinates.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/storage/glob.h"
 #include "roles/common/storage/storage.h"
@@ -82,6 +84,18 @@ static struct sc_error *configure(struct server *x) {
     SC_TRY(sc_storage_with_conf(&x->mem, x->storage, &x->conf, NULL, &x->storage));
     return sc_trial_directory(x->storage) && sc_conf_str(&x->conf, SC_K_TRIAL_DIR) ? sc_trial_open(x->storage, false)
                                                                                    : NULL;
+}
+
+/* Downloads those of the settings that are not built in, and returns the paths of their JARs. */
+static struct sc_error *packages(struct server *x) {
+    const char *wanted = sc_coordinates_to_download(&x->request, sc_conf_str(&x->conf, SC_K_JARS_PACKAGES), false);
+    const char *jars = "";
+    SC_TRY_ALLOC(wanted);
+    if (*wanted)
+        SC_TRY(sc_ivy_resolve(&x->request, &x->conf, wanted, NULL, &jars));
+    for (const char *end; (end = strchr(jars, '\n')); jars = end + 1)
+        give(x, (struct sc_str){jars, (size_t)(end - jars)});
+    return NULL;
 }
 
 static struct sc_error *delegate(struct server *x) {
@@ -325,6 +339,7 @@ static const struct {
     {"remove_files", 1, true, remove_files},
     {"braces", 1, false, braces},
     {"match", 1, false, match},
+    {"packages", 0, true, packages},
 };
 
 /* ---- messages ---- */

@@ -16,6 +16,7 @@ import sys
 import tempfile
 import threading
 import urllib.parse
+import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -278,6 +279,24 @@ def pysparks_builder_names_them(scratch):
     expect(submit(scratch, "--master=local-cluster[2,1,1024]", *FROM_FILES, "job.py", SCALE))
 
 
+def their_python_modules_can_be_imported(scratch):
+    with zipfile.ZipFile(file := scratch.directory / "helper.jar", "w") as archive:
+        archive.writestr("helper/__init__.py", "")
+        archive.writestr("helper/values.py", "ANSWER = 42")
+    publish(helper := "com.example:helper:1.0", file)
+    start = "import sys\nfrom pyspark.sql import SparkSession, functions as F\nb = SparkSession.builder\n"
+    call = "range(1).select(F.udf(lambda: __import__('helper.values').values.ANSWER)()).first()[0]"
+    (scratch.directory / "first.py").write_text("from helper.values import ANSWER\nprint(ANSWER)")
+    (scratch.directory / "function.py").write_text(f"{start}print(b.config(*sys.argv[1:]).getOrCreate().{call})")
+    (scratch.directory / "neither.py").write_text(f"{start}print(b.getOrCreate().range(42).count())")
+    expect(submit(scratch, *FROM_FILES, "--packages", helper, "first.py"))
+    expect(
+        submit(scratch, "--master=local-cluster[2,1,1024]", *FROM_FILES, "function.py", "spark.jars.packages", helper)
+    )
+    expect(done := submit(scratch, "--packages", "com.example:absent:1.0", "neither.py"))
+    assert done.stderr.count("No Python modules can be imported") == 1, done
+
+
 def a_driver_in_the_cluster_gets_the_settings(scratch):
     cluster = Cluster(scratch, workers=0)
     cluster.add_worker(env=environment(scratch))
@@ -303,6 +322,7 @@ CASES = [
     a_jar_gets_a_jdbc_driver_if_there_is_one,
     the_scala_shell_has_them,
     pysparks_builder_names_them,
+    their_python_modules_can_be_imported,
     a_driver_in_the_cluster_gets_the_settings,
 ]
 

@@ -76,6 +76,23 @@ bool sc_coordinate_is_downloaded(struct sc_str coordinate, bool with_clients) {
            (with_clients || !is_among(coordinate, clients, SC_COUNTOF(clients)));
 }
 
+static bool is_file_among(struct sc_str file, const char *const *names, size_t n) {
+    for (size_t i = 0; i < n; i++) {
+        const char *artifact = strchr(names[i], ':') + 1;
+        const size_t length = strcspn(artifact, "*");
+        const struct sc_str rest = sc_str_sub(file, SC_MIN(length, file.n), file.n);
+        const size_t first = rest.n && strchr("_-", rest.p[0]);
+        if (sc_str_starts(file, (struct sc_str){artifact, length}) && rest.n > first &&
+            isdigit((unsigned char)rest.p[first]))
+            return true;
+    }
+    return false;
+}
+
+bool sc_coordinate_has_file(struct sc_str name) {
+    return is_file_among(name, built_in, SC_COUNTOF(built_in)) || is_file_among(name, clients, SC_COUNTOF(clients));
+}
+
 const char *sc_coordinates_to_download(struct sc_arena *a, const char *list, bool with_clients) {
     const char *wanted = "";
     for (const char *p = list; wanted && p && *(p += strspn(p, ",")); p += strcspn(p, ",")) {

@@ -1,3 +1,4 @@
+#include "coordinates.h"
 #include "packages.h"
 
 #include <unistd.h>
@@ -81,14 +82,17 @@ static bool is_jdbc_driver(struct sc_str key, struct sc_str item) {
 
 bool sc_is_built_in_jar(struct sc_str item) {
     static const char *const artifacts[] = {"spark-avro", "spark-protobuf", "spark-xml", "spark-connect", "spark-sql-kafka", "spark-token-provider-kafka",
-                                            "kafka-clients", "commons-pool2", "graphframes", "spark-hadoop-cloud", "hadoop-aws", "aws-java-sdk", "bundle",
+                                            "kafka-clients", "commons-pool2", "graphframes", "spark-hadoop-cloud", "hadoop-aws", "aws-java-sdk", "bundle-2",
                                             "hadoop-azure", "gcs-connector"};
     item = sc_uri_without_query(item);
     const struct sc_str name = behind(item, '/');
+    bool is_alike = sc_conf_only_enables_built_in(SC_STR("spark.jars"), item);
     for (size_t i = 0; i < SC_COUNTOF(artifacts); i++)
-        if (is_artifact(name, sc_str_c(artifacts[i])))
-            return true;
-    return !name.n || sc_conf_only_enables_built_in(SC_STR("spark.jars"), item);
+        is_alike |= is_artifact(name, sc_str_c(artifacts[i]));
+    /* A user's own JAR may begin with such a name, so only a missing one gets the benefit of the doubt. */
+    const struct sc_str path = sc_java_path(item);
+    const bool is_missing = is_alike && !sc_uri_root(path).n && access(SC_F(SC_STR_FMT, SC_STR_ARG(path)), F_OK) != 0;
+    return !name.n || is_missing || (is_alike && sc_coordinate_has_file(name));
 }
 
 bool sc_conf_only_enables_built_in(struct sc_str key, struct sc_str value) {

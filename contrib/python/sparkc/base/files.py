@@ -8,7 +8,7 @@ import os
 import sys
 from collections.abc import Mapping
 
-from . import paths
+from . import packages, paths
 
 FILES, MODULES, ARCHIVES = "files", "pyfiles", "archives"  # kinds of artifacts
 
@@ -132,6 +132,9 @@ def add_from_settings(settings: Mapping[str, str], all_settings: Mapping[str, st
         add(uri.strip(), storage, inherited=True)
     for uri in filter(None, settings.get("spark.submit.pyFiles", "").split(",")):
         add_python(uri.strip(), storage, inherited=True)
+    if settings.get("spark.jars.packages"):
+        for jar in packages.with_modules(storage, private_directory()):
+            add_python(jar, storage, inherited=True)
     for uri in filter(None, settings.get("spark.archives", "").split(",")):
         if not _is_environment_on_yarn(uri.strip(), storage):
             add(uri.strip(), storage, inherited=True, kind=ARCHIVES)
