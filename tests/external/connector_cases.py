@@ -1,13 +1,19 @@
 """The cases of check_connectors.py that need no server. Their connectors are those of connectors/toy."""
 
+import contextlib
 import difflib
+import fnmatch
 import functools
+import re
 import shutil
+import sqlite3
 import subprocess
 import tempfile
 import zipfile
 from pathlib import Path
 
+import catalog_scenarios
+import databases
 import jvm_programs
 from connector_servers import PROGRAMS, environment, oldest_spark
 from deployment import WAIT, Cluster
@@ -68,11 +74,50 @@ def a_jar_gives_sparks_results(scratch):
     assert_same(theirs, submit(scratch, "sparkc", "local[2]", *program, SPARK_HOME=str(oldest_spark())))
 
 
+def tables_get_the_calls_that_spark_makes(scratch):
+    theirs = submit(scratch, "spark", "local[2]", PROGRAMS / "contract_job.py")
+    assert theirs.stdout.count("'commit ") > 150, theirs
+    for master in "local[2]", TWO_EXECUTORS:
+        assert_same(theirs, submit(scratch, "sparkc", master, PROGRAMS / "contract_job.py"))
+
+
+def every_interface_is_followed_or_refused(scratch):
+    jars, package = sorted((jvm_programs.SPARK_HOME / "jars").glob("spark-*.jar")), "org.apache.spark.sql.connector."
+    files = [name.replace("/", ".") for jar in jars for name in zipfile.ZipFile(jar).namelist()]
+    classes = [name.removesuffix(".class") for name in files if re.fullmatch(rf"{package}[\w.]+\.class", name)]
+    listing = run(["javap", "-cp", ":".join(map(str, jars)), *classes], scratch.directory).stdout
+    interfaces = re.findall(rf"^public interface {package}([\w.]+)", listing, re.MULTILINE)
+    patterns = re.sub("#.*", "", (PROGRAMS / "interfaces.txt").read_text()).split()
+    unlisted = [name for name in interfaces if not any(fnmatch.fnmatchcase(name, each) for each in patterns)]
+    assert len(interfaces) > 100 and not unlisted, unlisted
+    done = submit(scratch, "sparkc", "local[2]", PROGRAMS / "contract_job.py", "refusals")
+    assert done.returncode == 0, done.stderr[-3000:]
+
+
+def icebergs_catalog_uses_a_drivers_jar(scratch):
+    options = {"type": "jdbc", "uri": f"jdbc:sqlite:{scratch.directory}/catalog.db", "warehouse": scratch.directory}
+    conf = catalog_scenarios.settings("ice", catalog_scenarios.ICEBERG_CLASS, options | {"jdbc.schema-version": "V1"})
+    conf |= {"spark.sparkc.jdbc.client": "jar", "spark.jars": databases.driver_jars().replace(":", ",")}
+    program = f"""{SESSION}
+from catalog_scenarios import SCENARIOS, Catalog, play
+for scenario in SCENARIOS:
+    play(Catalog(spark, "ice", {{"statistics"}}), scenario, scenario.__name__)
+spark.sql("CREATE TABLE ice.n.kept AS SELECT 7 AS id")
+"""
+    (scratch.directory / "job.py").write_text(program)
+    settings = [f"--conf={key}={value}" for key, value in conf.items()]
+    sparkc(scratch, "submit", *settings, "--py-files", catalog_scenarios.__file__, "job.py")
+    with contextlib.closing(sqlite3.connect(scratch.directory / "catalog.db")) as database:
+        assert ("kept",) in database.execute("SELECT table_name FROM iceberg_tables").fetchall()
+
+
 def sql_finds_a_connector_in_every_way(scratch):
     (repository := scratch.directory / "repository/com/example/toy/1.0").mkdir(parents=True)
     shutil.copy(toy(), repository / "toy-1.0.jar")
     package = "--packages=com.example:toy:1.0", f"--conf=spark.jars.ivy={scratch.directory}/ivy"
     ways = [((f"--jars={toy()}",), ""), ((f"--driver-class-path={toy()}",), ""), (package, "")]
+    for name in "bundle.jar", "bundle-1.0.jar", "spark-xml-utils-1.0.jar", "postgresql-extras.jar":
+        ways.append(((f"--jars={shutil.copy(toy(), scratch.directory / name)}",), ""))
     ways.append(((f"--master={TWO_EXECUTORS}",), f"ADD JAR '{toy()}';"))
     for n, (options, first) in enumerate(ways, 1):
         text = f"{first} {view(scratch)} INSERT INTO v SELECT * FROM range(5); SELECT sum(id) FROM v"
@@ -148,6 +193,9 @@ def faults_fail_or_retry(scratch):
 INTERFACES = [
     pyspark_gives_sparks_results,
     a_jar_gives_sparks_results,
+    tables_get_the_calls_that_spark_makes,
+    every_interface_is_followed_or_refused,
+    icebergs_catalog_uses_a_drivers_jar,
     sql_finds_a_connector_in_every_way,
     other_jobs_start_no_jvm,
     a_driver_in_the_cluster_gets_the_jar,

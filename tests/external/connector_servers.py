@@ -175,6 +175,7 @@ def oldest_spark():
 
 def install():
     oldest_spark()
+    databases.driver_jars()
     mongodb_programs()
     cassandra_jars()
     for kind in SERVERS.values():

@@ -14,6 +14,7 @@
 #define SC_ENDING_TIMESTAMP "endingTimestamp"
 
 #define SC_ICEBERG_FORMAT "iceberg"
+#define SC_PLUGIN_FORMAT "catalog plug-in" /* of the tables of a connector's catalog, which may have versions too */
 
 enum sc_table_trait {
     SC_TABLE_SELECTORS = 1 << 0,      /* a name may end with a selector, and load() and save() take names too */

@@ -346,7 +346,7 @@ static struct sc_error *files_fact(const struct sc_scope *s, struct sc_arena *a,
     const struct sc_fact_request *what = &ret->what;
     struct sc_table with = sc_table_borrow(t);
     ret->kind = SC_FACT_RELATION;
-    if (what->needs_versions && !sc_is_table_format(t->format)) /* the analyzer reports it */
+    if (what->needs_versions && !sc_is_table_format(t->format) && !sc_str_eqc(t->format, SC_PLUGIN_FORMAT)) /* the analyzer reports it */
         return s->open(s->open_arg, t, &ret->relation);
     for (uint32_t i = 0; i < what->n_options; i++) {
         const struct sc_option *own = sc_option_find(t->options, t->n_options, SC_F(SC_STR_FMT, SC_STR_ARG(what->options[i].key)));

@@ -22,7 +22,7 @@ struct sc_save {
      * Partitions are columns or transforms. */
     struct sc_ast_create target;
     struct sc_str text; /* that places in `target` refer to */
-    /* Only for table formats. */
+    /* Only for table formats and connectors. */
     const struct sc_ast_expr
         *condition; /* of the rows that SC_SAVE_WRITE_TO overwrites; NULL: the partitions that it writes */
     bool evolves_schema;

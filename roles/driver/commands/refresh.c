@@ -2,6 +2,15 @@
 #include "commands.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/commit/directory.h"
+#include "roles/driver/session/catalogs.h"
+
+static struct sc_error *refresh_in_catalog(struct sc_run *x, const struct sc_ast_name *name) {
+    struct sc_namespace ns;
+    if (!sc_run_is_named_table(x, name))
+        return NULL;
+    SC_TRY(sc_run_namespace_for(x, name, &ns));
+    return ns.catalog->ops->refresh_table ? ns.catalog->ops->refresh_table(x, &ns, name->parts[name->n - 1]) : NULL;
+}
 
 /* Tables are listed for each statement, so only cached rows have to be forgotten. */
 struct sc_error *sc_run_refresh(struct sc_run *x, const struct sc_ast_statement *s) {
@@ -18,5 +27,6 @@ struct sc_error *sc_run_refresh(struct sc_run *x, const struct sc_ast_statement 
     }
     if (s->refresh.what == SC_O_FUNCTION)
         return sc_run_refresh_function(x, &s->refresh.name);
+    SC_TRY(refresh_in_catalog(x, &s->refresh.name));
     return sc_run_refresh_table(x, &s->refresh.name);
 }

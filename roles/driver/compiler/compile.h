@@ -260,6 +260,8 @@ struct sc_target_column {
     struct sc_str name;
     const struct sc_type *type;
     struct sc_str default_sql;   /* .p NULL: NULL */
+    bool is_required;            /* the query must have it, unless it has a default */
+    bool is_partition;           /* for tables/snapshot/insertion.h */
 };
 
 struct sc_target {
@@ -268,6 +270,7 @@ struct sc_target {
     const struct sc_target_column *columns;
     uint32_t n_partition;        /* the last so many */
     bool only_defaults;          /* the query keeps its columns, which the table's provider matches */
+    bool has_checked_partition;  /* PARTITION gives constants to any of the columns */
     bool fills_fields;           /* BY NAME: a nullable field that a struct lacks is null */
 };
 

@@ -84,6 +84,10 @@ struct sc_catalog_ops {
     struct sc_error *(*rename_table)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *t,
                                      const struct sc_namespace *to, const struct sc_ast_name *name);
 
+    /* The namespace that is current once the catalog is chosen, unless a setting names it. */
+    struct sc_error *(*default_namespace)(struct sc_run *x, const struct sc_namespace *root, struct sc_name_parts *ret);
+    /* REFRESH TABLE, for a catalog that has caches of its own. */
+    struct sc_error *(*refresh_table)(struct sc_run *x, const struct sc_namespace *ns, struct sc_str name);
     /* With SC_CATALOG_VIEWS. Stores a new view, or a changed one. TABLE_EXISTS. */
     struct sc_error *(*put_view)(struct sc_run *x, const struct sc_namespace *ns, const struct sc_table *view,
                                  enum sc_if_exists if_exists);

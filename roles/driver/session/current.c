@@ -3,14 +3,14 @@
 #include "catalogs.h"
 #include "roles/common/conf/catalogs.h"
 
-/* The namespace that is current when the catalog becomes so. */
+/* The namespace that is current when the catalog becomes so; `usual` unless a setting names it. */
 static struct sc_error *start_of(const struct sc_session *s, struct sc_arena *a, struct sc_str catalog,
-                                 struct sc_str *ret) {
+                                 struct sc_name_parts usual, struct sc_str *ret) {
     struct sc_name_parts name = {&catalog, 1};
     struct sc_name_parts namespace;
     const char *key = SC_F(SC_CATALOG_PREFIX SC_STR_FMT ".default-namespace", SC_STR_ARG(catalog));
     SC_TRY(sc_name_split(a, sc_str_c(sc_conf_get(&s->conf, key)), &namespace));
-    SC_TRY(sc_name_append(a, &name, namespace));
+    SC_TRY(sc_name_append(a, &name, namespace.n ? namespace : usual));
     *ret = sc_name_mark(a, name);
     return ret->p ? NULL : sc_error_no_memory();
 }
@@ -18,7 +18,7 @@ static struct sc_error *start_of(const struct sc_session *s, struct sc_arena *a,
 struct sc_error *sc_session_current_schema(const struct sc_session *s, struct sc_arena *a, struct sc_str *ret) {
     const struct sc_str usual = sc_str_trim(sc_str_c(sc_conf_get(&s->conf, "spark.sql.defaultCatalog")));
     if (!s->has_chosen_catalog && usual.n && !sc_str_ieqc(usual, SC_CATALOG_NAME))
-        return start_of(s, a, usual, ret);
+        return start_of(s, a, usual, (struct sc_name_parts){0}, ret);
     const struct sc_str first =
         sc_str_c(sc_conf_shown(&s->conf, SC_STR("spark.sql.catalog.spark_catalog.defaultDatabase")));
     *ret = s->schema.n ? sc_arena_str(a, s->schema)
@@ -55,8 +55,11 @@ static struct sc_error *use_catalog(struct sc_run *x, struct sc_str name) {
     if (is_session ? !sc_is_marked(x->scope.schema) : sc_str_eq(name, current))
         return NULL;
     if (!is_session) {
+        struct sc_name_parts usual = {0};
         SC_TRY(sc_run_catalog(x, name, &catalog));
-        SC_TRY(start_of(x->s, x->a, name, &schema));
+        if (catalog->ops->default_namespace)
+            SC_TRY(catalog->ops->default_namespace(x, &(struct sc_namespace){catalog}, &usual));
+        SC_TRY(start_of(x->s, x->a, name, usual, &schema));
     }
     x->s->has_chosen_catalog = true;
     return choose(x->s, schema);

@@ -1,6 +1,7 @@
 /* What a query opens before its first batch: the sink, the checkpoint, the state and the sources. */
 #include "base/uuid.h"
 #include "private.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/conf/flag.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/serde/forms.h"
@@ -62,11 +63,12 @@ static struct sc_error *open_sink(struct sc_run *x, void *query) {
     }
     if (!format.n)
         format = sc_str_c(sc_conf_shown(&x->s->conf, SC_STR("spark.sql.sources.default")));
-    if (!takes_files && !sc_table_format_of(x->s, t ? t->format : format))
+    format = t ? t->format : format;
+    if (!takes_files && !sc_table_format_of(x->s, format) && !sc_str_eqc(format, SC_PLUGIN_FORMAT))
         return SC_ERR(UNSUPPORTED_FEATURE,
                       {"feature", "streaming to a table of this catalog that is not Delta or Iceberg"});
     SC_TRY(sc_table_check_use(x, SC_USE_WRITES, t ? t : &(struct sc_table){.format = format}, options, "append"));
-    sc_sink_open *open = sc_provider_of(x->s, t ? t->format : format, SC_USE_TABLE)->open_table_sink;
+    sc_sink_open *open = sc_provider_of(x->s, format, SC_USE_TABLE)->open_table_sink;
     return open ? open(x, &q->spec, &q->sink)
                 : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming to a table that does not consist of files"});
 }

@@ -56,6 +56,19 @@ static void pause_thread(struct sc_stream_trigger *t, uint64_t drains) {
     pthread_mutex_unlock(&q->lock);
 }
 
+static void stop_sources(struct sc_stream_query *q) {
+    for (uint32_t i = 0; i < q->n_sources; i++) {
+        struct sc_stream_source *s = q->sources[i].source;
+        struct sc_error *e = s && s->stop ? sc_session_statement(q->session, &q->cancel, SC_STR(""), s->stop, s) : NULL;
+        char text[1024];
+        if (e) {
+            sc_error_message(e, text, sizeof text);
+            sc_warn(q->session->env.warner, "%s", text);
+        }
+        sc_error_free(e);
+    }
+}
+
 static struct sc_error *fire_triggers(struct sc_stream_query *q) {
     const char *text = q->name ? q->name : q->id;
     bool may_wait = false;
@@ -94,6 +107,7 @@ static void *run_thread(void *query) {
         sc_error_free(e);
         e = NULL;
     }
+    stop_sources(q);
     sc_stream_release(q);
     pthread_mutex_lock(&q->lock);
     q->failure = e ? sc_stream_failed(q, e) : NULL;

@@ -29,8 +29,7 @@ struct sc_table_change {
     const struct sc_table *source;
     enum sc_if_exists if_exists;
     bool is_of_dataframe;
-    bool overwrites_partitions; /* only those that get rows, whatever the options and settings */
-    bool enters_catalog;        /* `table` is stored with the commit; only CONVERT replaces an entry */
+    bool enters_catalog; /* `table` is stored with the commit; only CONVERT replaces an entry */
 };
 
 /* Refuses to write data files under an option of the change, or a table property, that asks to protect them or

@@ -46,7 +46,7 @@ enum sc_replace {
     SC_REPLACE_NOTHING,
     SC_REPLACE_ALL,        /* below `under` */
     SC_REPLACE_PARTITIONS, /* those that the rows fall into */
-    SC_REPLACE_REMOVALS,   /* what the caller has put into the commit's `removals` */
+    SC_REPLACE_REMOVALS,   /* what the caller has put into the commit's `removals`, or `analysis` selects */
 };
 
 struct sc_output {
@@ -70,6 +70,7 @@ struct sc_output {
     bool is_insert;                 /* into a table or view of another provider than files, which exists */
     bool is_auxiliary;              /* the rows are not the table's, and do not count as written: change data */
     struct sc_publisher *publisher; /* files/write.h; may be NULL */
+    void *analysis;                 /* what the provider's `analyze_insert` has left for its `begin_write` */
 };
 
 /* The first member of a provider's state of a write. It describes the job, whose tasks stage the rows. */
@@ -172,6 +173,10 @@ struct sc_provider {
     enum sc_error_class not_empty; /* of SC_FAULT_NOT_EMPTY */
 
     /* ---- each of the rest is optional by itself ---- */
+    /* For an INSERT into a table that the catalog does not define: the rows for `begin_write`, and `to->replace`.
+     * *ret stays NULL if this table has only the columns of the catalog, or of `open`. */
+    struct sc_error *(*analyze_insert)(struct sc_run *x, const struct sc_ast_insert *s, struct sc_output *to,
+                                       const struct sc_logical **ret);
     /* May other tables use the files of t, so that DROP must leave them? A table that is corrupt shares none. */
     struct sc_error *(*shares_files)(struct sc_run *x, const struct sc_table *t, bool *ret);
     /* Adds to *ret, as keys, the sc_partition_file_key of each file without deleted rows of the table in the directory

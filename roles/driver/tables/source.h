@@ -57,6 +57,8 @@ struct sc_stream_source {    /* the first member of a source's state */
     /* No rows up to `end` will be read again. May be NULL. */
     struct sc_error *(*commit)(struct sc_stream_source *s, struct sc_run *x, struct sc_str end);
     void (*close)(struct sc_stream_source *s); /* frees it */
+    /* Before that, in a statement that may be cancelled already. May be NULL. */
+    struct sc_error *(*stop)(struct sc_run *x, void *source);
 };
 
 struct sc_source_kind {

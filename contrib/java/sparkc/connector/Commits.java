@@ -2,6 +2,7 @@ package sparkc.connector;
 
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -12,6 +13,7 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import sparkc.shared.Loader;
+import sparkc.shared.Members;
 import sparkc.worker.Fields;
 
 /** The writes whose tasks run. They outlast a link, which a cancellation ends. Any thread. */
@@ -64,20 +66,33 @@ public final class Commits {
     return pending.write;
   }
 
-  private static WriterCommitMessage[] messagesIn(Fields request) {
+  private static List<Writer.Result> resultsIn(Fields request) {
     ClassLoader classes = Thread.currentThread().getContextClassLoader();
     return request.all("message").stream()
-        .map(bytes -> Loader.read(new ByteArrayInputStream(Fields.copy(bytes)), classes))
-        .toArray(WriterCommitMessage[]::new);
+        .map(
+            bytes ->
+                (Writer.Result) Loader.read(new ByteArrayInputStream(Fields.copy(bytes)), classes))
+        .toList();
+  }
+
+  private static WriterCommitMessage[] messagesOf(List<Writer.Result> results) {
+    return results.stream().map(Writer.Result::message).toArray(WriterCommitMessage[]::new);
   }
 
   /** After a failure the engine aborts it. */
   static Fields.Builder commit(Fields request) {
     BatchWrite write = known(PENDING.get(request.text("write")));
-    WriterCommitMessage[] messages = messagesIn(request);
+    List<Writer.Result> results = resultsIn(request);
+    WriterCommitMessage[] messages = messagesOf(results);
+    Class<?> summary = Members.find("org.apache.spark.sql.connector.write.InsertSummaryImpl");
     Stream.of(messages).forEach(write::onDataWriterCommit);
     synchronized (write) {
-      write.commit(messages);
+      if (summary == null || request.number("overwrite") != 0) {
+        write.commit(messages);
+      } else {
+        long rows = results.stream().mapToLong(Writer.Result::rows).sum();
+        Members.call(write, "commit", messages, Members.create(summary, rows));
+      }
       PENDING.remove(request.text("write"));
     }
     return new Fields.Builder();
@@ -90,7 +105,7 @@ public final class Commits {
       if (PENDING.remove(request.text("write")) == null) {
         throw new IllegalStateException("The write has committed after all, and is not aborted.");
       }
-      write.abort(messagesIn(request));
+      write.abort(messagesOf(resultsIn(request)));
     }
     return new Fields.Builder();
   }

@@ -18,6 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.CatalystTypeConverters;
 import org.apache.spark.sql.catalyst.util.QuotingUtils;
+import org.apache.spark.sql.connector.expressions.filter.Predicate;
+import org.apache.spark.sql.sources.AlwaysFalse;
 import org.apache.spark.sql.sources.And;
 import org.apache.spark.sql.sources.EqualNullSafe;
 import org.apache.spark.sql.sources.EqualTo;
@@ -56,6 +58,7 @@ final class Filters {
 
   private final StructType schema;
   private final boolean takesNested;
+  private boolean isComplete = true;
 
   /** By its position in the query: a filter, after the IsNotNull that Spark would infer from it. */
   private final Map<Integer, List<Filter>> parts = new TreeMap<>();
@@ -72,13 +75,22 @@ final class Filters {
             (int) record.number("position"),
             impliesValue ? List.of(new IsNotNull(attribute(record)), filter) : List.of(filter));
       } catch (Unknown unknown) {
-        // the engine evaluates it
+        isComplete = false; // in a scan, the engine evaluates it
       }
     }
   }
 
   Filter[] offered() {
     return parts.values().stream().flatMap(List::stream).distinct().toArray(Filter[]::new);
+  }
+
+  /** For an overwrite, whose condition is false if it has no parts. Null if any is unknown. */
+  Predicate[] exactly() {
+    Stream<Filter> own =
+        parts.isEmpty()
+            ? Stream.of(new AlwaysFalse())
+            : parts.values().stream().map(filters -> filters.get(filters.size() - 1));
+    return isComplete ? own.map(Filter::toV2).toArray(Predicate[]::new) : null;
   }
 
   /**

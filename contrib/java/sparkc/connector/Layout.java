@@ -11,7 +11,9 @@ import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.RequiresDistributionAndOrdering;
 import org.apache.spark.sql.connector.write.Write;
+import org.apache.spark.sql.errors.QueryCompilationErrors;
 import org.apache.spark.sql.types.StructType;
+import sparkc.shared.Failures;
 import sparkc.worker.Fields;
 
 /**
@@ -21,21 +23,31 @@ final class Layout implements PhysicalWriteInfo {
   private final Source source;
   private final StructType schema;
   private final Fields.Builder reply = new Fields.Builder();
+  private int stated; // by the program; 0: none
   private int partitions; // 0: the engine's
 
-  Layout(Source source, Write write, StructType schema) {
+  Layout(Source source, Write write, StructType schema, int stated) {
+    this.stated = stated;
     this.source = source;
     this.schema = schema;
     if (!(write instanceof RequiresDistributionAndOrdering required)) {
       return;
     }
-    partitions = required.requiredNumPartitions();
-    putKeys("order", required.requiredOrdering());
+    Expression[] keys = {};
     if (required.requiredDistribution() instanceof ClusteredDistribution clustered) {
-      putKeys("distribution", clustered.clustering());
+      keys = clustered.clustering();
     } else if (required.requiredDistribution() instanceof OrderedDistribution ordered) {
-      putKeys("distribution", ordered.ordering());
+      keys = ordered.ordering();
       reply.put("ranges", true);
+    }
+    putKeys("distribution", keys);
+    putKeys("order", required.requiredOrdering());
+    partitions = required.requiredNumPartitions();
+    if (keys.length > 0) {
+      this.stated = 0;
+    } else if (partitions > 0) {
+      throw Failures.unchecked(
+          QueryCompilationErrors.numberOfPartitionsNotAllowedWithUnspecifiedDistributionError());
     }
   }
 
@@ -64,17 +76,17 @@ final class Layout implements PhysicalWriteInfo {
     }
   }
 
-  /**
-   * The engine chooses partitions while it runs, so a connector that asks gets a repartitioning.
-   */
+  /** Otherwise the engine chooses partitions while it runs, so asking limits their number. */
   @Override
   public int numPartitions() {
-    return partitions =
-        partitions > 0 ? partitions : source.session.application().defaultParallelism();
+    if (partitions <= 0) {
+      partitions = stated > 0 ? stated : source.session.application().defaultParallelism();
+    }
+    return partitions;
   }
 
   /** After the writers' factory is made. */
   Fields.Builder describe() {
-    return reply.put("partitions", String.valueOf(partitions));
+    return reply.put("partitions", String.valueOf(Math.max(partitions, 0)));
   }
 }

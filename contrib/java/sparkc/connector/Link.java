@@ -36,6 +36,7 @@ public final class Link implements AutoCloseable {
   private final Map<String, MicroBatches> streams = new HashMap<>(); // by their checkpoints
   private final Map<String, Sink> sinks = new HashMap<>(); // by their queries
   private Session session;
+  private Target target; // of the last write
 
   /** The rows of the last reply, which the engine would otherwise free before it takes them. */
   private final List<Object> lent = new ArrayList<>();
@@ -91,7 +92,21 @@ public final class Link implements AutoCloseable {
   // ---- calls ----
 
   private Writing writing(Fields request) {
-    return new Writing(new Source(request, session), request, sinks);
+    return new Writing(new Source(request, session), request, sinks, target);
+  }
+
+  private Fields.Builder loadTarget(Fields request) {
+    Source source = new Source(request, session);
+    target = Target.load(source, request, Source.schemaIn(request));
+    return target == null ? new Fields.Builder() : target.describe(source);
+  }
+
+  private Fields.Builder stop(Fields request) {
+    MicroBatches stream = streams.remove(request.text("checkpoint"));
+    if (stream != null) {
+      stream.stop();
+    }
+    return new Fields.Builder();
   }
 
   private Fields.Builder dispatch(Fields request) throws Exception {
@@ -101,6 +116,9 @@ public final class Link implements AutoCloseable {
       case OFFER -> stream(request).offer(request);
       case PLAN_BATCH -> stream(request).plan(request);
       case COMMIT_OFFSET -> stream(request).commit(request);
+      case DATABASE -> Database.answer(request);
+      case STOP -> stop(request);
+      case LOAD_TARGET -> loadTarget(request);
       case CHECK_SINK -> writing(request).checkSink();
       case PLAN_WRITE, PLAN_STREAM_WRITE, SAVE -> writing(request).run();
       case COMMIT -> Commits.commit(request);

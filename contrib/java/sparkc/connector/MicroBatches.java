@@ -1,9 +1,12 @@
 package sparkc.connector;
 
+import java.util.Optional;
 import org.apache.spark.sql.connector.read.Scan;
+import org.apache.spark.sql.connector.read.streaming.AcceptsLatestSeenOffset;
 import org.apache.spark.sql.connector.read.streaming.MicroBatchStream;
 import org.apache.spark.sql.connector.read.streaming.Offset;
 import org.apache.spark.sql.connector.read.streaming.ReadLimit;
+import org.apache.spark.sql.connector.read.streaming.ReportsSourceMetrics;
 import org.apache.spark.sql.connector.read.streaming.SupportsAdmissionControl;
 import org.apache.spark.sql.connector.read.streaming.SupportsTriggerAvailableNow;
 import sparkc.worker.Fields;
@@ -19,6 +22,10 @@ final class MicroBatches {
   MicroBatches(Instance instance, Fields request) {
     scan = instance.table().newScanBuilder(instance.source().optionsV2()).build();
     stream = scan.toMicroBatchStream(request.text("checkpoint"));
+    String seen = request.has("end") ? "end" : "start"; // the last one in the checkpoint
+    if (stream instanceof AcceptsLatestSeenOffset accepting && request.has(seen)) {
+      accepting.setLatestSeenOffset(offset(request, seen));
+    }
     boolean endsItself = stream instanceof SupportsTriggerAvailableNow;
     // As in Spark, any other source gives all that it has in one batch.
     trigger =
@@ -50,7 +57,20 @@ final class MicroBatches {
                 trigger.equals("once") ? ReadLimit.allAvailable() : limited.getDefaultReadLimit())
             : stream.latestOffset();
     hasOffered = true;
-    return end == null ? reply : reply.put("end", end.json());
+    if (end == null) {
+      return reply;
+    }
+    reply.put("end", end.json());
+    if (stream instanceof SupportsAdmissionControl limited) {
+      Optional.ofNullable(limited.reportLatestOffset())
+          .ifPresent(last -> reply.put("latest", last.json()));
+    }
+    if (stream instanceof ReportsSourceMetrics reporting) {
+      reporting
+          .metrics(Optional.of(end))
+          .forEach((key, value) -> reply.put("metric", key).put("value", String.valueOf(value)));
+    }
+    return reply;
   }
 
   Fields.Builder plan(Fields request) {
@@ -59,8 +79,7 @@ final class MicroBatches {
         isEmpty
             ? new Object[0]
             : stream.planInputPartitions(offset(request, "start"), offset(request, "end"));
-    return new Reader(
-            stream.createReaderFactory(), scan.readSchema(), Source.schemaIn(request), false)
+    return Reader.of(scan, stream.createReaderFactory(), Source.schemaIn(request))
         .describe(partitions, new Fields.Builder());
   }
 

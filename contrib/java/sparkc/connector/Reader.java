@@ -12,6 +12,7 @@ import org.apache.spark.rdd.RDD;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.read.InputPartition;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
+import org.apache.spark.sql.connector.read.Scan;
 import org.apache.spark.sql.types.StructType;
 import org.sparkproject.org.apache.arrow.vector.VarBinaryVector;
 import sparkc.worker.Attempt;
@@ -22,15 +23,31 @@ import sparkc.worker.Output;
 /**
  * Reads the partitions of one scan, on executors.
  *
- * @param code a PartitionReaderFactory, or an RDD
+ * @param code a PartitionReaderFactory or an RDD; null: each partition is an array of rows
  * @param schema of its rows
  * @param whole the columns of the engine's relation
- * @param givesRows the RDD has Rows, and not InternalRows
  */
-record Reader(Serializable code, StructType schema, StructType whole, boolean givesRows)
+record Reader(Serializable code, StructType schema, StructType whole, Form form)
     implements Serializable {
   private static final int HEADER_BYTES =
       2 * Integer.BYTES; // a partition's index, and their number
+
+  enum Form {
+    ROWS,
+    INTERNAL_ROWS,
+    BATCHES,
+    BY_PARTITION
+  }
+
+  static Reader of(Scan scan, PartitionReaderFactory factory, StructType whole) {
+    Form form =
+        switch (scan.columnarSupportMode()) {
+          case SUPPORTED -> Form.BATCHES;
+          case UNSUPPORTED -> Form.INTERNAL_ROWS;
+          case PARTITION_DEFINED -> Form.BY_PARTITION;
+        };
+    return new Reader(factory, scan.readSchema(), whole, form);
+  }
 
   static int[] columnsIn(Fields record) {
     return record.texts("column").stream().mapToInt(Integer::parseInt).toArray();
@@ -88,9 +105,11 @@ record Reader(Serializable code, StructType schema, StructType whole, boolean gi
     }
   }
 
-  private static void read(PartitionReaderFactory factory, InputPartition partition, Rows to)
+  private void read(PartitionReaderFactory factory, InputPartition partition, Rows to)
       throws IOException {
-    if (factory.supportColumnarReads(partition)) {
+    if (form == Form.BY_PARTITION
+        ? factory.supportColumnarReads(partition)
+        : form == Form.BATCHES) {
       try (var batches = factory.createColumnarReader(partition)) {
         while (to.wantsMore() && batches.next()) {
           batches.get().rowIterator().forEachRemaining(to::add);
@@ -106,12 +125,16 @@ record Reader(Serializable code, StructType schema, StructType whole, boolean gi
   }
 
   private void read(Object partition, Rows to) throws IOException {
+    if (partition instanceof InternalRow[] rows) {
+      Arrays.stream(rows).takeWhile(row -> to.wantsMore()).forEach(to::add);
+      return;
+    }
     if (!(code instanceof RDD<?> rdd)) {
       read((PartitionReaderFactory) code, (InputPartition) partition, to);
       return;
     }
     Function<Object, InternalRow> convert =
-        givesRows ? Conversion.toInternal(schema, to.ordinals) : InternalRow.class::cast;
+        form == Form.ROWS ? Conversion.toInternal(schema, to.ordinals) : InternalRow.class::cast;
     for (var rows = rdd.iterator((Partition) partition, to.context);
         to.wantsMore() && rows.hasNext(); ) {
       to.add(convert.apply(rows.next()));

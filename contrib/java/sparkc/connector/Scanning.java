@@ -12,6 +12,7 @@ import org.apache.spark.sql.catalyst.util.CharVarcharUtils;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.connector.read.Batch;
 import org.apache.spark.sql.connector.read.InputPartition;
+import org.apache.spark.sql.connector.read.LocalScan;
 import org.apache.spark.sql.connector.read.Scan;
 import org.apache.spark.sql.connector.read.ScanBuilder;
 import org.apache.spark.sql.connector.read.SupportsPushDownFilters;
@@ -97,10 +98,13 @@ final class Scanning {
       BaseRelation relation = older.toV1TableScan(instance.source().session.sqlContext());
       return ofRdd(relation, ((TableScan) relation).buildScan(), relation.schema());
     }
+    if (scan instanceof LocalScan local) {
+      return new Reader(null, scan.readSchema(), whole, Reader.Form.INTERNAL_ROWS)
+          .describe(new Object[] {local.rows()}, reply);
+    }
     Batch batch = scan.toBatch();
     InputPartition[] partitions = batch.planInputPartitions();
-    return new Reader(batch.createReaderFactory(), scan.readSchema(), whole, false)
-        .describe(partitions, reply);
+    return Reader.of(scan, batch.createReaderFactory(), whole).describe(partitions, reply);
   }
 
   // ---- version 1 ----
@@ -127,7 +131,11 @@ final class Scanning {
 
   private Fields.Builder ofRdd(BaseRelation relation, RDD<?> rdd, StructType schema) {
     if (Datasets.isSelfContained(rdd)) {
-      return new Reader(rdd, schema, whole, relation.needConversion())
+      return new Reader(
+              rdd,
+              schema,
+              whole,
+              relation.needConversion() ? Reader.Form.ROWS : Reader.Form.INTERNAL_ROWS)
           .describe(rdd.partitions(), reply);
     }
     int[] columns = Reader.columnsIn(request);

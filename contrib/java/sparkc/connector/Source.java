@@ -54,7 +54,9 @@ final class Source {
     }
     if (request.text("name").equals(Catalog.FORMAT)) {
       name = String.join(".", namesIn(options.get(Catalog.IDENTIFIER_OPTION)));
-      provider = Catalog.of(options.remove(Catalog.IDENTIFIER_OPTION));
+      provider =
+          Catalog.of(
+              options.remove(Catalog.IDENTIFIER_OPTION), options.remove(Catalog.STAGED_OPTION));
       return;
     }
     name = request.text("name");
@@ -84,6 +86,10 @@ final class Source {
 
   static scala.collection.immutable.Map<String, String> toScala(Map<String, String> map) {
     return scala.collection.immutable.Map.from(CollectionConverters.asScala(map));
+  }
+
+  String quotedName() {
+    return provider instanceof Catalog named ? named.quoted() : QuotingUtils.quoteIdentifier(name);
   }
 
   RuntimeException unable(String what) {
@@ -157,7 +163,7 @@ final class Source {
   /** Null for version 1. The schema may be null, and counts only if the connector takes one. */
   Table table(StructType schema, List<String> partitionBy, Set<TableWritePrivilege> privileges) {
     if (provider instanceof Catalog named) {
-      return named.table(privileges);
+      return named.table(privileges, optionsV2());
     }
     if (!(provider instanceof TableProvider tables)) {
       return null;

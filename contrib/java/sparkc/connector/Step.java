@@ -18,7 +18,10 @@ enum Step {
   CHECK_SINK,
   SAVE,
   FIND_JDBC_TABLE,
-  CATALOG;
+  CATALOG,
+  LOAD_TARGET,
+  STOP,
+  DATABASE;
 
   private static final int FIRST = 1100;
 

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.io.Serializable;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.apache.spark.TaskContextImpl;
@@ -18,15 +20,9 @@ import org.sparkproject.org.apache.arrow.vector.VarBinaryVector;
 import sparkc.worker.Attempt;
 import sparkc.worker.Fields;
 import sparkc.worker.Job;
-import sparkc.worker.Nulls;
 
-/**
- * Writes the partitions of one job, on executors.
- *
- * @param required the ordinals of the columns in which the table has no nulls
- */
-record Writer(String id, DataWriterFactory factory, StructType schema, int[] required)
-    implements Serializable {
+/** Writes the partitions of one job, on executors. */
+record Writer(String id, DataWriterFactory factory, StructType schema) implements Serializable {
   private static final String REPORT_MARK =
       "sparkc commit "; // roles/common/plan/sources/connector.h
   private static final int REPORTED_BYTES_MAX = 8 << 20; // half of what a task may report
@@ -35,35 +31,56 @@ record Writer(String id, DataWriterFactory factory, StructType schema, int[] req
   /** How many bytes this JVM has reported of each recent write. */
   private static final Map<String, Long> REPORTED = new LinkedHashMap<>(16, 0.75f, true);
 
-  private void writeAll(Job job, DataWriter<InternalRow> writer, TaskContextImpl context)
-      throws IOException {
-    IntFunction<InternalRow> rows = null;
-    while (job.input.next()) {
-      if (rows == null) {
-        rows =
-            FromArrow.rows(
-                schema, IntStream.range(0, schema.length()).mapToObj(job.input::column).toList());
-      }
-      for (int ordinal : required) {
-        if (job.input.column(ordinal).getNullCount() > 0) {
-          throw Nulls.violation(schema.apply(ordinal).name());
-        }
-      }
-      for (int row = 0; row < job.input.rows(); row++) {
-        context.killTaskIfInterrupted();
-        writer.write(rows.apply(row));
-        job.noteProgress();
-      }
+  /** What a partition has written. `message` may be null. */
+  record Result(WriterCommitMessage message, long rows) implements Serializable {}
+
+  private final class Rows implements Iterator<InternalRow> {
+    private final Job job;
+    private final TaskContextImpl context;
+    private IntFunction<InternalRow> batch;
+    private int next;
+    private int end;
+    private boolean hasEnded;
+    long count;
+
+    Rows(Job job, TaskContextImpl context) {
+      this.job = job;
+      this.context = context;
     }
-    context.killTaskIfInterrupted();
+
+    @Override
+    public boolean hasNext() {
+      context.killTaskIfInterrupted();
+      while (next == end && !hasEnded) {
+        hasEnded = !job.input.next();
+        next = 0;
+        end = hasEnded ? 0 : job.input.rows();
+      }
+      return next < end;
+    }
+
+    @Override
+    public InternalRow next() {
+      if (!hasNext()) {
+        throw new NoSuchElementException();
+      } else if (batch == null) {
+        var columns = IntStream.range(0, schema.length()).mapToObj(job.input::column).toList();
+        batch = FromArrow.rows(schema, columns);
+      }
+      job.noteProgress();
+      count++;
+      return batch.apply(next++);
+    }
   }
 
-  private WriterCommitMessage write(Job job, TaskContextImpl context) throws IOException {
+  private Result write(Job job, TaskContextImpl context) throws IOException {
     try (DataWriter<InternalRow> writer =
         factory.createWriter(context.partitionId(), context.taskAttemptId())) {
       try {
-        writeAll(job, writer, context);
-        return writer.commit();
+        Rows rows = new Rows(job, context);
+        writer.writeAll(rows);
+        context.killTaskIfInterrupted();
+        return new Result(writer.commit(), rows.count);
       } catch (Throwable error) {
         try {
           Thread.interrupted(); // a cancelled writer has to clean up too

@@ -1,27 +1,22 @@
 package sparkc.connector;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
 import org.apache.spark.sql.catalyst.util.QuotingUtils;
-import org.apache.spark.sql.connector.catalog.SupportsWrite;
-import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCapability;
-import org.apache.spark.sql.connector.catalog.TableWritePrivilege;
-import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.SupportsDynamicOverwrite;
+import org.apache.spark.sql.connector.write.SupportsOverwriteV2;
 import org.apache.spark.sql.connector.write.SupportsTruncate;
 import org.apache.spark.sql.connector.write.V1Write;
 import org.apache.spark.sql.connector.write.Write;
@@ -32,7 +27,6 @@ import org.apache.spark.sql.sources.CreatableRelationProvider;
 import org.apache.spark.sql.sources.InsertableRelation;
 import org.apache.spark.sql.sources.StreamSinkProvider;
 import org.apache.spark.sql.streaming.OutputMode;
-import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
@@ -44,8 +38,6 @@ import sparkc.worker.Fields;
  * in between.
  */
 final class Writing {
-  private static final String PARTITION_OPTION = "__partition_columns";
-
   private record Info(String queryId, StructType schema, CaseInsensitiveStringMap options)
       implements LogicalWriteInfo {}
 
@@ -57,8 +49,9 @@ final class Writing {
   private final List<String> partitionBy;
   private final boolean isStream;
   private final boolean overwrites;
+  private final Target loaded; // null: it has to be loaded
 
-  Writing(Source source, Fields request, Map<String, Sink> sinks) {
+  Writing(Source source, Fields request, Map<String, Sink> sinks, Target last) {
     this.source = source;
     this.request = request;
     this.sinks = sinks;
@@ -69,10 +62,8 @@ final class Writing {
     schema = rows == null ? Source.schemaIn(request) : rows.schema();
     isStream = request.has("output mode");
     overwrites = request.number("overwrite") != 0;
-    partitionBy = new ArrayList<>(request.texts("partition by"));
-    if (source.options.containsKey(PARTITION_OPTION)) {
-      partitionBy.addAll(Source.namesIn(source.options.get(PARTITION_OPTION)));
-    }
+    partitionBy = Target.partitionBy(source, request);
+    loaded = last != null && last.id().equals(request.text("target")) ? last : null;
   }
 
   private SaveMode mode() {
@@ -92,19 +83,9 @@ final class Writing {
   }
 
   /** Null if version 1 has to do. */
-  private SupportsWrite table() {
-    var privileges =
-        overwrites
-            ? Set.of(TableWritePrivilege.INSERT, TableWritePrivilege.DELETE)
-            : Set.of(TableWritePrivilege.INSERT);
-    Table table = source.table(schema.asNullable(), partitionBy, privileges);
-    boolean isAble =
-        isStream
-            ? Source.can(table, TableCapability.STREAMING_WRITE)
-            : Source.can(table, TableCapability.BATCH_WRITE)
-                || (Source.can(table, TableCapability.V1_BATCH_WRITE)
-                    && !(source.provider instanceof CreatableRelationProvider));
-    return isAble && table instanceof SupportsWrite writable ? writable : null;
+  private Target target() {
+    boolean isOlder = !isStream && !request.has("target");
+    return loaded != null || isOlder ? loaded : Target.load(source, request, schema);
   }
 
   /**
@@ -113,15 +94,15 @@ final class Writing {
   Fields.Builder checkSink() {
     if (!(source.provider instanceof StreamSinkProvider)
         && !sparkc.storage.Storage.isTrial()
-        && table() == null) {
+        && target() == null) {
       throw source.unable("be the sink of a stream; use foreachBatch");
     }
     return new Fields.Builder();
   }
 
   Fields.Builder run() {
-    SupportsWrite table = table();
-    return table != null ? toTable(table) : isStream ? toSink() : toRelation();
+    Target target = target();
+    return target != null ? toTable(target) : isStream ? toSink() : toRelation();
   }
 
   // ---- version 1 ----
@@ -179,81 +160,81 @@ final class Writing {
 
   // ---- version 2 ----
 
-  private void check(SupportsWrite table) {
+  private WriteBuilder overwriteWhere(Target target, WriteBuilder builder, Predicate[] condition) {
+    if (target.can(TableCapability.OVERWRITE_BY_FILTER)
+        && builder instanceof SupportsOverwriteV2 replacing
+        && replacing.canOverwrite(condition)) {
+      return replacing.overwrite(condition);
+    }
+    throw source.unable("overwrite the rows for which " + Arrays.toString(condition) + " holds");
+  }
+
+  private WriteBuilder overwrite(Target target, WriteBuilder builder) {
+    if (request.has("is dynamic")) {
+      if (target.can(TableCapability.OVERWRITE_DYNAMIC)
+          && target.can(TableCapability.BATCH_WRITE)
+          && builder instanceof SupportsDynamicOverwrite dynamic) {
+        return dynamic.overwriteDynamicPartitions();
+      }
+      throw source.unable(
+          "overwrite only the partitions that get rows; a static overwrite replaces all rows");
+    }
+    if (request.has("has condition")) {
+      Filters filters =
+          new Filters(request.records("filter"), Source.schemaOf(target.table()), true);
+      Predicate[] condition = filters.exactly();
+      if (condition == null) {
+        throw source.unable("be overwritten under this condition, for which Spark has no Filter");
+      }
+      return overwriteWhere(target, builder, condition);
+    }
+    boolean mayTruncate =
+        isStream
+            || target.can(TableCapability.TRUNCATE)
+            || target.can(TableCapability.OVERWRITE_BY_FILTER);
+    if (!mayTruncate || !(builder instanceof SupportsTruncate truncating)) {
+      throw source.unable("be overwritten; use the mode append");
+    }
+    return truncating.truncate();
+  }
+
+  private Write build(Target target, String id, StructType written) {
+    source.options.remove(Target.PARTITION_OPTION);
+    WriteBuilder builder =
+        target
+            .table()
+            .newWriteBuilder(
+                new Info(isStream ? request.text("query") : id, written, source.optionsV2()));
+    if (request.text("output mode").equals("update")
+        && !(builder instanceof SupportsStreamingUpdateAsAppend)) {
+      throw source.unable("be written in the output mode update");
+    }
+    return (overwrites ? overwrite(target, builder) : builder).build();
+  }
+
+  private Fields.Builder toTable(Target target) {
     if (mode() != SaveMode.Append && mode() != SaveMode.Overwrite) {
       throw Source.analysisError(
           "UNSUPPORTED_DATA_SOURCE_SAVE_MODE",
           Map.of("source", source.name, "createMode", mode().name()));
     }
-    List<String> own = Stream.of(table.partitioning()).map(Transform::describe).toList();
-    if (!partitionBy.isEmpty()
-        && !own.equals(partitionBy.stream().map(QuotingUtils::quoteIfNeeded).toList())) {
-      throw new IllegalArgumentException(
-          "partitionBy names " + partitionBy + ", but the table is partitioned by " + own + ".");
-    }
-  }
-
-  private boolean overwritesDynamically(Table table) {
-    String mode = Scope.current().settings().get("spark.sql.sources.partitionOverwriteMode");
-    return request.number("insert") != 0
-        && table.partitioning().length > 0
-        && "dynamic".equalsIgnoreCase(source.options.getOrDefault("partitionOverwriteMode", mode));
-  }
-
-  private Write build(SupportsWrite table, String id) {
-    WriteBuilder builder =
-        table.newWriteBuilder(
-            new Info(isStream ? request.text("query") : id, schema, source.optionsV2()));
-    if (request.text("output mode").equals("update")
-        && !(builder instanceof SupportsStreamingUpdateAsAppend)) {
-      throw source.unable("be written in the output mode update");
-    }
-    if (!overwrites) {
-      return builder.build();
-    }
-    if (overwritesDynamically(table)) {
-      if (!(builder instanceof SupportsDynamicOverwrite dynamic)) {
-        throw source.unable(
-            "overwrite single partitions; set partitionOverwriteMode to static to replace all"
-                + " rows");
-      }
-      return dynamic.overwriteDynamicPartitions().build();
-    }
-    boolean mayTruncate =
-        isStream
-            || Source.can(table, TableCapability.TRUNCATE)
-            || Source.can(table, TableCapability.OVERWRITE_BY_FILTER);
-    if (!mayTruncate || !(builder instanceof SupportsTruncate truncating)) {
-      throw source.unable("be overwritten; use the mode append");
-    }
-    return truncating.truncate().build();
-  }
-
-  private Fields.Builder toTable(SupportsWrite table) {
-    check(table);
-    source.options.remove(PARTITION_OPTION);
-    boolean takesAny = isStream || Source.can(table, TableCapability.ACCEPT_ANY_SCHEMA);
-    StructType target = takesAny ? schema : Source.schemaOf(table);
-    if (!request.has("matched") && !DataType.equalsIgnoreNullability(target, schema)) {
-      return new Fields.Builder()
-          .put("other schema", true)
-          .put("table", QuotingUtils.quoteIdentifier(source.name))
-          .put("json", target.json());
+    target.checkPartitioning(partitionBy);
+    if (rows == null && !isStream && !target.can(TableCapability.BATCH_WRITE)) {
+      return save(null); // its write is built once, when the rows are there
     }
     String id = UUID.randomUUID().toString();
-    Write write = build(table, id);
+    StructType written = isStream ? schema : target.schemaFor(schema);
+    Write write = build(target, id, written);
     if (write instanceof V1Write older) {
       return save(all -> older.toInsertableRelation().insert(all, false));
     }
-    Layout layout = new Layout(source, write, schema);
+    Layout layout = new Layout(source, write, written, (int) request.number("stated partitions"));
     BatchWrite batch =
         isStream
             ? new Commits.Epoch(write.toStreaming(), request.number("batch"))
             : write.toBatch();
-    int[] required =
-        IntStream.range(0, target.length()).filter(i -> !target.apply(i).nullable()).toArray();
     byte[] command =
-        Tasks.serialize(new Writer(id, batch.createBatchWriterFactory(layout), schema, required));
+        Tasks.serialize(new Writer(id, batch.createBatchWriterFactory(layout), written));
     Commits.begin(id, batch, Path.of(request.text("directory")));
     return layout.describe().put("write", id).put("command", command);
   }

@@ -111,17 +111,33 @@ static struct sc_error *add_writer_options(struct sc_run *x, const struct sc_ast
 }
 
 /* The writer's options come after the table's, and win. */
-static struct sc_error *insert_provided(struct sc_run *x, const struct sc_ast_statement *s, struct sc_table t) {
-    const struct sc_ast_insert *in = &s->insert;
-    const struct sc_logical *plan;
+static struct sc_error *plan_provided(struct sc_run *x, const struct sc_ast_statement *s, struct sc_table *t, struct sc_output *o,
+                                      const struct sc_logical **ret) {
+    const struct sc_provider *provider = sc_provider_of(x->s, t->format, SC_USE_TABLE);
+    const struct sc_table own = *t;
+    struct sc_ast_insert in = s->insert;
     struct sc_target to;
-    SC_TRY(sc_run_target(x, &t, &to));
-    SC_TRY(sc_run_analyze_insert(x, s, &to, &plan));
-    for (uint32_t i = 0; i < in->n_options; i++)
-        SC_TRY(sc_options_append(x->a, &t.options, &t.n_options, in->options[i].key, in->options[i].value));
-    if (in->overwrite && !sc_table_catalog_has(&t, SC_CATALOG_DESCRIBES)) SC_TRY(sc_run_check_unread(x, &t));
-    SC_TRY(sc_run_write_provided(x, plan, &t, in->overwrite, true));
-    sc_error_free(sc_run_refresh_table(x, &in->name)); /* it may have been dropped since */
+    in.overwrite |= in.replace_where != NULL;
+    for (uint32_t i = 0; i < in.n_options; i++)
+        SC_TRY(sc_options_append(x->a, &t->options, &t->n_options, in.options[i].key, in.options[i].value));
+    *o = sc_provided_output(t, in.overwrite, true);
+    *ret = NULL;
+    if (provider->analyze_insert) SC_TRY(provider->analyze_insert(x, &in, o, ret));
+    if (*ret) return NULL;
+    if (in.evolves_schema || in.replace_where || in.overwrites_partitions)
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)},
+                      {"operation", in.evolves_schema ? "automatic schema evolution" : "overwriting only some of its rows"});
+    SC_TRY(sc_run_target(x, &own, &to));
+    return sc_run_analyze_insert(x, s, &to, ret);
+}
+
+static struct sc_error *insert_provided(struct sc_run *x, const struct sc_ast_statement *s, struct sc_table t) {
+    const struct sc_logical *plan;
+    struct sc_output o;
+    SC_TRY(plan_provided(x, s, &t, &o, &plan));
+    if (o.replace != SC_REPLACE_NOTHING && !sc_table_catalog_has(&t, SC_CATALOG_DESCRIBES)) SC_TRY(sc_run_check_unread(x, &t));
+    SC_TRY(sc_run_write(x, plan, &o));
+    sc_error_free(sc_run_refresh_table(x, &s->insert.name)); /* it may have been dropped since */
     return NULL;
 }
 
@@ -145,12 +161,12 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_statement *
                       {"operation", "INSERT INTO ... REPLACE ON/USING; use a Delta table, MERGE or INSERT OVERWRITE"});
     if (sc_table_format_of(x->s, t->format))
         return insert_in_format(x, *in, t);
+    if (!sc_format_is_files(x, t->format))
+        return insert_provided(x, s, sc_table_borrow(t));
     if (in->evolves_schema)
         return SC_ERR(SCHEMA_EVOLUTION, {0});
     if (in->replace_where)
         return sc_error_at(SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)}), in->name.at);
-    if (!sc_format_is_files(x, t->format))
-        return insert_provided(x, s, sc_table_borrow(t));
     SC_TRY(sc_run_vend(x, SC_ACCESS_WRITE, &t));
     size_t reads = x->txn.reads.n;
     SC_TRY(as_written(x, &t));
@@ -215,6 +231,8 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     SC_TRY(writable(x, &s->truncate.name, "TRUNCATE TABLE", &t));
     if (sc_table_format_of(x->s, t->format))
         return s->truncate.n_partition ? sc_run_refuse(x, t, SC_FAULT_TRUNCATE_PARTITION) : sc_run_change(x, (struct sc_table_change){SC_CHANGE_TRUNCATE, t});
+    if (t->catalog.n && sc_table_is_provided(t))
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "TRUNCATE TABLE; use INSERT OVERWRITE with a query without rows"});
     if (t->external) return sc_error_at(SC_ERR(TRUNCATE_EXTERNAL, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (s->truncate.n_partition && !t->n_partition) return sc_error_at(SC_ERR(TRUNCATE_NOT_PARTITIONED, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (t->n_partition) SC_TRY(sc_run_partitions(x, t, s->truncate.partition, s->truncate.n_partition, &there, &n));
@@ -232,11 +250,14 @@ struct sc_error *sc_run_explain_insert(struct sc_run *x, const struct sc_ast_sta
     const struct sc_table *t = NULL;
     struct sc_target to;
     if (in->name.n) SC_TRY(writable(x, &in->name, "INSERT", &t));
-    if (t && !sc_table_format_of(x->s, t->format)) { /* a table format matches the columns by its own rules */
+    if (!t || sc_table_format_of(x->s, t->format)) { /* a table format matches the columns by its own rules */
+        SC_TRY(sc_run_analyze(x, in->query, &plan));
+    } else if (sc_format_is_files(x, t->format)) {
         SC_TRY(sc_run_target(x, t, &to));
         SC_TRY(sc_run_analyze_insert(x, s, &to, &plan));
     } else {
-        SC_TRY(sc_run_analyze(x, in->query, &plan));
+        struct sc_table provided = sc_table_borrow(t);
+        SC_TRY(plan_provided(x, s, &provided, &(struct sc_output){0}, &plan));
     }
     const char *name = t ? sc_table_name(x->a, t) : sc_redact_copy(x->a, in->directory, 1000);
     SC_TRY_ALLOC(name);

@@ -346,6 +346,8 @@ static struct sc_ast_insert rows_of(const struct sc_save *how, const struct sc_a
     return (struct sc_ast_insert){.overwrite = how->mode == SC_SAVE_OVERWRITE,
                                   .by_name = true,
                                   .evolves_schema = how->evolves_schema,
+                                  .overwrites_partitions = how->method == SC_SAVE_WRITE_TO &&
+                                                           how->mode == SC_SAVE_OVERWRITE && !how->condition,
                                   .replace_where = how->condition,
                                   .query = c->query,
                                   .options = c->options,
@@ -364,15 +366,13 @@ static struct sc_error *save_in_format(struct sc_run *x, const struct sc_save *h
 static struct sc_error *write_by_name(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c,
                                       const struct sc_table *t) {
     const struct sc_ast_insert rows = rows_of(how, c);
-    const bool is_dynamic = how->method == SC_SAVE_WRITE_TO && rows.overwrite && !how->condition;
     if (c->buckets.n_columns && !sc_table_format_has(t->format, SC_TABLE_TRANSFORMS))
         return sc_run_refuse(x, t, SC_FAULT_BUCKETS);
     if (sc_table_catalog_has(t, SC_CATALOG_DESCRIBES) ||
         !sc_format_find(c->format)) /* else it names that of new files */
         SC_TRY(check_files(x, &(struct sc_ast_create){.format = c->format}, t));
     SC_TRY(sc_run_check_location(x, t, c->location));
-    return sc_run_change(x,
-                         (struct sc_table_change){SC_CHANGE_INSERT, t, c, &rows, .overwrites_partitions = is_dynamic});
+    return sc_run_change(x, (struct sc_table_change){SC_CHANGE_INSERT, t, c, &rows});
 }
 
 static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, struct sc_ast_insert how) {
@@ -385,17 +385,35 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, 
     return sc_run_insert(x, s);
 }
 
+static bool analyzes_inserts(const struct sc_run *x, const struct sc_table *t) {
+    return sc_table_is_provided(t) && sc_provider_of(x->s, t->format, SC_USE_TABLE)->analyze_insert;
+}
+
+/* The connector compares partitionBy with its table's. */
+static struct sc_error *insert_by_name(struct sc_run *x, const struct sc_save *how, struct sc_ast_create c,
+                                       const struct sc_table *t) {
+    struct sc_table with = {.options = (struct sc_option *)(uintptr_t)c.options, .n_options = c.n_options};
+    struct sc_ast_insert rows = rows_of(how, &c);
+    if (c.buckets.n_columns || c.n_cluster)
+        return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "bucketBy and clusterBy"});
+    if (c.n_partition)
+        SC_TRY(add_partition_option(x->a, &c, &with));
+    c.options = with.options;
+    c.n_options = with.n_options;
+    rows.name = c.name;
+    return insert(x, &c, rows);
+}
+
 static struct sc_error *write_to(struct sc_run *x, const struct sc_save *how, const struct sc_ast_create *c) {
     const struct sc_table *t;
     SC_TRY(sc_run_find(x, &c->name, &t));
     if (t->is_view || t->temporary)
         return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
+    if (sc_table_format_of(x->s, t->format))
+        return write_by_name(x, how, c, t);
     const bool is_v2 = sc_table_is_provided(t) && !sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT);
-    if (is_v2 && how->mode == SC_SAVE_APPEND && !sc_table_format_of(x->s, t->format))
-        return insert(x, c,
-                      (struct sc_ast_insert){.name = c->name, .by_name = true, .evolves_schema = how->evolves_schema});
-    return sc_table_format_of(x->s, t->format) ? write_by_name(x, how, c, t)
-                                               : SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)});
+    return is_v2 || analyzes_inserts(x, t) ? insert_by_name(x, how, *c, t)
+                                           : SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)});
 }
 
 /* ---- tables ---- */
@@ -419,6 +437,11 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
         SC_TRY(ns.catalog->ops->find_table(x, &ns, parts[2], &t));
     if (t && !t->temporary && sc_table_format_of(x->s, t->format))
         return write_by_name(x, how, c, t);
+    if (t && t->catalog.n && analyzes_inserts(x, t)) {
+        struct sc_ast_create whole = *c;
+        whole.name = c->name.n > 1 || !ns.name.n ? c->name : (struct sc_ast_name){.n = 3, .parts = parts};
+        return insert_by_name(x, how, whole, t);
+    }
     if (how->evolves_schema)
         return SC_ERR(SCHEMA_EVOLUTION, {0});
     if (!t) {

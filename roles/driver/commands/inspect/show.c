@@ -217,6 +217,7 @@ static struct sc_error *show_partitions(struct sc_run *x, const struct sc_ast_st
     SC_TRY(sc_run_find_described(x, &s->show.name, &t));
     if (t->is_view || t->temporary) return sc_error_at(SC_ERR(NOT_A_TABLE, {"operation", "SHOW PARTITIONS"}, {"viewName", sc_table_name(x->a, t)}), s->show.name.at);
     if (sc_table_format_has(t->format, SC_TABLE_TRANSFORMS)) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "SHOW PARTITIONS; query its metadata table `partitions`"});
+    if (sc_str_eqc(t->format, SC_PLUGIN_FORMAT)) return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "SHOW PARTITIONS"});
     if (t->partition_names.n) return sc_run_show_logged_partitions(x, s, t);
     if (!t->n_partition) return SC_ERR(PARTITION_SCHEMA_EMPTY, {"name", sc_table_name(x->a, t)});
     SC_TRY(sc_run_require_values(s->show.partition, s->show.n_partition));

@@ -552,6 +552,7 @@ struct sc_ast_insert {
     struct sc_ast_name name;            /* n 0 and no `identifier`: a directory */
     bool overwrite, if_not_exists, by_name;
     bool evolves_schema;                /* WITH SCHEMA EVOLUTION */
+    bool overwrites_partitions;         /* only those that get rows, whatever the options and settings */
     bool hive;                          /* DIRECTORY without USING */
     bool is_local;                      /* LOCAL DIRECTORY */
     uint32_t n_partition;

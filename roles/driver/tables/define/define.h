@@ -92,6 +92,7 @@ struct sc_error *sc_run_check_unread(struct sc_run *x, const struct sc_table *t)
 
 /* Completes t, which has the statement's format, path, options and columns. With a query, the columns are left out. */
 struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
+struct sc_output sc_provided_output(const struct sc_table *t, bool overwrites, bool is_insert); /* borrows t */
 struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t,
                                        bool overwrites, bool is_insert);
 /* For CREATE TABLE … AS SELECT in a named catalog. As in Spark, the table exists before its rows do, and a new one is

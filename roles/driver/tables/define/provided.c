@@ -30,9 +30,8 @@ struct sc_error *sc_run_define_provided(struct sc_run *x, const struct sc_ast_cr
     return c->query || t->n_columns ? NULL : infer_columns(x, t);
 }
 
-struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t,
-                                       bool overwrites, bool is_insert) {
-    const struct sc_output to = {
+struct sc_output sc_provided_output(const struct sc_table *t, bool overwrites, bool is_insert) {
+    return (struct sc_output){
         .format = t->format,
         .options = t->options,
         .n_options = t->n_options,
@@ -40,6 +39,11 @@ struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical
         .table = t,
         .is_insert = is_insert,
     };
+}
+
+struct sc_error *sc_run_write_provided(struct sc_run *x, const struct sc_logical *plan, const struct sc_table *t,
+                                       bool overwrites, bool is_insert) {
+    const struct sc_output to = sc_provided_output(t, overwrites, is_insert);
     return sc_run_write(x, plan, &to);
 }
 

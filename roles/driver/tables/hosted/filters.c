@@ -72,10 +72,21 @@ static bool put_value(struct sc_buf *record, const struct sc_type *t, enum sc_ph
 
 /* ---- filters; false: there is no class for it ---- */
 
+/* The columns of a scan's filters are positions, and those of other nodes attributes. */
+static struct sc_str column_name(const struct sc_logical *rows, uint32_t column) {
+    if (rows->op == SC_L_RELATION)
+        return rows->relation.rel->schema.fields[rows->relation.columns[column]].name;
+    for (uint32_t i = 0; i < rows->n_out; i++)
+        if (rows->out[i].id == column)
+            return rows->out[i].name;
+    return (struct sc_str){0};
+}
+
 static bool put_path(struct sc_buf *filter, const struct sc_logical *relation, const struct sc_expr *e) {
     if (e->kind == SC_X_COLUMN) {
-        sc_record_put(filter, "path", relation->relation.rel->schema.fields[relation->relation.columns[e->col]].name);
-        return true;
+        const struct sc_str name = column_name(relation, e->col);
+        sc_record_put(filter, "path", name);
+        return name.p != NULL;
     }
     if (e->kind != SC_X_CALL || e->fn != SC_F_FIELD || e->args[0]->type->id != SC_T_STRUCT ||
         !put_path(filter, relation, e->args[0]))
@@ -136,12 +147,18 @@ static bool put_tree(struct sc_buf *filter, const struct sc_logical *relation, c
     return is_known;
 }
 
+bool sc_source_put_filter(struct sc_buf *record, const struct sc_logical *rows, const struct sc_expr *e,
+                          uint32_t position, bool has_connectives) {
+    struct sc_buf filter = {0};
+    sc_record_put_number(&filter, "position", position);
+    const bool is_known = (has_connectives ? put_tree : put_filter)(&filter, rows, e);
+    if (is_known)
+        sc_record_move(record, "filter", &filter);
+    sc_buf_free(&filter);
+    return is_known;
+}
+
 void sc_source_put_filters(struct sc_buf *record, const struct sc_scan_request *request, bool has_connectives) {
-    for (uint32_t i = 0; i < request->n_filters; i++) {
-        struct sc_buf filter = {0};
-        sc_record_put_number(&filter, "position", i);
-        if ((has_connectives ? put_tree : put_filter)(&filter, request->relation, request->filters[i]))
-            sc_record_move(record, "filter", &filter);
-        sc_buf_free(&filter);
-    }
+    for (uint32_t i = 0; i < request->n_filters; i++)
+        sc_source_put_filter(record, request->relation, request->filters[i], i, has_connectives);
 }

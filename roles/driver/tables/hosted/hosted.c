@@ -6,6 +6,8 @@
 #include "roles/driver/session/languages/python_call.h"
 #include "roles/driver/session/run.h"
 
+#define CLEAN_UP_TIMEOUT_S 30 /* of a cancelled statement, which cannot be cancelled again */
+
 struct sc_error *sc_source_define(struct sc_run *x, struct sc_str name, const struct sc_option *options, uint32_t n,
                                   struct sc_str *ret) {
     const struct sc_python_source *source = sc_python_source_find(x->s, name);
@@ -72,6 +74,22 @@ struct sc_error *sc_source_call(struct sc_run *x, enum sc_source_job job, struct
     return NULL;
 }
 
+struct sc_error *sc_source_clean_up(struct sc_run *x, enum sc_source_job job, struct sc_str name,
+                                    struct sc_buf *fields) {
+    const struct sc_cancel *statement = x->r->cancel, never = {0};
+    const enum sc_cancel_why why = sc_cancel_reason(statement);
+    struct sc_str reply;
+    if (why == SC_CANCEL_SHUTDOWN) {
+        sc_buf_free(fields);
+        return NULL;
+    }
+    sc_record_put_number(fields, "timeout", why ? CLEAN_UP_TIMEOUT_S : 0);
+    x->r->cancel = why ? &never : statement;
+    struct sc_error *e = sc_source_call(x, job, name, fields, &reply);
+    x->r->cancel = statement;
+    return e;
+}
+
 struct sc_error *sc_source_field(struct sc_str record, const char *key, struct sc_str *ret) {
     if (sc_record_find(&record, key, ret))
         return NULL;
@@ -129,5 +147,9 @@ static bool may_be_in_jar(const struct sc_session *s, struct sc_str format) {
 const struct sc_provider sc_provider_python = {
     .has_format = is_registered, .capabilities = SC_PROVIDER_PATHS_OPTION | SC_PROVIDER_REFUSES_LAYOUT, METHODS};
 
-const struct sc_provider sc_provider_connector = {
-    .has_format = may_be_in_jar, .capabilities = SC_PROVIDER_PATHS_OPTION | SC_PROVIDER_JUDGES_SAVES, METHODS};
+const struct sc_provider sc_provider_connector = {.has_format = may_be_in_jar,
+                                                  .capabilities = SC_PROVIDER_PATHS_OPTION | SC_PROVIDER_JUDGES_SAVES,
+                                                  METHODS,
+                                                  .analyze_insert = sc_connector_analyze_insert,
+                                                  .table_source = &sc_source_hosted,
+                                                  .open_table_sink = sc_sink_open_hosted};

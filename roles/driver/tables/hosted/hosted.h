@@ -8,9 +8,11 @@
 
 #include "registry.h"
 #include "roles/common/plan/record.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/tables/provider.h"
 
+struct sc_db;           /* net/database/database.h */
 struct sc_open_catalog; /* session/catalogs.h */
 
 /* Makes it one whose class is a TableCatalog in the session's JARs. That is not loaded yet. */
@@ -20,6 +22,12 @@ void sc_connector_catalog_open(struct sc_open_catalog *catalog);
 
 /* Does the session name any JAR, or with `counts_built_in` false any that sparkc does not stand in for? */
 bool sc_connector_has_jars(const struct sc_session *s, bool counts_built_in);
+/* Does the driver of a JAR serve this URL, in place of the engine's client? CONFIG_INVALID. */
+struct sc_error *sc_connector_serves_url(const struct sc_session *s, struct sc_str url, bool *ret);
+/* A connection through that driver for this statement, with the option `url` and the driver's properties. It serves
+ * net/database/texts.h, transactions, `execute`, `probe`, and the names of `describe`. */
+struct sc_error *sc_connector_connect(struct sc_run *x, const struct sc_option *options, uint32_t n,
+                                      struct sc_db **ret);
 struct sc_error *sc_source_open(struct sc_run *x, const struct sc_table *t, const struct sc_relation **ret);
 struct sc_error *sc_source_scan(struct sc_run *x, const struct sc_scan_request *request, struct sc_scan_reply *reply);
 struct sc_error *sc_connector_find_jdbc_table(struct sc_run *x, const struct sc_output *to, bool *ret_exists);
@@ -28,8 +36,6 @@ struct sc_error *sc_source_begin_write(struct sc_run *x, const struct sc_logical
                                        struct sc_table_write **ret);
 
 /* ---- the rest is private to the directory ---- */
-
-#define SC_PLUGIN_FORMAT "catalog plug-in" /* of the tables of catalog.c */
 
 extern const struct sc_source_kind sc_source_hosted;
 sc_sink_open sc_sink_open_hosted;
@@ -51,6 +57,9 @@ enum sc_source_job {
     SC_SOURCE_SAVE,
     SC_SOURCE_FIND_JDBC_TABLE,
     SC_SOURCE_CATALOG,
+    SC_SOURCE_LOAD_TARGET,
+    SC_SOURCE_STOP,
+    SC_SOURCE_DATABASE,
 };
 
 /* hosted.c */
@@ -65,6 +74,9 @@ struct sc_error *sc_source_options(struct sc_arena *a, const struct sc_option *o
  * PYTHON_DATA_SOURCE, or an error of sc_connector_call. */
 struct sc_error *sc_source_call(struct sc_run *x, enum sc_source_job job, struct sc_str name, struct sc_buf *fields,
                                 struct sc_str *ret);
+/* The same for a call that has to run although the statement is cancelled. It then gets a deadline. */
+struct sc_error *sc_source_clean_up(struct sc_run *x, enum sc_source_job job, struct sc_str name,
+                                    struct sc_buf *fields);
 /* The first field with that key; PROTOCOL if there is none. */
 struct sc_error *sc_source_field(struct sc_str record, const char *key, struct sc_str *ret);
 /* A PYTHON_MAP over `input`, still without output, whose tasks do `job` with `fields`. It frees those. */
@@ -103,7 +115,10 @@ struct sc_error *sc_source_identify(struct sc_arena *a, struct sc_relation *r);
 
 /* filters.c */
 
-/* Adds a field "filter" for each of the request's filters that the worker has classes for. */
+/* Adds a field "filter" for a conjunct over the output of `rows`. False: the worker has no classes for it. */
+bool sc_source_put_filter(struct sc_buf *record, const struct sc_logical *rows, const struct sc_expr *e,
+                          uint32_t position, bool has_connectives);
+/* The same for each of the request's filters. */
 void sc_source_put_filters(struct sc_buf *record, const struct sc_scan_request *request, bool has_connectives);
 
 /* write.c */
@@ -111,15 +126,17 @@ void sc_source_put_filters(struct sc_buf *record, const struct sc_scan_request *
 /* As sc_source_begin_write, for the stream writer. `batch` has the fields that describe the micro-batch. */
 struct sc_error *sc_source_begin_batch(struct sc_run *x, const struct sc_logical *rows, const struct sc_output *to,
                                        struct sc_str batch, struct sc_table_write **ret);
+struct sc_error *sc_connector_analyze_insert(struct sc_run *x, const struct sc_ast_insert *s, struct sc_output *to,
+                                             const struct sc_logical **ret);
 struct sc_error *sc_source_add_results(struct sc_run *x, struct sc_table_write *write, const struct sc_batch *results);
 struct sc_error *sc_source_commit(struct sc_run *x, struct sc_table_write *write);
 struct sc_error *sc_source_abort(struct sc_run *x, struct sc_table_write *write, struct sc_error *cause);
 
-/* requirements.c: these replace *rows as a connector's reply asks */
+/* requirements.c */
 
-/* Matches the columns with those of the table by name, as INSERT does. */
-struct sc_error *sc_connector_match_table(struct sc_run *x, struct sc_str reply, const struct sc_logical **rows);
-/* Partitions and sorts them. */
+/* The number of partitions that the program has stated for these rows; 0: the engine chooses it. */
+struct sc_error *sc_connector_count_partitions(struct sc_run *x, const struct sc_logical *rows, uint32_t *ret);
+/* Partitions and sorts them as a connector's reply asks. */
 struct sc_error *sc_connector_distribute(struct sc_run *x, struct sc_str reply, const struct sc_logical **rows);
 
 #endif

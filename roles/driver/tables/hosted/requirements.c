@@ -1,28 +1,25 @@
 /* What a connector of version 2 requires of the rows that it writes. */
 #include "hosted.h"
 #include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/session/analyze.h"
+#include "roles/driver/compiler/optimizer/properties/properties.h"
 
-struct sc_error *sc_connector_match_table(struct sc_run *x, struct sc_str reply, const struct sc_logical **rows) {
-    const struct sc_ast_rel body = {SC_R_PLAN, .depth = 1, .plan = *rows};
-    const struct sc_ast_query query = {.depth = 2, .body = &body};
-    const struct sc_ast_statement insert = {SC_S_INSERT, x->text, .insert = {.by_name = true, .query = &query}};
-    struct sc_schema schema;
-    struct sc_str name;
-    struct sc_opt ids;
-    SC_TRY(sc_source_parse_schema(x, reply, &schema));
-    SC_TRY(sc_source_field(reply, "table", &name));
-    struct sc_target_column *columns = SC_NEW_N(x->a, struct sc_target_column, schema.n);
-    const struct sc_target target = {sc_arena_str(x->a, name).p, schema.n, columns};
-    if (!columns || !target.name)
-        return sc_error_no_memory();
-    for (uint32_t i = 0; i < schema.n; i++)
-        columns[i] = (struct sc_target_column){schema.fields[i].name, schema.fields[i].type};
-    SC_TRY(sc_opt_init(&ids, x->a, &x->env, *rows));
-    x->env.used_ids = ids.next_id;
-    struct sc_error *e = sc_run_analyze_insert(x, &insert, &target, rows);
-    x->env.used_ids = 0;
-    return e;
+static uint32_t count_stated(struct sc_opt *o, const struct sc_logical *n) {
+    while (n->op != SC_L_REPARTITION && n->n_children == 1 && sc_logical_keeps_layout(n))
+        n = n->children[0];
+    if (n->op == SC_L_RANGE)
+        return n->range.partitions;
+    const struct sc_logical *by = n->op == SC_L_REPARTITION ? n : sc_stated_of(o, n).by;
+    if (!by || by->op != SC_L_REPARTITION || by->repartition.rebalance)
+        return 0;
+    const uint32_t below = by->repartition.how == SC_PARTITIONING_COALESCE ? count_stated(o, by->children[0]) : 0;
+    return below ? SC_MIN(below, by->repartition.n) : by->repartition.n;
+}
+
+struct sc_error *sc_connector_count_partitions(struct sc_run *x, const struct sc_logical *rows, uint32_t *ret) {
+    struct sc_opt o;
+    SC_TRY(sc_opt_init(&o, x->a, &x->env, rows));
+    *ret = count_stated(&o, rows);
+    return sc_opt_take_error(&o);
 }
 
 static struct sc_error *parse_keys(struct sc_arena *a, struct sc_str reply, const char *key,
@@ -54,7 +51,8 @@ struct sc_error *sc_connector_distribute(struct sc_run *x, struct sc_str reply, 
     SC_TRY(sc_opt_init(&o, x->a, &x->env, *rows));
     SC_TRY(parse_keys(x->a, reply, "distribution", *rows, &r.keys, &r.n_keys));
     SC_TRY(parse_keys(x->a, reply, "order", *rows, &order, &n_order));
-    r.how = !r.n_keys                           ? SC_PARTITIONING_ROUND_ROBIN
+    /* Without keys, the connector has only been told a number, which must not separate or reorder any rows. */
+    r.how = !r.n_keys                           ? SC_PARTITIONING_COALESCE
             : sc_record_number(reply, "ranges") ? SC_PARTITIONING_RANGE
                                                 : SC_PARTITIONING_HASH;
     if (r.n || r.n_keys)

@@ -1,8 +1,9 @@
 /* A streaming source. Python's reader is a pickle that each call of a worker takes and returns
- * (contrib/python/sparkc_worker/stream_sources.py). A connector's stays in the driver's JVM, until the query's session
+ * (contrib/python/sparkc_worker/stream_sources.py). A connector's stays in the driver's JVM, until the query
  * ends. A batch is then read as any other scan. */
 #include "hosted.h"
 #include "roles/common/column/json.h"
+#include "roles/common/formats/options/options.h"
 #include "roles/driver/compiler/logical.h"
 #include "roles/driver/tables/source.h"
 
@@ -24,7 +25,11 @@ static struct sc_error *describe(struct sc_run *x, struct sc_stream_input *input
         const struct sc_field *f = &from->schema->fields[i];
         t.columns[i] = (struct sc_table_column){f->name, f->type, f->nullable, f->comment};
     }
-    SC_TRY(sc_source_options(x->a, from->options, from->n_options, from->path, &t.options, &t.n_options));
+    if (input->table)
+        t = sc_table_borrow(input->table);
+    for (uint32_t i = 0; i < from->n_options; i++)
+        SC_TRY(sc_options_append(x->a, &t.options, &t.n_options, from->options[i].key, from->options[i].value));
+    SC_TRY(sc_source_options(x->a, t.options, t.n_options, from->path, &t.options, &t.n_options));
     SC_TRY(sc_source_open_for(x, &t, true, &r));
     input->details = r;
     input->relation.name = r->name;
@@ -82,6 +87,10 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
     SC_TRY_ALLOC((ret->end = sc_arena_str(x->a, ret->end)).p);
     if (sc_record_find(&reply, "latest", &latest))
         SC_TRY_ALLOC((ret->latest = sc_arena_str(x->a, latest)).p);
+    struct sc_option *metrics = NULL;
+    for (struct sc_str key, value; sc_record_find(&reply, "metric", &key) && sc_record_find(&reply, "value", &value);)
+        SC_TRY(sc_options_append(x->a, &metrics, &ret->n_metrics, key, value));
+    ret->metrics = metrics;
     return NULL;
 }
 
@@ -114,6 +123,13 @@ static struct sc_error *commit(struct sc_stream_source *source, struct sc_run *x
     return call((struct hosted_stream *)source, x, SC_SOURCE_COMMIT_OFFSET, (struct sc_str){0}, end, &reply);
 }
 
+static struct sc_error *stop(struct sc_run *x, void *source) {
+    const struct sc_relation *r = ((struct hosted_stream *)source)->context->input->details;
+    struct sc_buf record = {0};
+    put_reader(&record, source);
+    return sc_source_clean_up(x, SC_SOURCE_STOP, r->name, &record);
+}
+
 static void close_stream(struct sc_stream_source *source) {
     sc_buf_free(&((struct hosted_stream *)source)->state);
     free(source);
@@ -130,6 +146,7 @@ static struct sc_error *open_stream(struct sc_run *x, const struct sc_source_con
                                   .offer = offer,
                                   .read = read_batch,
                                   .commit = commit,
+                                  .stop = is_python ? NULL : stop,
                                   .close = close_stream};
     s->context = context;
     *ret = &s->source;

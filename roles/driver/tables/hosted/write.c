@@ -3,7 +3,7 @@
  * A failed job returns no rows, but abort() needs the messages of the other partitions to clean up after them. So an
  * exception in Python comes back in that row too, and a connector reports its messages as they come. */
 
-#include "hosted.h"
+#include "net/store/trial/trial.h"
 #include "roles/common/column/json.h"
 #include "roles/common/serde/forms.h"
 #include "roles/common/storage/path.h"
@@ -12,8 +12,7 @@
 #include "roles/driver/compiler/optimizer/optimizer.h"
 #include "roles/driver/session/recording.h"
 #include "roles/driver/tables/diverted/diverted.h"
-
-#define ABORT_TIMEOUT_S 30 /* of a cancelled statement, which cannot be cancelled again */
+#include "target.h"
 
 struct source_write {
     struct sc_table_write job; /* first */
@@ -23,6 +22,7 @@ struct source_write {
     struct sc_str failure;          /* the record of the first such partition; .p NULL: there is none */
     struct sc_attr result;
     struct sc_update_collector commits; /* of a connector, while its job runs */
+    struct sc_connector_target *target; /* NULL for Python and streams */
 };
 
 static struct sc_error *schema_of(struct sc_arena *a, const struct sc_logical *rows, struct sc_schema *ret) {
@@ -46,7 +46,7 @@ static struct sc_error *describe(struct sc_run *x, const struct sc_output *to, s
     SC_TRY(sc_source_define(x, to->format, to->options, to->n_options, ret));
     sc_put_bytes(&record, ret->p, ret->n);
     sc_put_bytes(&record, batch.p, batch.n);
-    sc_record_put_number(&record, "overwrite", to->replace == SC_REPLACE_ALL);
+    sc_record_put_number(&record, "overwrite", to->replace != SC_REPLACE_NOTHING);
     sc_record_put_number(&record, "ignore", to->if_not_exists);
     sc_record_put_number(&record, "must be new", to->fails_if_replacing);
     sc_record_put_number(&record, "named", to->table && to->table->name.n);
@@ -105,7 +105,7 @@ static struct sc_error *save(struct sc_run *x, const struct source_write *w, con
     SC_TRY(schema_of(x->a, rows, &schema));
     SC_TRY(sc_materialize_begin(x, rows, &schema, &computed));
     if (sc_materialize_failure(&computed))
-        return sc_materialize_end(&computed);
+        return sc_connector_target_explain(w->target, sc_materialize_end(&computed));
     struct sc_error *e = sc_connector_call(x, &call);
     sc_error_free(sc_materialize_end(&computed));
     sc_change_note_outcome(x, e ? SC_COMMIT_UNKNOWN : SC_COMMITTED);
@@ -125,15 +125,47 @@ static struct sc_error *plan_connector_job(struct sc_run *x, struct source_write
     return plan_job(x, rows, command, w);
 }
 
+struct sc_error *sc_connector_analyze_insert(struct sc_run *x, const struct sc_ast_insert *s, struct sc_output *to,
+                                             const struct sc_logical **ret) {
+    struct sc_connector_target *target;
+    struct sc_schema declared;
+    struct sc_str writer;
+    if (to->table->n_columns && sc_trial_directory(x->reader.storage)) /* asking for the table might create it */
+        return NULL;
+    SC_TRY(sc_source_declared_schema(x->a, to->table, &declared));
+    SC_TRY(describe(x, to, SC_STR(""), &writer));
+    SC_TRY(sc_connector_target_load(x, to->format, writer, declared.n ? &declared : NULL, &target));
+    to->analysis = target;
+    return target->description.n ? sc_connector_target_analyze(target, s, ret, &to->replace) : NULL;
+}
+
+/* For save() and the rows of a new table, whose columns go by name. */
+static struct sc_error *analyze_rows(struct sc_run *x, struct source_write *w, const struct sc_logical **rows) {
+    const struct sc_ast_rel body = {SC_R_PLAN, .depth = 1, .plan = *rows};
+    const struct sc_ast_query query = {.depth = 2, .body = &body};
+    struct sc_schema schema;
+    SC_TRY(schema_of(x->a, *rows, &schema));
+    SC_TRY(sc_connector_target_load(x, w->name, w->writer, &schema, &w->target));
+    if (!w->target->description.n)
+        return NULL;
+    return sc_connector_target_analyze(w->target, &(struct sc_ast_insert){.by_name = true, .query = &query}, rows,
+                                       NULL);
+}
+
 static struct sc_error *begin_in_connector(struct sc_run *x, struct source_write *w, enum sc_source_job job,
                                            const struct sc_logical *rows) {
+    struct sc_buf writer = {0};
     struct sc_str reply, id;
+    uint32_t n_partitions;
+    if (!w->target && job == SC_SOURCE_PLAN_WRITE)
+        SC_TRY(analyze_rows(x, w, &rows));
+    SC_TRY(sc_connector_count_partitions(x, rows, &n_partitions));
+    sc_put_bytes(&writer, w->writer.p, w->writer.n);
+    if (w->target)
+        sc_put_bytes(&writer, w->target->fields.p, w->target->fields.n);
+    sc_record_put_number(&writer, "stated partitions", n_partitions);
+    SC_TRY(sc_buf_finish(&writer, x->a, &w->writer));
     SC_TRY(create_writer(x, w, job, rows, &reply));
-    if (sc_record_number(reply, "other schema")) {
-        SC_TRY(sc_connector_match_table(x, reply, &rows));
-        SC_TRY(sc_record_append(x->a, &w->writer, "matched", SC_STR("1")));
-        SC_TRY(create_writer(x, w, job, rows, &reply));
-    }
     if (sc_record_number(reply, "takes DataFrame"))
         return save(x, w, rows);
     SC_TRY(sc_source_field(reply, "write", &id));
@@ -194,6 +226,7 @@ struct sc_error *sc_source_begin_batch(struct sc_run *x, const struct sc_logical
     bool is_diverted = false;
     SC_TRY_ALLOC(w);
     *ret = &w->job;
+    w->target = to->analysis;
     SC_TRY_ALLOC((w->name = sc_arena_str(x->a, to->format)).p);
     SC_TRY(divert(x, rows, to, &is_diverted));
     if (is_diverted)
@@ -217,16 +250,14 @@ struct sc_error *sc_source_add_results(struct sc_run *x, struct sc_table_write *
     return NULL;
 }
 
-/* `timeout_s` 0: until the statement is cancelled. */
-static struct sc_error *end_write(struct sc_run *x, const struct source_write *w, enum sc_source_job how,
-                                  int timeout_s) {
+static struct sc_error *end_write(struct sc_run *x, const struct source_write *w, enum sc_source_job how) {
     struct sc_buf record = {0};
     struct sc_str reply;
     sc_put_bytes(&record, w->writer.p, w->writer.n);
-    sc_record_put_number(&record, "timeout", timeout_s);
     for (size_t i = 0; i < w->messages.n; i++)
         sc_record_put(&record, "message", w->messages.v[i]);
-    return sc_source_call(x, how, w->name, &record, &reply);
+    return how == SC_SOURCE_ABORT ? sc_source_clean_up(x, how, w->name, &record)
+                                  : sc_source_call(x, how, w->name, &record, &reply);
 }
 
 static struct sc_error *write_failure(struct sc_arena *a, const struct source_write *w) {
@@ -243,19 +274,15 @@ struct sc_error *sc_source_commit(struct sc_run *x, struct sc_table_write *write
     if (!write->plan) /* it was diverted or saved */
         return NULL;
     end_reports(x, w, false);
-    struct sc_error *e = w->failure.p ? write_failure(x->a, w) : end_write(x, w, SC_SOURCE_COMMIT, 0);
+    struct sc_error *e = w->failure.p ? write_failure(x->a, w) : end_write(x, w, SC_SOURCE_COMMIT);
     return e ? sc_source_abort(x, write, e) : NULL;
 }
 
 struct sc_error *sc_source_abort(struct sc_run *x, struct sc_table_write *write, struct sc_error *cause) {
-    const struct sc_cancel *statement = x->r->cancel, never = {0};
-    enum sc_cancel_why why = sc_cancel_reason(statement);
-    end_reports(x, (struct source_write *)write, true);
-    if (why == SC_CANCEL_SHUTDOWN)
-        return cause;
-    x->r->cancel = why ? &never : statement;
-    struct sc_error *e = end_write(x, (struct source_write *)write, SC_SOURCE_ABORT, why ? ABORT_TIMEOUT_S : 0);
-    x->r->cancel = statement;
+    struct source_write *w = (struct source_write *)write;
+    end_reports(x, w, true);
+    cause = sc_connector_target_explain(w->target, cause);
+    struct sc_error *e = end_write(x, w, SC_SOURCE_ABORT);
     if (e) {
         char text[2048];
         sc_error_message(e, text, sizeof text);

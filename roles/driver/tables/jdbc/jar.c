@@ -4,19 +4,9 @@
 #include "roles/driver/tables/diverted/diverted.h"
 #include "roles/driver/tables/hosted/hosted.h"
 
-/* A job that names a driver's JAR beside an installed ODBC driver keeps that one, and needs no Java. */
 struct sc_error *sc_jdbc_uses_jar(struct sc_run *x, const struct sc_table *t, bool *ret) {
     const struct sc_option *url = sc_option_find(t->options, t->n_options, "url");
-    const struct sc_str client = sc_str_c(sc_conf_str(&x->s->conf, SC_K_JDBC_CLIENT));
-    const bool is_auto = sc_str_ieqc(client, "auto"), is_native = sc_str_ieqc(client, "native");
-    if (!is_auto && !is_native && !sc_str_ieqc(client, "jar"))
-        return SC_ERR(CONFIG_INVALID, {"confValue", client.p}, {"confName", sc_conf_info(SC_K_JDBC_CLIENT)->key},
-                      {"source", "configuration"}, {"reason", "expected auto, native or jar"});
-    *ret = url && !is_native;
-    if (*ret && is_auto) /* Derby is among Spark's own jars */
-        *ret = sc_str_starts(url->value, SC_STR("jdbc:derby:")) ||
-               (sc_connector_has_jars(x->s, true) && !sc_db_has_client(url->value));
-    return NULL;
+    return sc_connector_serves_url(x->s, url ? url->value : SC_STR(""), ret);
 }
 
 /* What trial.c needs of the options. The rest is for the driver to judge. */

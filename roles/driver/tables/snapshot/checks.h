@@ -30,9 +30,15 @@ struct sc_error *sc_row_checks_add(struct sc_row_checks *k, struct sc_row_check 
                                    struct sc_sql_list details);
 struct sc_error *sc_row_checks_add_not_null(struct sc_row_checks *k, struct sc_row_check check,
                                             const struct sc_field_step *path);
+/* NOT_NULL_VIOLATED for each of these columns, and each field, element and value in them, that is not nullable. */
+struct sc_error *sc_row_checks_add_required(struct sc_row_checks *k, struct sc_schema columns);
+/* Adds "name = value" to the details of a check. */
+struct sc_error *sc_row_checks_show(struct sc_arena *a, const char *name, sc_sql value, struct sc_sql_list *details);
 struct sc_error *sc_row_checks_apply(struct sc_row_checks *k, const struct sc_logical **plan);
 /* The check that e, the error of that plan's job, stands for; NULL if none. *ret_details is borrowed from e. */
 const struct sc_row_check *sc_row_checks_violated(const struct sc_row_checks *k, const struct sc_error *e,
                                                   const char **ret_details);
+/* For checks with Spark's own errors. Takes that error, which may be NULL, and returns the one to report. */
+struct sc_error *sc_row_checks_explain(const struct sc_row_checks *k, const char *table, struct sc_error *e);
 
 #endif

@@ -38,17 +38,28 @@ struct sc_error *sc_constant_of_partition(struct sc_run *x, const struct sc_ast_
     return NULL;
 }
 
-struct sc_error *sc_constant_is_true(struct sc_run *x, sc_sql condition, struct sc_schema columns, bool *ret) {
-    const struct sc_expr *e;
-    const struct sc_logical *rows;
+struct sc_error *sc_constant_simplify(struct sc_run *x, sc_sql condition, struct sc_schema columns,
+                                      const struct sc_logical **ret_rows, const struct sc_expr **ret) {
+    const struct sc_logical *filter;
     struct sc_opt o;
-    *ret = false;
+    *ret = NULL;
     SC_TRY(sc_select_from(x, (struct sc_ast_rel){SC_R_LOCAL, .local = {columns}},
-                          (struct sc_ast_select){.n_items = 1, .items = &condition}, &rows));
-    if (rows->op != SC_L_PROJECT)
+                          (struct sc_ast_select){.where = condition}, &filter));
+    while (filter->op == SC_L_PROJECT)
+        filter = filter->children[0];
+    if (filter->op != SC_L_FILTER)
         return NULL;
-    SC_TRY(sc_opt_init(&o, x->a, &x->env, rows));
-    SC_TRY(sc_opt_simplify(&o, rows->exprs.exprs[0], &e));
-    *ret = e->kind == SC_X_LITERAL && e->type->id == SC_T_BOOLEAN && !e->value->null && e->value->i;
+    *ret_rows = filter->children[0];
+    SC_TRY(sc_opt_init(&o, x->a, &x->env, filter));
+    const struct sc_expr *all = sc_opt_join_bool(x->a, SC_F_AND, filter->filter.preds, filter->filter.n_preds);
+    SC_TRY_ALLOC(all);
+    return sc_opt_simplify(&o, all, ret);
+}
+
+struct sc_error *sc_constant_is_true(struct sc_run *x, sc_sql condition, struct sc_schema columns, bool *ret) {
+    const struct sc_logical *rows;
+    const struct sc_expr *e;
+    SC_TRY(sc_constant_simplify(x, condition, columns, &rows, &e));
+    *ret = e && e->kind == SC_X_LITERAL && !e->value->null && e->value->i;
     return NULL;
 }

@@ -1,5 +1,6 @@
 /* Calls: which function a name means, its arguments and their number, aggregates. */
 #include "functions.h"
+#include "roles/common/conf/catalogs.h"
 #include "roles/common/conf/spark3.h"
 #include "roles/driver/compiler/analyzer/expression/expression.h"
 #include "roles/driver/compiler/analyzer/relation/relation.h"
@@ -251,6 +252,8 @@ bool sc_an_is_builtin(struct sc_str name) {
 
 static struct sc_error *no_function(struct sc_an *an, const struct sc_ast_expr *x) {
     if (x->name.n == 1 && sc_an_gives_table(x->name.parts[0])) return sc_error_at(SC_ERR(NOT_A_SCALAR_FUNCTION, {"functionName", sc_an_quote(an, x->name.parts, 1)}), x->at);
+    if (x->name.n > 1 && sc_conf_is_of_catalog_plugin(an->env->conf, sc_str_c(SC_F(SC_CATALOG_PREFIX SC_STR_FMT, SC_STR_ARG(x->name.parts[0])))))
+        return sc_an_unsupported("the functions of a connector's catalog", x->at);
     if (x->name.n > 3)
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, x->name.parts, x->name.n - 1)}), x->at);
     return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", sc_an_quote(an, x->name.parts, x->name.n)},

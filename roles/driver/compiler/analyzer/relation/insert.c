@@ -41,7 +41,7 @@ static struct sc_error *not_a_column(struct insert *x, struct sc_str name, struc
 
 /* PARTITION names all of the columns that the table is partitioned by; those without a value come last. */
 static struct sc_error *read_partition(struct insert *x) {
-    const uint32_t first = x->to->n - x->to->n_partition;
+    const uint32_t first = x->to->has_checked_partition ? 0 : x->to->n - x->to->n_partition;
     for (uint32_t i = 0; i < x->s->n_partition; i++) {
         const struct sc_ast_partition *p = &x->s->partition[i];
         uint32_t c = find(x, p->name);
@@ -50,6 +50,7 @@ static struct sc_error *read_partition(struct insert *x) {
             return sc_error_at(SC_ERR(PARTITION_VALUE_EMPTY, {"details", SC_F("the PARTITION clause has an empty value for %s", quote(x, p->name))}), p->at);
         x->fixed[c] = p->value;
     }
+    if (x->to->has_checked_partition) return NULL;
     for (uint32_t c = first; c + 1 < x->to->n && x->s->n_partition; c++)
         if (!x->fixed[c] && x->fixed[c + 1]) return SC_ERR(DYNAMIC_BEFORE_STATIC, {"partitionColumns", quote(x, x->to->columns[c].name)});
     if (!x->s->n_partition || x->s->n_partition == x->to->n_partition) return NULL;
@@ -86,7 +87,7 @@ static struct sc_error *check_count(struct insert *x, const struct sc_source *s)
     const char *data = list_attrs(x, s), *columns = list_columns(x);
     if (!data || !columns) return sc_error_no_memory();
     const struct sc_param params[] = {{"tableName", x->to->name}, {"tableColumns", columns}, {"dataColumns", data}};
-    if (x->s->n_partition && x->n_order < x->to->n) return partition_arity(x, s->n < x->n_order ? "not enough data columns" : "too many data columns", data);
+    if (x->s->n_partition && x->n_order < x->to->n && !x->to->has_checked_partition) return partition_arity(x, s->n < x->n_order ? "not enough data columns" : "too many data columns", data);
     return sc_error_new(s->n < x->n_order ? SC_E_INSERT_TOO_FEW_COLUMNS : SC_E_INSERT_TOO_MANY_COLUMNS, params, 3);
 }
 
@@ -113,6 +114,8 @@ static struct sc_error *default_of(struct insert *x, uint32_t column, const stru
     static const struct sc_type none = {.id = SC_T_VOID};
     struct sc_an *an = x->an;
     struct sc_str sql = x->to->columns[column].default_sql;
+    if (!sql.p && x->to->columns[column].is_required)
+        return SC_ERR(INSERT_NO_DATA, {"tableName", x->to->name}, {"colName", quote(x, x->to->columns[column].name)});
     if (!sql.p) {
         struct sc_ast_expr *e = SC_NEW(an->a, struct sc_ast_expr);
         SC_TRY_ALLOC(e);

@@ -187,7 +187,8 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
     SC_TRY(sc_an_request(an, around, r, &want));
     const struct sc_fact *f = sc_an_fact(an, &want);
     const bool has_versions = !c && f && f->kind == SC_FACT_RELATION &&
-                              (f->relation->is_versioned || sc_table_format_has(f->relation->format, SC_TABLE_SELECTORS)); /* a metadata table */
+                              (f->relation->is_versioned || (!r->table.reads_changes && sc_str_eqc(f->relation->format, SC_PLUGIN_FORMAT)) ||
+                               sc_table_format_has(f->relation->format, SC_TABLE_SELECTORS)); /* a metadata table */
     if (travels && !has_versions && (c || want.is_path || (f && f->kind != SC_FACT_ABSENT))) {
         const char *quoted = sc_an_quote(an, name->parts, name->n);
         return sc_error_at(r->table.reads_changes ? SC_ERR(TABLE_OPERATION, {"tableName", quoted}, {"operation", "table_changes"})

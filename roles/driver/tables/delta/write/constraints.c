@@ -25,14 +25,8 @@ static struct sc_error *add_expression(struct sc_delta_checks *k, enum sc_error_
     struct sc_sql_list values = {0};
     SC_TRY_ALLOC(condition);
     SC_TRY(sc_delta_references(k->t, condition, &used));
-    SC_DELTA_EACH(c, used) {
-        const char *path = sc_delta_column_path(a, c);
-        SC_TRY_ALLOC(path);
-        const sc_sql value = sc_sql_cast(a, sc_delta_value_of(a, c), sc_type_of(SC_T_STRING));
-        SC_TRY(sc_sql_add(a, &values,
-                          sc_sql_string(a, sc_str_c(sc_arena_printf(a, "%s%s = ", values.n ? ", " : "", path)))));
-        SC_TRY(sc_sql_add(a, &values, SC_SQL_CALL(a, "coalesce", value, sc_sql_string(a, SC_STR("null")))));
-    }
+    SC_DELTA_EACH(c, used)
+        SC_TRY(sc_row_checks_show(a, sc_delta_column_path(a, c), sc_delta_value_of(a, c), &values));
     return sc_row_checks_add(&k->list, (struct sc_row_check){cls, name}, sc_sql_is_not_true(a, condition), values);
 }
 

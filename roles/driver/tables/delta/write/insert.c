@@ -38,7 +38,8 @@ static struct sc_error *add_static_value(struct insert *in, const struct sc_ast_
     struct sc_arena *a = in->t->a;
     struct sc_delta_column *c = sc_delta_child(a, in->t->row, part->name), *given;
     if (!sc_delta_is_among(in->t->partition, c))
-        return sc_error_at(SC_DELTA_ERR(in->t, NOT_PARTITION_COLUMN, SC_DELTA_TEXT(part->name)), part->at);
+        return sc_error_at(
+            SC_ERR(NOT_PARTITION_COLUMN, {"name", SC_DELTA_TEXT(part->name)}, {"path", in->t->table.path.p}), part->at);
     if (!part->value)
         return NULL;
     const struct sc_field field = sc_delta_column_field(a, c, SC_DELTA_AS_ROWS);

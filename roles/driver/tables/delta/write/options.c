@@ -117,7 +117,7 @@ static struct sc_error *read_replacement(const struct sc_delta_transaction *t, s
         text_of(t, "partitionOverwriteMode", given || text.p || replaces_table ? NULL : OVERWRITE_MODE);
     if (mode.p && !sc_str_ieqc(mode, "static") && !sc_str_ieqc(mode, "dynamic"))
         return SC_DELTA_ERR(t, OPTION, "partitionOverwriteMode", "STATIC or DYNAMIC");
-    o->is_dynamic = t->change->overwrites_partitions || sc_str_ieqc(mode, "dynamic");
+    o->is_dynamic = (t->change->insert && t->change->insert->overwrites_partitions) || sc_str_ieqc(mode, "dynamic");
     if (!o->is_dynamic && !text.p && is_planned_as_dynamic(t)) {
         warn_ignored(t, "partitionOverwriteMode", "the setting " OVERWRITE_MODE " is dynamic");
         o->is_dynamic = true;
@@ -172,7 +172,7 @@ static struct sc_error *check_alone(const struct sc_delta_transaction *t, const 
         return SC_DELTA_ERR(t, REPLACE_CREATES, name);
     if (c->insert->replace_where || text_of(t, "replaceWhere", NULL).p || has_static_partition(c->insert))
         return SC_DELTA_ERR(t, REPLACE_FILTER, name);
-    if (c->overwrites_partitions || sc_str_ieqc(text_of(t, "partitionOverwriteMode", NULL), "dynamic"))
+    if (c->insert->overwrites_partitions || sc_str_ieqc(text_of(t, "partitionOverwriteMode", NULL), "dynamic"))
         return SC_DELTA_ERR(t, REPLACE_DYNAMIC, name);
     if (o->overwrites_schema || t->only_rearranges)
         return SC_DELTA_ERR(t, REPLACE_OPTIONS, name, o->overwrites_schema ? "overwriteSchema" : "dataChange=false");

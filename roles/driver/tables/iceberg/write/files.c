@@ -302,27 +302,7 @@ static struct sc_error *make_output(struct job *job, uint32_t n_columns, struct 
     return sc_iceberg_parquet_options(t, &mapping, &ret->options, &ret->n_options, &ret->hints);
 }
 
-/* ---- required fields ---- */
-
-static struct sc_error *require(struct sc_row_checks *k, const char *name, const struct sc_iceberg_field *f,
-                                const struct sc_field_step *inner) {
-    const struct sc_iceberg_field *parent = f->parent;
-    const struct sc_field_step step = {parent->type->id, f->name, .skips_null_struct = true, .inner = inner,
-                                       .is_key = f == parent->children.v[0]};
-    return parent->parent ? require(k, name, parent, &step)
-                          : sc_row_checks_add_not_null(k, (struct sc_row_check){SC_E_NOT_NULL_VIOLATED, name}, &step);
-}
-
-static struct sc_error *check_required(const struct sc_iceberg_transaction *t, struct sc_row_checks *k,
-                                       const struct sc_logical **plan) {
-    const struct sc_iceberg_schema *s = t->table.metadata.schema;
-    for (uint32_t i = 0; i < s->by_id.n; i++) {
-        const struct sc_iceberg_field *f = s->by_id.entries[i].value;
-        if (f->is_required && (f->parent->type->id != SC_T_MAP || f != f->parent->children.v[0]))
-            SC_TRY(require(k, sc_iceberg_field_path(t->a, f), f, NULL));
-    }
-    return sc_row_checks_apply(k, plan);
-}
+/* ---- the write ---- */
 
 struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const struct sc_logical *plan,
                                        struct sc_iceberg_layout layout) {
@@ -331,7 +311,6 @@ struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const s
     struct job job = {{publish, .may_forgo_leases = true, .has_log = true}, t, layout};
     struct sc_row_checks checks = {t->table.x};
     struct sc_output output;
-    const char *details;
     if (lacking)
         return SC_ICEBERG_LACKS(&t->table, SC_F("the type %s of %s", lacking->type_name.p, lacking->name.p));
     SC_TRY(sc_table_change_check_protections(t->change, SC_STR("parquet"), t->table.metadata.properties));
@@ -348,13 +327,9 @@ struct sc_error *sc_iceberg_write_rows(struct sc_iceberg_transaction *t, const s
     job.layout.spec = layout.spec ? layout.spec : t->table.metadata.spec;
     SC_TRY(list_keys(&job));
     SC_TRY(make_output(&job, plan->n_out, &output));
-    SC_TRY(check_required(t, &checks, &plan));
+    SC_TRY(sc_row_checks_add_required(&checks, t->table.metadata.schema->columns));
+    SC_TRY(sc_row_checks_apply(&checks, &plan));
     SC_TRY(distribute(&job, &plan));
     SC_TRY(add_directories(&job, &plan));
-    struct sc_error *e = sc_run_write(t->table.x, plan, &output);
-    const struct sc_row_check *violated = sc_row_checks_violated(&checks, e, &details);
-    if (!violated)
-        return e;
-    sc_error_free(e);
-    return SC_ERR(NOT_NULL_VIOLATED, {"name", violated->name}, {"tableName", t->table.name});
+    return sc_row_checks_explain(&checks, t->table.name, sc_run_write(t->table.x, plan, &output));
 }

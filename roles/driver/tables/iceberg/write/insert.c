@@ -2,10 +2,10 @@
 #include "private.h"
 #include "roles/common/conf/storage.h"
 #include "roles/common/value/text.h"
-#include "roles/driver/compiler/optimizer/optimizer.h"
-#include "roles/driver/session/analyze.h"
+#include "roles/driver/compiler/logical.h"
 #include "roles/driver/tables/iceberg/define/define.h"
 #include "roles/driver/tables/snapshot/constants.h"
+#include "roles/driver/tables/snapshot/insertion.h"
 #include "roles/driver/tables/snapshot/widening.h"
 
 #define PROPERTY_PREFIX "snapshot-property."
@@ -102,24 +102,16 @@ static struct sc_error *prepare_overwrite(struct sc_iceberg_transaction *t) {
     return o->isolation.is_given ? check_isolation(t, o) : NULL;
 }
 
-/* In Spark the API chooses the plan, and only INSERT OVERWRITE and insertInto look at the session's setting. */
-static bool is_planned_as_dynamic(const struct sc_iceberg_transaction *t) {
-    const struct sc_table_change *c = t->change;
-    const char *setting = sc_conf_get(&t->table.x->s->conf, "spark.sql.sources.partitionOverwriteMode");
-    if (c->overwrites_partitions)
-        return true;
-    if (c->kind != SC_CHANGE_INSERT || c->insert->replace_where || !sc_str_ieqc(sc_str_c(setting), "dynamic"))
-        return false;
-    return !c->is_of_dataframe || (!c->insert->by_name && t->table.metadata.spec->is_partitioned);
-}
-
 /* Iceberg's option only turns an overwrite of everything into a dynamic one. `condition` may be NULL. */
 static struct sc_error *is_dynamic_overwrite(struct sc_iceberg_transaction *t, sc_sql condition, bool *ret) {
     const struct sc_str option = sc_iceberg_write_option(t, "overwrite-mode");
     const bool asks = sc_str_ieqc(option, "dynamic");
     if (option.p && !asks && !sc_str_ieqc(option, "static"))
         return SC_ICEBERG_ERR(&t->table, "overwrite", "the option overwrite-mode must be static or dynamic");
-    *ret = is_planned_as_dynamic(t) || (asks && !condition);
+    const bool is_planned =
+        t->change->kind == SC_CHANGE_INSERT &&
+        sc_insertion_is_dynamic(t->table.x, t->change->insert, t->table.metadata.spec->is_partitioned);
+    *ret = is_planned || (asks && !condition);
     if (asks && !*ret)
         SC_TRY(sc_constant_is_true(t->table.x, condition, t->table.metadata.schema->columns, ret));
     if (option.p && asks != *ret)
@@ -139,22 +131,9 @@ static struct sc_error *choose_removal(struct sc_iceberg_transaction *t, sc_sql 
 
 /* ---- columns ---- */
 
-static struct sc_error *analyze(struct sc_iceberg_transaction *t, struct sc_ast_insert insert,
-                                const struct sc_target *target, const struct sc_logical **ret) {
-    struct sc_run *x = t->table.x;
-    const struct sc_ast_statement statement = {SC_S_INSERT, x->text, .insert = insert};
-    struct sc_opt ids = {0};
-    if (insert.query->body->kind == SC_R_PLAN)
-        SC_TRY(sc_opt_init(&ids, t->a, &x->env, insert.query->body->plan));
-    x->env.used_ids = ids.next_id;
-    struct sc_error *e = sc_run_analyze_insert(x, &statement, target, ret);
-    x->env.used_ids = 0;
-    return e;
-}
-
 static struct sc_error *type_of_query(struct sc_iceberg_transaction *t, struct sc_type *ret) {
     const struct sc_logical *plan;
-    SC_TRY(analyze(t, (struct sc_ast_insert){.query = t->change->insert->query}, NULL, &plan));
+    SC_TRY(sc_insertion_query(t->table.x, t->change->insert, NULL, &plan));
     struct sc_field *fields = SC_NEW_N(t->a, struct sc_field, plan->n_out);
     SC_TRY_ALLOC(fields);
     for (uint32_t i = 0; i < plan->n_out; i++)
@@ -205,46 +184,18 @@ static struct sc_error *define_columns(struct sc_iceberg_transaction *t, struct 
     return sc_iceberg_redefine(t, &query);
 }
 
-static struct sc_error *add_target(struct sc_iceberg_transaction *t, const struct sc_iceberg_field *f,
-                                   struct sc_target_column *columns, struct sc_target *to) {
-    columns[to->n] = (struct sc_target_column){f->name, f->type};
-    return sc_iceberg_default_sql(t->a, t->table.name, f, &columns[to->n++].default_sql);
-}
-
-/* For the analyzer, the columns that PARTITION gives a value come last, and those without one are ordinary. */
-static struct sc_error *make_target(struct sc_iceberg_transaction *t, struct sc_ast_insert *s, struct sc_target *ret,
-                                    sc_sql *ret_condition) {
+static struct sc_error *make_target(struct sc_iceberg_transaction *t, struct sc_target *ret) {
     const struct sc_iceberg_field *root = &t->table.metadata.schema->root;
-    const struct sc_iceberg_spec *spec = t->table.metadata.spec;
-    struct sc_target_column *columns = SC_NEW_N(t->a, struct sc_target_column, root->children.n + s->n_partition);
-    struct sc_ast_partition *fixed = SC_NEW_N(t->a, struct sc_ast_partition, s->n_partition);
-    struct sc_map is_fixed = {0};
-    if (!columns || !fixed)
-        return sc_error_no_memory();
-    *ret = (struct sc_target){t->table.name, 0, columns, .fills_fields = accepts_any_schema(t)};
-    for (const struct sc_ast_partition *p = s->partition; p && p < s->partition + s->n_partition; p++) {
-        struct sc_iceberg_field *f = sc_iceberg_child(root, p->name);
-        if (!f || !sc_iceberg_is_constant(spec, f) || sc_map_get(&is_fixed, f->name))
-            return sc_error_at(SC_ERR(PARTITIONS_NOT_FOUND, {"partitionList", SC_F(SC_STR_FMT, SC_STR_ARG(p->name))},
-                                      {"tableName", t->table.name}),
-                               p->at);
-        if (!p->value)
-            continue;
-        struct sc_ast_partition *own = &fixed[ret->n_partition++];
-        *own = *p;
-        SC_TRY(sc_constant_of_partition(t->table.x, p, f->type, &own->value));
-        const sc_sql test = SC_SQL_CALL(t->a, "<=>", sc_sql_column(t->a, f->name), own->value);
-        SC_TRY_ALLOC(*ret_condition = *ret_condition ? SC_SQL_CALL(t->a, "and", *ret_condition, test) : test);
-        if (!sc_map_put(t->a, &is_fixed, f->name, f))
-            return sc_error_no_memory();
+    struct sc_target_column *columns = SC_NEW_N(t->a, struct sc_target_column, root->children.n);
+    SC_TRY_ALLOC(columns);
+    *ret =
+        (struct sc_target){t->table.name, (uint32_t)root->children.n, columns, .fills_fields = accepts_any_schema(t)};
+    for (uint32_t i = 0; i < ret->n; i++) {
+        const struct sc_iceberg_field *f = root->children.v[i];
+        columns[i] = (struct sc_target_column){f->name, f->type, .is_required = f->is_required,
+                                               .is_partition = sc_iceberg_is_constant(t->table.metadata.spec, f)};
+        SC_TRY(sc_iceberg_default_sql(t->a, t->table.name, f, &columns[i].default_sql));
     }
-    for (size_t i = 0; i < root->children.n; i++)
-        if (!sc_map_get(&is_fixed, root->children.v[i]->name))
-            SC_TRY(add_target(t, root->children.v[i], columns, ret));
-    for (uint32_t i = 0; i < is_fixed.n; i++)
-        SC_TRY(add_target(t, is_fixed.entries[i].value, columns, ret));
-    s->partition = fixed;
-    s->n_partition = ret->n_partition;
     return NULL;
 }
 
@@ -260,7 +211,7 @@ static bool reads_column(const struct sc_expr *e) {
  * analyzer's projection to the target's columns. */
 static struct sc_error *check_widening(struct sc_iceberg_transaction *t, const struct sc_target *to,
                                        const struct sc_logical *plan) {
-    for (uint32_t i = 0; i < to->n - to->n_partition; i++) {
+    for (uint32_t i = 0; i < to->n; i++) {
         const struct sc_expr *e = plan->exprs.exprs[i];
         if (e->kind != SC_X_CAST || sc_type_widens(e->args[0]->type, e->type) || !reads_column(e))
             continue;
@@ -271,19 +222,12 @@ static struct sc_error *check_widening(struct sc_iceberg_transaction *t, const s
     return NULL;
 }
 
-static struct sc_error *plan_rows(struct sc_iceberg_transaction *t, struct sc_ast_insert s,
-                                  const struct sc_logical **ret, sc_sql *ret_condition) {
-    const struct sc_schema columns = t->table.metadata.schema->columns;
-    struct sc_sql_list items = {0};
+static struct sc_error *plan_rows(struct sc_iceberg_transaction *t, const struct sc_ast_insert *s,
+                                  struct sc_insertion *ret) {
     struct sc_target target;
-    s.replace_where = NULL;
-    SC_TRY(make_target(t, &s, &target, ret_condition));
-    SC_TRY(analyze(t, s, &target, ret));
-    if (accepts_any_schema(t))
-        SC_TRY(check_widening(t, &target, *ret));
-    for (uint32_t i = 0; i < columns.n && target.n_partition; i++)
-        SC_TRY(sc_sql_add(t->a, &items, sc_sql_column(t->a, columns.fields[i].name)));
-    return items.n ? sc_select(t->table.x, items, ret) : NULL;
+    SC_TRY(make_target(t, &target));
+    SC_TRY(sc_insertion_analyze(t->table.x, s, &target, ret));
+    return accepts_any_schema(t) ? check_widening(t, &target, ret->plan) : NULL;
 }
 
 /* ---- options ---- */
@@ -335,11 +279,10 @@ static struct sc_error *read_options(struct sc_iceberg_transaction *t, struct sc
 struct sc_error *sc_iceberg_insert(struct sc_iceberg_transaction *t) {
     const struct sc_ast_insert *s = t->change->insert;
     const bool defines = t->is_new || t->change->kind == SC_CHANGE_CREATE;
-    const struct sc_logical *plan;
+    struct sc_insertion rows;
     struct sc_iceberg_layout layout;
     struct sc_ast_insert matched = *s;
     struct overwrite *overwrite = SC_NEW(t->a, struct overwrite);
-    sc_sql condition = NULL;
     SC_TRY_ALLOC(overwrite);
     if (s->if_not_exists)
         return SC_ERR(TABLE_OPERATION, {"tableName", t->table.name}, {"operation", "INSERT with IF NOT EXISTS"});
@@ -348,14 +291,14 @@ struct sc_error *sc_iceberg_insert(struct sc_iceberg_transaction *t) {
         SC_TRY(sc_iceberg_check_layout(&t->table, t->change->create));
     SC_TRY(read_options(t, &layout));
     SC_TRY(sc_iceberg_read_isolation(t, &overwrite->isolation));
-    SC_TRY(plan_rows(t, matched, &plan, &condition));
+    SC_TRY(plan_rows(t, &matched, &rows));
     t->operation = SC_ICEBERG_APPEND;
     if (s->overwrite && !defines)
-        SC_TRY(choose_removal(t, s->replace_where ? s->replace_where : condition, overwrite));
+        SC_TRY(choose_removal(t, s->replace_where ? s->replace_where : rows.partition, overwrite));
     else if (overwrite->isolation.is_given)
         sc_warn(t->table.x->reader.warner,
                 "The option isolation-level is ignored: the write to %s is not an overwrite.", t->table.name);
-    SC_TRY(sc_iceberg_write_rows(t, plan, layout));
+    SC_TRY(sc_iceberg_write_rows(t, rows.plan, layout));
     /* Whatever it removes, readers of appends must pass over it. */
     if (s->overwrite && !overwrite->is_dynamic)
         t->operation = t->added.n ? SC_ICEBERG_OVERWRITE : SC_ICEBERG_CHANGE;

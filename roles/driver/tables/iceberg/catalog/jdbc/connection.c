@@ -1,5 +1,7 @@
 #include "net/store/trial/trial.h"
 #include "private.h"
+#include "roles/common/formats/options/options.h"
+#include "roles/driver/tables/hosted/hosted.h"
 
 #define TIMEOUT_MS 120000
 #define PROPERTY_PREFIX "jdbc."
@@ -25,6 +27,16 @@ static bool is_own_option(struct sc_str key) {
            sc_str_eqc(key, "jdbc.init-catalog-tables");
 }
 
+static struct sc_error *connect_in_jar(struct sc_iceberg_jdbc *j, struct sc_str uri, const struct sc_db_property *v,
+                                       size_t n) {
+    struct sc_option *options = NULL;
+    uint32_t n_options = 0;
+    SC_TRY(sc_options_append(j->x->a, &options, &n_options, SC_STR("url"), uri));
+    for (size_t i = 0; i < n; i++)
+        SC_TRY(sc_options_append(j->x->a, &options, &n_options, sc_str_c(v[i].name), sc_str_c(v[i].value)));
+    return sc_connector_connect(j->x, options, n_options, &j->db);
+}
+
 static struct sc_error *connect_to(struct sc_iceberg_jdbc *j) {
     const struct sc_open_catalog *catalog = j->ns->catalog;
     const struct sc_str uri = sc_iceberg_catalog_option(catalog, "uri");
@@ -38,9 +50,14 @@ static struct sc_error *connect_to(struct sc_iceberg_jdbc *j) {
         if (sc_str_starts(o->key, SC_STR(PROPERTY_PREFIX)) && !is_own_option(o->key))
             SC_TRY_ALLOC(sc_vec_push(j->x->a, &properties,
                                      ((struct sc_db_property){o->key.p + strlen(PROPERTY_PREFIX), o->value.p})));
+    bool uses_jar;
+    sc_db_close(j->db);
+    j->db = NULL;
+    SC_TRY(sc_connector_serves_url(j->x->s, uri, &uses_jar));
+    if (uses_jar)
+        return connect_in_jar(j, uri, properties.v, properties.n);
     SC_TRY(sc_db_parse_url(j->x->a, uri, properties.v, (uint32_t)properties.n, address));
     SC_TRY(sc_db_add_variables(j->x->a, address));
-    sc_db_close(j->db);
     return sc_db_connect(address, &(struct sc_db_options){j->x->r->cancel, TIMEOUT_MS, "UTC"}, &j->db);
 }
 
