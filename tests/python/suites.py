@@ -38,6 +38,7 @@ INSTALLED = Path(find_spec("pyspark").origin).parent
 UNPACKED = BUILD / f"pyspark-suites-{version('pyspark')}"
 DOCTESTS = """catalog column conf dataframe functions.builtin functions.partitioning group merge observation readwriter
 session tvf window avro.functions protobuf.functions streaming.query streaming.readwriter""".split()
+PANDAS_MODULES = ("frame", "series", "groupby", "window")
 CORE_TESTS = "test_rdd"  # of pyspark.tests, which is not installed
 ML_TESTS = "pyspark.ml.tests.connect"
 EXAMPLES = INSTALLED / "examples/src/main/python/ml"
@@ -81,7 +82,7 @@ def modules():
             found["ml:" + path.stem.removeprefix("test_parity_")] = ("unittest", f"{ML_TESTS}.{path.stem}")
     found["ml:cache"] = ("unittest", f"{ML_TESTS}.test_connect_cache")
     found |= {"examples:" + p.stem.removesuffix("_example"): ("example", p.stem) for p in sorted(EXAMPLES.glob("*.py"))}
-    return found | {f"pandas:{m}": ("doctest", f"pyspark.pandas.{m}") for m in ("frame", "series", "groupby")}
+    return found | {f"pandas:{m}": ("doctest", f"pyspark.pandas.{m}") for m in PANDAS_MODULES}
 
 
 def is_core(name):

@@ -1,5 +1,6 @@
 """The files that REPLACE ON and REPLACE USING change. tests/sql/logic/replace.test has their rows."""
 
+import pytest
 from test_delta_maintenance import create, last_actions, refuses
 from test_delta_writes import files_of
 
@@ -34,3 +35,18 @@ def test_refusals_change_nothing(spark, tmp_path):
         refuses(spark, f"INSERT INTO {t} {clause}", error)
     refuses(spark, f"INSERT OVERWRITE {t} WITH (replaceUsing = 'a + 1') VALUES (1, 'y')", "DELTA_ILLEGAL_OPTION")
     assert files_of(tmp_path) == before
+
+
+def test_save_as_table_replaces_a_parquet_table_only_once_all_rows_are_written(spark):
+    def state():
+        detail = dict(spark.sql("DESCRIBE EXTENDED moved").select("col_name", "data_type").collect())
+        names = [t.name for t in spark.catalog.listTables() if "moved" in t.name or "replacement" in t.name]
+        return detail["Provider"], detail["Location"].rpartition("/")[2], rows(spark, "TABLE moved"), names
+
+    spark.range(2).write.saveAsTable("moved", "parquet")
+    with pytest.raises(Exception, match="DIVIDE_BY_ZERO"):
+        spark.range(3).selectExpr("1 / id AS id").write.saveAsTable("moved", "delta", "overwrite")
+    assert state() == ("parquet", "moved", "0 1", ["moved"])
+    spark.sql(ROWS).write.saveAsTable("moved", "delta", "overwrite", "a")
+    assert state() == ("delta", "moved", "1x 2x 3x Nonex", ["moved"])
+    spark.sql("DROP TABLE moved")

@@ -55,7 +55,7 @@ static bool nested_exists(const struct sc_type *from, const struct sc_type *to, 
     for (uint32_t i = 0; i < from->n_fields; i++) {
         const struct sc_type *f = from->fields[i].type, *t = to->fields[i].type;
         const bool fails_to_null = mode == SC_TRY || (mode == SC_LEGACY && !f->n_fields); /* of a nested value only a part does */
-        bool may_null = from->fields[i].nullable || f->id == SC_T_VOID || sc_cast_makes_null(f, t) || (fails_to_null && !sc_cast_is_total(f, t));
+        bool may_null = from->fields[i].nullable || sc_cast_makes_null(f, t) || (fails_to_null && !sc_cast_is_total(f, t));
         if (to->id == SC_T_MAP && i == 0 && f->id == SC_T_VOID) may_null = false; /* such a map is empty */
         if (!sc_cast_exists(f, t, mode) || (may_null && (!to->fields[i].nullable || (to->id == SC_T_MAP && i == 0)))) return false;
     }

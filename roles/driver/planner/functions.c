@@ -27,6 +27,7 @@ static const struct {
 } composed[] = {
     {"product", "`internal product`(CAST(:a AS DOUBLE)) OVER w"},
     {"pandas_product", "CASE WHEN :b OR count(:a) OVER w = count(1) OVER w THEN `internal product`(:a) OVER w END"},
+    {"ewm", "`internal ewm`(CAST(:a AS DOUBLE), CAST(:b AS DOUBLE), :c) OVER w"},
     {"pandas_var", VARIANCE},
     {"pandas_stddev", "sqrt(" VARIANCE ")"},
     {"pandas_covar", "CASE WHEN regr_count(:a, :b) OVER w > :c THEN covar_pop(:a, :b) OVER w * "
@@ -66,14 +67,15 @@ static const char *composition(const char *name) {
 }
 
 /* The client sends IGNORE NULLS as a last argument. */
-static sc_tree_expr nth_value(struct sc_df_planner *p, const sc_tree_expr *args) {
-    struct sc_ast_expr *x = sc_tree_call(p, "nth_value", args, 2);
+static sc_tree_expr with_null_treatment(struct sc_df_planner *p, const char *name, const sc_tree_expr *args, size_t n) {
+    struct sc_ast_expr *x = sc_tree_call(p, name, args, n - 1);
+    const sc_tree_expr ignores = args[n - 1];
     struct sc_ast_more *more = SC_TREE_NEW(p, struct sc_ast_more, 1);
     if (!x || !more)
         return NULL;
-    if (args[2]->kind != SC_A_LITERAL || args[2]->type->id != SC_T_BOOLEAN || args[2]->value.null)
-        return sc_tree_fail(p, sc_plan_invalid("ignoreNulls of nth_value() is neither true nor false"));
-    if (args[2]->value.i)
+    if (ignores->kind != SC_A_LITERAL || ignores->type->id != SC_T_BOOLEAN || ignores->value.null)
+        return sc_tree_fail(p, sc_plan_invalid("ignoreNulls of a window function is neither true nor false"));
+    if (ignores->value.i)
         more->nulls = SC_NULLS_IGNORE;
     x->more = more;
     return x;
@@ -86,14 +88,12 @@ static sc_tree_expr call(struct sc_df_planner *p, const Connect__Expression__Unr
         return sc_tree_node(p, SC_A_CASE, args, n);
     if (!strcmp(name, "in") && n)
         return n > 1 ? sc_tree_node(p, SC_A_IN, args, n) : sc_tree_bool(p, false);
-    if (!strcmp(name, "nth_value") && n == 3)
-        return nth_value(p, args);
+    if (n == 3 ? !strcmp(name, "nth_value") : n == 4 && (!strcmp(name, "lag") || !strcmp(name, "lead")))
+        return with_null_treatment(p, name, args, n);
     if (!m->is_user_defined_function && !strcmp(name, "vector_to_array"))
         return sc_plan_vector_to_array(p, args, n);
     if (!m->is_user_defined_function && !strcmp(name, "array_to_vector"))
         return sc_plan_array_to_vector(p, args, n);
-    if (!strcmp(name, "ewm"))
-        return sc_tree_fail(p, SC_ERR(UNSUPPORTED_FEATURE, {"feature", "exponentially weighted windows (ewm)"}));
     const bool is_unary_minus = n == 1 && !strcmp(name, "-");
     struct sc_ast_expr *x = sc_tree_call(p, is_unary_minus ? "negative" : sql_name(name), args, n);
     if (!x)

@@ -10,6 +10,7 @@ HADOOP_REMEDY = "RDDs have text, binary, pickle and sequence files; use DataFram
 JVM_LIBRARIES = {
     "pyspark.mllib": ("the models and generators of pyspark.mllib", "Use pyspark.ml, which works on DataFrames."),
     "pyspark.streaming": ("DStreams, which are streams of RDDs", "Use Structured Streaming (spark.readStream)."),
+    "graphframes.graphframe": ("the old package graphframes", "Uninstall it, and install graphframes-py."),
 }
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from pyspark.sql import Window, types
@@ -36,7 +36,7 @@ def literal_text(value: Any, t: Any) -> str:
     return text_of(t.fromInternal(value)) + ("L" if isinstance(t, types.LongType) else "")
 
 
-def _call(name: str, arguments: Iterable[Any]) -> str:
+def _call(name: str, arguments: Iterable[Any], text: Callable[[Any], str]) -> str:
     texts = list(map(text, arguments))
     texts += filter(None, DEFAULTS.get(name, [])[len(texts) :])
     if name in ("rand", "randn"):
@@ -50,7 +50,7 @@ def _bound(offset: int, suffix: str) -> str:
     return f"{offset}{suffix}" if offset else "CURRENT ROW"
 
 
-def _window(window: Any) -> str:
+def _window(window: Any, text: Callable[[Any], str]) -> str:
     lists = ("PARTITION", window._partitionSpec), ("ORDER", window._orderSpec)
     clauses = [f"{word} BY {', '.join(map(text, items))}" for word, items in lists if items]
     if frame := window._frame:
@@ -64,6 +64,20 @@ def _one_or_tuple(texts: list[str]) -> str:
 
 
 def text(e: Any) -> str:
+    return _text(e, text)
+
+
+def sql(e: Any) -> str:
+    """Spark 3.5's text with the quotes and suffixes that make it SQL."""
+    if isinstance(e, E.SQLExpression):
+        return str(e._expr) if e._expr.isidentifier() else f"({e._expr})"
+    if isinstance(e, E.LiteralExpression) and isinstance(e._dataType, (types.StringType, types.LongType)):
+        return literal_text(e._value, e._dataType)
+    return _text(e, sql)
+
+
+def _text(e: Any, text: Callable[[Any], str]) -> str:
+    """`text` gives that of an operand."""
     if versions.IS_SPARK_3:
         from . import column_text35
 
@@ -78,9 +92,9 @@ def text(e: Any) -> str:
     if isinstance(e, E.ColumnAlias):
         return f"{text(e._child)} AS {_one_or_tuple(list(e._alias))}"
     if isinstance(e, E.UnresolvedFunction) and e._name == "!=":
-        return f"!({_call('==', e._args)})"
+        return f"!({_call('==', e._args, text)})"
     if isinstance(e, (E.UnresolvedFunction, E.CallFunction)):
-        return _call(e._name, e._args)
+        return _call(e._name, e._args, text)
     if isinstance(e, E.CommonInlineUserDefinedFunction):
         return f"{e._function_name}({', '.join(map(text, e._arguments))})"
     if isinstance(e, E.CastExpression):
@@ -100,8 +114,16 @@ def text(e: Any) -> str:
     if isinstance(e, E.LambdaFunction):
         return f"{_one_or_tuple(list(map(text, e._arguments)))} -> {text(e._function)}"
     if isinstance(e, E.WindowExpression):
-        return f"{text(e._windowFunction)} OVER ({_window(e._windowSpec)})"
+        return f"{text(e._windowFunction)} OVER ({_window(e._windowSpec, text)})"
     return repr(e)
+
+
+class Expression(Wrapper):
+    _java_name = "org.apache.spark.sql.catalyst.expressions.Expression"
+    _remedy = "Only sql() is available."
+
+    def sql(self) -> str:
+        return sql(self._python)
 
 
 class Column(Wrapper):
@@ -110,6 +132,11 @@ class Column(Wrapper):
 
     def toString(self) -> str:
         return text(self._python._expr)
+
+    if versions.IS_SPARK_3:
+
+        def expr(self) -> Expression:
+            return Expression(self._python._expr)
 
     def equals(self, other: object) -> bool:
         """The classic text omits DISTINCT, and Connect's the quotes of strings."""

@@ -7,7 +7,8 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from pyspark.sql import types
+from pyspark.errors import AnalysisException
+from pyspark.sql import SparkSession, types
 from pyspark.sql.connect import expressions as E
 
 from sparkc.sql.spelling import identifier, reference
@@ -49,6 +50,18 @@ def _call(name: str, arguments: list[str], is_distinct: bool) -> str:
     return f"{name}({'DISTINCT ' * (is_distinct and name != 'count')}{', '.join(arguments)})"
 
 
+def _parsed(source: str) -> str:
+    """The engine names the expression, among columns of nulls that are called like each of its words."""
+    if aliased := re.fullmatch(r"(?is)(.*\S)\s+AS\s+(\w+)\s*", source):
+        return f"{_parsed(aliased[1])} AS {aliased[2]}"
+    words = {word.lower(): word for word in re.findall(r"[^\W\d]\w*", source)}.values()
+    nulls = SparkSession.active().range(0).selectExpr("1 AS `?`", *(f"NULL AS `{word}`" for word in words))
+    try:
+        return str(nulls.selectExpr(f"({source})").columns[0])
+    except AnalysisException:
+        return source
+
+
 def text(e: Any, text_of: Callable[[Any], str], literal_text: Callable[[Any, Any], str]) -> str | None:
     """None where it is that of Spark 4, apart from the operands. The two functions give the text of those."""
     if isinstance(e, E.ColumnReference):
@@ -65,4 +78,9 @@ def text(e: Any, text_of: Callable[[Any], str], literal_text: Callable[[Any, Any
         return f"{text_of(e._parent)} AS {identifier(e._alias[0])}"
     if isinstance(e, E.UnresolvedFunction):
         return _call(e._name, list(map(text_of, e._args)), e._is_distinct)
+    if isinstance(e, E.SQLExpression):
+        return _parsed(e._expr)
+    if isinstance(e, E.CastExpression):
+        t = types._parse_datatype_string(e._data_type) if isinstance(e._data_type, str) else e._data_type
+        return text_of(e._expr) if isinstance(t, (types.ArrayType, types.MapType, types.StructType)) else None
     return None

@@ -66,6 +66,7 @@ class DataFrameRows(Node):
         super().__init__(scheduler)
         self.session = df._session
         self.source = df
+        self._local_rows = 0  # their number, if they are divided among the cores as in Spark
 
     def rows(self) -> Any:
         return self.source
@@ -85,15 +86,21 @@ class DataFrameRows(Node):
         with classic_errors():
             if repartitioned := REPARTITIONED.match(self._df._explain_string(extended=True)):
                 return range(int(repartitioned[1]))
-            found = sorted(row[0] for row in self._numbered.selectExpr(ENGINE_PARTITION).distinct().collect())
+            sizes = dict(self._numbered.groupBy(F.expr(ENGINE_PARTITION)).count().collect())
+            if list(sizes) == [0] and self.source.isLocal():
+                self._local_rows = sizes[0]
+                return list(range(min(sizes[0], self.session.sparkContext.defaultParallelism)))
+        found = sorted(sizes)
         return found[:: -(-len(found) // PARTITIONS_MAX)] if found else [0]
 
     def count_partitions(self) -> int:
         return len(self._starts)
 
     def _placed(self) -> Any:
-        part = f"{_position(self._starts, 0, self.count)} AS part"
-        return self._numbered.selectExpr(part, "0 AS source", "seq", *self._df.columns)
+        part = _position(self._starts, 0, self.count)
+        if self._local_rows:
+            part = f"CAST(((seq + 1) * {self.count} - 1) DIV {self._local_rows} AS INT)"
+        return self._numbered.selectExpr(f"{part} AS part", "0 AS source", "seq", *self._df.columns)
 
     def repartitioned(self) -> Any:
         """The DataFrame, with exactly the partitions of this RDD."""

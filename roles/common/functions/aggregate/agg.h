@@ -133,6 +133,7 @@ bool sc_agg_nested(const struct sc_expr *agg, struct sc_agg_fn *ret); /* these o
 bool sc_agg_tally(const struct sc_expr *agg, struct sc_agg_fn *ret);  /* collect_set, mode */
 bool sc_agg_moments(const struct sc_expr *agg, struct sc_agg_fn *ret); /* corr, covariances, regr_*, skewness, kurtosis; bit_and and kin */
 bool sc_agg_product(const struct sc_expr *agg, struct sc_agg_fn *ret);
+bool sc_agg_ewm(const struct sc_expr *agg, struct sc_agg_fn *ret);
 bool sc_agg_by(const struct sc_expr *agg, struct sc_agg_fn *ret);      /* max_by, min_by */
 /* Are a percentile's shares, one or a list, within 0 and 1? Others would look for values behind the last one. */
 bool sc_agg_shares_ok(const struct sc_expr *shares);

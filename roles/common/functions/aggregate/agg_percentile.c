@@ -6,7 +6,7 @@
 #include <math.h>
 
 #include "agg.h"
-#include "multiset.h"
+#include "multiset/multiset.h"
 #include "percentile.h"
 #include "roles/common/expr/eval/nested.h"
 

@@ -24,7 +24,7 @@ static bool is_by_position(const struct sc_agg_fn *f) {
 
 static size_t stride_of(const struct sc_agg_fn *f) {
     if (f->agg->fn == SC_F_COLLECT_SET)
-        return SC_TALLY_KEYS;
+        return f->agg->legacy ? SC_TALLY_COUNTS : SC_TALLY_KEYS;
     const bool has_prefix = is_by_position(f) && sc_position_has_prefix(f->agg);
     return has_prefix || sc_expr_own_args(f->agg) > 1 ? SC_TALLY_WHOLE : SC_TALLY_COUNTS;
 }
@@ -320,7 +320,7 @@ static void save(const struct sc_agg_fn *f, void *const *states, uint32_t n, str
     for (uint32_t i = 0; i < n && !*f->failed; i++) {
         const uint32_t count = read_state(&r, states, i, n);
         b.n = 0;
-        if (count && f->agg->fn == SC_F_MODE && !is_by_position(f))
+        if (count && r.stride != SC_TALLY_KEYS && !is_by_position(f))
             b.failed |= !sort_by_position(&r, count);
         for (uint32_t k = 0; k < count; k++)
             put_cell(&r, r.cells[k], &b);
@@ -343,13 +343,14 @@ static struct sc_error *unpack_cells(struct reading *r, uint32_t n, struct sc_ve
     return sc_build_end(&r->values, ret);
 }
 
-/* In the order of Spark's hash table, which follows from the values alone. */
+/* In the order of Spark's hash table, which follows from the values alone. In Spark 3.5, of those that
+ * want one slot the first to arrive comes first. */
 static struct sc_error *put_set(struct reading *r, uint32_t n, struct sc_build *to) {
     struct sc_vec v;
     if (n > 1) {
         SC_TRY(make_ranks(r) ? unpack_cells(r, n, &v) : sc_error_no_memory());
         for (uint32_t i = 0; i < n; i++) {
-            const uint64_t rank = sc_scala_set_rank(sc_scala_hash(&v, i, &r->scratch), n);
+            const uint64_t rank = r->f->agg->legacy ? (uint64_t)sc_scala12_set_slot(sc_java_hash(&v, i, &r->scratch), n) << 32 | r->cells[i]->ordinal : sc_scala_set_rank(sc_scala_hash(&v, i, &r->scratch), n);
             r->ranked[i] = (struct ranked){rank, r->cells[i]};
         }
         sort_by_rank(r->ranked, n);

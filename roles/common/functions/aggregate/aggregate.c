@@ -8,7 +8,8 @@ static bool find(const struct sc_expr *agg, struct sc_agg_fn *ret) {
     case SC_ORDER_EXACT_SUM: return sc_agg_exact_sum(agg, ret);
     default:
         return sc_agg_percentile(agg, ret) || sc_agg_number(agg, ret) || sc_agg_value(agg, ret) || sc_agg_nested(agg, ret) || sc_agg_moments(agg, ret) || sc_agg_by(agg, ret) ||
-               sc_agg_ordered(agg, ret) || sc_agg_tally(agg, ret) || sc_agg_distinct(agg, ret) || sc_agg_sketch(agg, ret) || sc_agg_whole(agg, ret) || sc_agg_product(agg, ret);
+               sc_agg_ordered(agg, ret) || sc_agg_tally(agg, ret) || sc_agg_distinct(agg, ret) || sc_agg_sketch(agg, ret) || sc_agg_whole(agg, ret) || sc_agg_product(agg, ret) ||
+               sc_agg_ewm(agg, ret);
     }
 }
 

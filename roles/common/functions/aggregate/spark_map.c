@@ -117,3 +117,11 @@ uint64_t sc_scala_set_rank(uint32_t hash, uint32_t n) {
     hash ^= hash >> 16;
     return (hash & mask) << 32 | (hash ^ UINT32_C(0x80000000));
 }
+
+/* The table is less than 45 % full. */
+uint32_t sc_scala12_set_slot(uint32_t hash, uint32_t n) {
+    unsigned bits = 5;
+    while (bits < 31 && n >= (UINT64_C(450) << bits) / 1000) bits++;
+    const uint32_t mixed = __builtin_bswap32(hash * 0x9e3775cdu) * 0x9e3775cdu;
+    return (mixed >> bits | mixed << (32 - bits)) >> (32 - bits);
+}

@@ -13,5 +13,7 @@ bool sc_spark_map_places(struct sc_arena *a, const uint32_t *hashes, uint32_t n,
 uint32_t sc_scala_hash(const struct sc_vec *v, uint32_t row, struct sc_buf *scratch);
 /* Such a table with n keys gives them in the ascending order of this. */
 uint64_t sc_scala_set_rank(uint32_t hash, uint32_t n);
+/* The slot that a key with this sc_java_hash wants in such a table of Scala 2.12, and so of Spark 3.5. */
+uint32_t sc_scala12_set_slot(uint32_t hash, uint32_t n);
 
 #endif

@@ -123,6 +123,7 @@ static bool is_legacy_call(const struct sc_an *an, enum sc_fn fn) {
     case SC_F_MAP_FROM_ARRAYS:
     case SC_F_MAP_FROM_ENTRIES:
     case SC_F_TRANSFORM_KEYS: return sc_an_setting(an, "spark.sql.legacy.disableMapKeyNormalization", false);
+    case SC_F_COLLECT_SET: return sc_conf_is_spark3(an->env->conf);
     case SC_F_RAISE_ERROR: return sc_an_setting(an, "spark.sql.legacy.raiseErrorWithoutErrorClass", false);
     case SC_F_BASE64: return !sc_an_setting(an, "spark.sql.chunkBase64String.enabled", true);
     default: return false;

@@ -207,6 +207,13 @@ static struct sc_error *coalesce(struct sc_planner *p, const struct sc_logical *
         had = SC_MAX(sc_plan_morsel_count(f->root), 1u);
         return by_id(p, n, coalesced_id(p->o.a, had, SC_MIN(had, count)), SC_MIN(had, count), f);
     }
+    /* Spark divides local rows among its cores, so a program that allows several partitions of them expects several. */
+    const struct sc_plan *source = sc_plan_morsel_source(f->root);
+    if (!had && !n->repartition.is_implicit && source->op == SC_OP_VALUES && sc_frag_is_one(f)) {
+        const uint64_t most = SC_MIN(sc_physical_slots(p), SC_MAX(source->values.n_rows, 1u));
+        if (count > 1 && most > 1)
+            return add_operator(p, n, ranges(p, (uint32_t)SC_MIN(most, count), false), f);
+    }
     if (had && had <= count)
         return NULL;
     if (had && (!before || before->repartition.cut == SC_CUT_BY_ID))

@@ -7,6 +7,7 @@
 #include "roles/common/storage/glob.h"
 #include "roles/driver/catalog/transient.h"
 #include "roles/driver/tables/files/files.h"
+#include "roles/common/conf/spark3.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/objects.h"
 #include "warehouse.h"
@@ -138,8 +139,8 @@ static struct sc_error *create_like(struct sc_run *x, const struct sc_ast_create
     return register_table(x, c, t);
 }
 
-static struct sc_error *check_defaults(const struct sc_table *t) {
-    bool can = sc_format_has(t->format, SC_FORMAT_DEFAULTS);
+static struct sc_error *check_defaults(struct sc_run *x, const struct sc_table *t) {
+    bool can = sc_format_has(t->format, SC_FORMAT_DEFAULTS) || (t->hive && sc_conf_is_spark3(&x->s->conf));
     for (uint32_t i = 0; i < t->n_columns && !can; i++)
         if (t->columns[i].default_sql.p)
             return SC_ERR(DEFAULT_OF_FORMAT, {"statementType", "CREATE TABLE"},
@@ -161,7 +162,7 @@ static struct sc_error *create_provided(struct sc_run *x, const struct sc_ast_cr
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, old)},
                       {"operation", "being replaced with a table of this data source; drop it first"});
     SC_TRY(sc_txn_schema(&x->txn, t->schema, &schema));
-    SC_TRY(check_defaults(t));
+    SC_TRY(check_defaults(x, t));
     SC_TRY(sc_run_define_provided(x, c, t));
     if (c->query) {
         SC_TRY(sc_run_analyze_rows(x, c, t, &plan));
@@ -175,7 +176,7 @@ static struct sc_error *create_empty(struct sc_run *x, const struct sc_ast_creat
     if (c->n_cluster)
         SC_TRY(sc_run_cluster_by(x, c->cluster, c->n_cluster, c->name.at, t));
     SC_TRY(sc_run_partition_by(x, c, t));
-    SC_TRY(check_defaults(t));
+    SC_TRY(check_defaults(x, t));
     SC_TRY(sc_run_check_types(x, t));
     if (!t->n_columns && !t->external)
         return SC_ERR(UNABLE_TO_INFER_SCHEMA, {"format", SC_F(SC_STR_FMT, SC_STR_ARG(sc_format_title(t->format)))},
@@ -220,6 +221,8 @@ struct sc_error *sc_warehouse_create_table(struct sc_run *x, const struct sc_nam
         SC_TRY(sc_catalog_refuse_transient(x->s->env.catalog));
     SC_TRY(sc_run_split_options(x, c, &t));
     SC_TRY(sc_run_typed_columns(x, c, &t));
+    if (old && sc_warehouse_changes_format(x, c, old, &t))
+        return sc_warehouse_replace_files(x, ns, c, old, &t);
     if (sc_table_format_of(x->s, t.format))
         return old ? sc_run_replace_in_format(x, c, old, &t) : sc_warehouse_create_in_format(x, c, &t);
     struct sc_error *e = !sc_format_is_files(x, t.format) ? create_provided(x, c, old, &t)

@@ -1,4 +1,5 @@
 /* The entries of tables that have a table format. */
+#include "base/uuid.h"
 #include "private.h"
 #include "roles/common/plan/table_formats.h"
 
@@ -70,6 +71,36 @@ struct sc_error *sc_warehouse_create_in_format(struct sc_run *x, const struct sc
         SC_TRY(sc_warehouse_place_external(x, t));
     return after_race(
         x, c, t, is_named && !t->external ? create_managed(x, c, &entry) : create_external(x, c, t, &entry, is_named));
+}
+
+bool sc_warehouse_changes_format(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *old,
+                                 const struct sc_table *t) {
+    if (!c->query || c->redefines || old->is_view || sc_table_format_of(x->s, old->format))
+        return false;
+    /* A path may lie among the old table's files, and a format with a fixed location would keep the other name. */
+    return sc_table_format_of(x->s, t->format) && !t->external &&
+           !sc_table_format_has(t->format, SC_TABLE_FIXED_LOCATION);
+}
+
+struct sc_error *sc_warehouse_replace_files(struct sc_run *x, const struct sc_namespace *ns,
+                                            const struct sc_ast_create *c, const struct sc_table *old,
+                                            struct sc_table *t) {
+    const struct sc_catalog_ops *ops = ns->catalog->ops;
+    const struct sc_table *written;
+    SC_TRY(sc_run_check_unread(x, old));
+    char id[SC_UUID_CHARS];
+    SC_TRY(sc_uuid_new(id));
+    const struct sc_str name = sc_str_c(sc_arena_printf(x->a, "sparkc_replacement_%.8s", id));
+    SC_TRY_ALLOC(name.p);
+    t->name = name;
+    SC_TRY(sc_warehouse_create_in_format(x, c, t));
+    SC_TRY(sc_txn_lock(&x->txn));
+    SC_TRY(ops->find_table(x, ns, name, &written));
+    if (!written)
+        return SC_ERR(TABLE_NOT_FOUND, {"relationName", sc_table_name(x->a, t)});
+    SC_TRY(ops->drop_table(x, ns, old, false));
+    sc_run_forget_table(x, old->path);
+    return ops->rename_table(x, ns, written, ns, &c->name);
 }
 
 struct sc_error *sc_warehouse_relocate_in_format(struct sc_run *x, const struct sc_table *t, struct sc_str location) {

@@ -29,6 +29,13 @@ struct sc_error *sc_warehouse_move(struct sc_run *x, struct sc_str from, struct 
 
 /* t has the statement's name, format, path and options. The catalog had no table of that name. */
 struct sc_error *sc_warehouse_create_in_format(struct sc_run *x, const struct sc_ast_create *c, struct sc_table *t);
+/* Is this a DataFrame's writer that overwrites a table of plain files with one that has a table format? */
+bool sc_warehouse_changes_format(struct sc_run *x, const struct sc_ast_create *c, const struct sc_table *old,
+                                 const struct sc_table *t);
+/* Then the new table is written under another name, so `old` stays whole if the query fails. */
+struct sc_error *sc_warehouse_replace_files(struct sc_run *x, const struct sc_namespace *ns,
+                                            const struct sc_ast_create *c, const struct sc_table *old,
+                                            struct sc_table *t);
 struct sc_error *sc_warehouse_relocate_in_format(struct sc_run *x, const struct sc_table *t, struct sc_str location);
 
 /* ---- partitions.c ---- */

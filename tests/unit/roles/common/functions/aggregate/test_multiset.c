@@ -8,7 +8,7 @@
 #include <math.h>
 
 #include "roles/common/functions/aggregate/agg.h"
-#include "roles/common/functions/aggregate/multiset.h"
+#include "roles/common/functions/aggregate/multiset/multiset.h"
 #include "roles/common/sketch/order.h"
 #include "roles/executor/operators/aggregate/store.h"
 #include "tests/support/run_plan.h"

@@ -9,7 +9,7 @@
 #ifndef SC_FUNCTIONS_AGGREGATE_MULTISET_H
 #define SC_FUNCTIONS_AGGREGATE_MULTISET_H
 
-#include "aggregate.h"
+#include "roles/common/functions/aggregate/aggregate.h"
 #include "base/buf.h"
 
 #define SC_MULTISET_MARK 2

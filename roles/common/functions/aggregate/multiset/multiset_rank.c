@@ -1,6 +1,6 @@
 /* The value of a rank in a multiset, by selection. Where the blocks are too many to copy, histograms of the keys'
  * leading bits first narrow the range of the rank until its values are few; each step reads the blocks once. */
-#include "agg.h"
+#include "roles/common/functions/aggregate/agg.h"
 #include "multiset.h"
 #include "roles/common/sketch/order.h"
 

@@ -1,6 +1,6 @@
 #include "multiset.h"
 
-#include "agg.h"
+#include "roles/common/functions/aggregate/agg.h"
 
 /* Parts double from PART_MIN on, so the buffer is full at PART_MIN less than a power of two. */
 #define PART_MIN 4u
