@@ -262,9 +262,10 @@ struct sc_error *sc_cache_list(struct sc_cache *c, struct sc_arena *a, const cha
     sc_put_fmt(&b, "[");
     pthread_mutex_lock(&c->lock);
     for (const struct sc_cache_entry *entry = c->entries; entry; entry = entry->next) {
-        if (!entry->dataset || entry->level.is_of_rdd)
+        if (entry->level.is_of_rdd)
             continue;
-        sc_put_fmt(&b, "%s{\"id\":\"%s\",\"name\":", b.n > 1 ? "," : "", LISTED_ID(entry));
+        sc_put_fmt(&b, "%s{\"id\":\"%s\",\"is_used\":%s,\"name\":", b.n > 1 ? "," : "", LISTED_ID(entry),
+                   entry->dataset ? "true" : "false");
         sc_put_json(&b, entry->name);
         sc_put_fmt(&b, "}");
     }

@@ -23,8 +23,7 @@ void sc_cache_free(struct sc_cache *c); /* before the runner stops; NULL is fine
 /* The plans that read `path`, or a path below it, list it and are computed again on their next use. NULL is fine. */
 void sc_cache_refresh_path(struct sc_cache *c, struct sc_str path);
 
-/* A JSON array in `a` with the id, a string, and the name of each cached plan that has been used, except those of RDDs.
- */
+/* A JSON array in `a` with the id, a string, is_used and the name of each cached plan, except those of RDDs. */
 struct sc_error *sc_cache_list(struct sc_cache *c, struct sc_arena *a, const char **ret);
 void sc_cache_remove_listed(struct sc_cache *c, struct sc_str id); /* if it is still there */
 

@@ -6,7 +6,9 @@
 
 static struct sc_error *refresh_in_catalog(struct sc_run *x, const struct sc_ast_name *name) {
     struct sc_namespace ns;
-    if (!sc_run_is_named_table(x, name))
+    bool is_v1;
+    SC_TRY(sc_run_catalog_has(x, name, SC_CATALOG_V1_OUTPUT, &is_v1));
+    if (is_v1)
         return NULL;
     SC_TRY(sc_run_namespace_for(x, name, &ns));
     return ns.catalog->ops->refresh_table ? ns.catalog->ops->refresh_table(x, &ns, name->parts[name->n - 1]) : NULL;

@@ -9,7 +9,6 @@ import sys
 from pathlib import Path
 
 from pyspark.sql import SparkSession
-from pyspark.sql import functions as F
 
 LOG = Path("calls.log").resolve()
 MODE = "spark.sql.sources.partitionOverwriteMode"
@@ -124,7 +123,8 @@ REFUSALS = {
     "spark.client.execute_command(external_command())": "external",
     "source().trigger(continuous='1 second').start()": "ontinuous",
     "source().trigger(realTime='1 minute').start()": "eal",
-    "spark.conf.set('spark.sql.catalog.spark_catalog', 'toy.Ledgers') or spark.table('t').count()": "spark_catalog",
+    "spark.conf.set('spark.sql.catalog.spark_catalog', 'toy.Ledgers') or "
+    "spark.sql('CREATE TABLE spark_catalog.default.t (i INT)')": "spark_catalog",
 }
 
 

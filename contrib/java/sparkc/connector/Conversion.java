@@ -76,6 +76,11 @@ public final class Conversion {
         .rdd();
   }
 
+  /** SparkSession.internalCreateDataFrame. */
+  public static RDD<Row> toRows(RDD<?> rows, StructType schema) {
+    return toRows(rows, schema, IntStream.range(0, schema.length()).toArray(), false);
+  }
+
   /** The fields at `ordinals`, and then a null. */
   @SuppressWarnings("unchecked")
   static RDD<Row> toRows(RDD<?> rows, StructType schema, int[] ordinals, boolean areRows) {

@@ -28,10 +28,10 @@ import org.sparkproject.org.apache.arrow.vector.complex.StructVector;
 import sparkc.shared.Failures;
 
 /** Reads a vector's values as Catalyst's. They are copies, which a writer may keep. */
-final class FromArrow {
+public final class FromArrow {
   private FromArrow() {}
 
-  static IntFunction<InternalRow> rows(StructType type, List<FieldVector> vectors) {
+  public static IntFunction<InternalRow> rows(StructType type, List<FieldVector> vectors) {
     List<IntFunction<Object>> fields =
         IntStream.range(0, type.length())
             .mapToObj(i -> of(type.apply(i).dataType(), vectors.get(i)))

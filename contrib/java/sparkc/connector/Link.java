@@ -115,7 +115,6 @@ public final class Link implements AutoCloseable {
       case PLAN_READ -> new Scanning(instance(request), request, lent).plan();
       case OFFER -> stream(request).offer(request);
       case PLAN_BATCH -> stream(request).plan(request);
-      case COMMIT_OFFSET -> stream(request).commit(request);
       case DATABASE -> Database.answer(request);
       case STOP -> stop(request);
       case LOAD_TARGET -> loadTarget(request);
@@ -125,7 +124,8 @@ public final class Link implements AutoCloseable {
       case ABORT -> Commits.abort(request);
       case FIND_JDBC_TABLE -> Jdbc.findTable(new Source(request, session));
       case CATALOG -> Catalog.answer(request);
-      case READ, WRITE -> throw new IllegalArgumentException("That is the work of a task.");
+      case READ, WRITE, COMMIT_OFFSET ->
+          throw new IllegalArgumentException("That is no work of the driver's.");
     };
   }
 

@@ -73,7 +73,11 @@ final class MicroBatches {
     return reply;
   }
 
+  /** As in Spark, a batch is committed only when the next one begins. */
   Fields.Builder plan(Fields request) {
+    if (request.has("start")) {
+      stream.commit(offset(request, "start"));
+    }
     boolean isEmpty = !request.has("end") || request.text("end").equals(request.text("start"));
     Object[] partitions =
         isEmpty
@@ -81,11 +85,6 @@ final class MicroBatches {
             : stream.planInputPartitions(offset(request, "start"), offset(request, "end"));
     return Reader.of(scan, stream.createReaderFactory(), Source.schemaIn(request))
         .describe(partitions, new Fields.Builder());
-  }
-
-  Fields.Builder commit(Fields request) {
-    stream.commit(offset(request, "end"));
-    return new Fields.Builder();
   }
 
   void stop() {

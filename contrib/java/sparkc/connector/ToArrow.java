@@ -36,7 +36,7 @@ import org.sparkproject.org.apache.arrow.vector.complex.StructVector;
 import sparkc.shared.Failures;
 
 /** Writes Catalyst's values to a vector. A position that is passed over is null. */
-interface ToArrow {
+public interface ToArrow {
   /** The value is not null. */
   void write(SpecializedGetters from, int ordinal, int to);
 

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -12,15 +13,16 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.connect.proto.Plan;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.connect.Dataset;
 import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.internal.SQLConf;
-import org.apache.spark.sql.internal.SessionState;
-import org.apache.spark.sql.util.ExecutionListenerManager;
 import org.apache.spark.sql.util.QueryExecutionListener;
 import org.apache.spark.util.Utils;
 import scala.jdk.javaapi.CollectionConverters;
+import sparkc.catalyst.Analyzed;
 import sparkc.connector.Scope;
+import sparkc.shared.Failures;
 import sparkc.shared.Members;
 
 /**
@@ -36,12 +38,20 @@ public final class Internals {
   /** An action consists of others, and a listener may run one. */
   private static final ThreadLocal<Boolean> IS_IN_ACTION = ThreadLocal.withInitial(() -> false);
 
-  private record Query(Session session, Plan plan) {}
+  private static final class Query {
+    final Session session;
+    final Plan plan;
+    LogicalPlan analyzed;
+
+    Query(Session session, Plan plan) {
+      this.session = session;
+      this.plan = plan;
+    }
+  }
 
   public final List<QueryExecutionListener> listeners = new CopyOnWriteArrayList<>();
-  private final Session session;
-  private SessionState state;
-  private ExecutionListenerManager manager;
+  public final Session session;
+  private final Map<Class<?>, Object> parts = new ConcurrentHashMap<>();
 
   /** It has the settings of now, and changes the session's. */
   @SuppressWarnings("serial")
@@ -74,18 +84,11 @@ public final class Internals {
     return OWNERS.get(blank).get();
   }
 
-  private <T> T blank(Class<T> type) {
-    T blank = Members.blank(type);
-    OWNERS.put(blank, new WeakReference<>(this));
+  /** The session's blank object of this class. */
+  public <T> T part(Class<T> type) {
+    T blank = type.cast(parts.computeIfAbsent(type, key -> Members.blank(type)));
+    OWNERS.putIfAbsent(blank, new WeakReference<>(this));
     return blank;
-  }
-
-  public synchronized SessionState state() {
-    return state == null ? state = blank(SessionState.class) : state;
-  }
-
-  public synchronized ExecutionListenerManager manager() {
-    return manager == null ? manager = blank(ExecutionListenerManager.class) : manager;
   }
 
   public Object conf() {
@@ -135,15 +138,25 @@ public final class Internals {
 
   public static Dataset<Row> rowsOf(QueryExecution execution) {
     Query query = QUERIES.get(execution);
-    return new Dataset<>(
-        query.session(), query.plan(), AgnosticEncoders.UnboundRowEncoder$.MODULE$);
+    return new Dataset<>(query.session, query.plan, AgnosticEncoders.UnboundRowEncoder$.MODULE$);
+  }
+
+  public static LogicalPlan analyzed(QueryExecution execution) {
+    Query query = QUERIES.get(execution);
+    if (!query.plan.hasRoot()) {
+      throw Failures.unsupported("The QueryExecution of a command has no plan.");
+    }
+    synchronized (query) {
+      return query.analyzed =
+          query.analyzed == null ? Analyzed.of(rowsOf(execution)) : query.analyzed;
+    }
   }
 
   public static String explain(QueryExecution execution, String mode) {
     Query query = QUERIES.get(execution);
-    return query.plan().hasRoot()
-        ? query.session().explain(query.plan(), mode)
-        : query.plan().getCommand().getCommandTypeCase().name();
+    return query.plan.hasRoot()
+        ? query.session.explain(query.plan, mode)
+        : query.plan.getCommand().getCommandTypeCase().name();
   }
 
   private void tell(Consumer<QueryExecutionListener> event) {

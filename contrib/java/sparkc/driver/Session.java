@@ -11,6 +11,7 @@ import org.apache.spark.connect.proto.Plan;
 import org.apache.spark.connect.proto.Relation;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
+import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
 import org.apache.spark.sql.connect.Dataset;
 import org.apache.spark.sql.connect.SparkSession;
 import org.apache.spark.sql.connect.client.SparkConnectClient;
@@ -101,6 +102,26 @@ public final class Session extends SparkSession {
     return analyze(plan, AnalyzePlanRequest.AnalyzeCase.EXPLAIN, Option.apply(known))
         .getExplain()
         .getExplainString();
+  }
+
+  /** The table that Dataset.show prints. */
+  public String show(Plan plan, int rows, int width, boolean isVertical) {
+    return newDataset(
+            AgnosticEncoders.StringEncoder$.MODULE$,
+            builder -> {
+              var shown = builder.getShowStringBuilder().setInput(plan.getRoot());
+              shown.setNumRows(rows).setTruncate(width).setVertical(isVertical);
+              return BoxedUnit.UNIT;
+            })
+        .collectAsList()
+        .get(0)
+        .replaceFirst("(only showing top \\d+ rows?)\n\\z", "$1");
+  }
+
+  /** Libraries choose by it among classes that are built for different releases. */
+  @Override
+  public String version() {
+    return org.apache.spark.package$.MODULE$.SPARK_VERSION();
   }
 
   /** Of the active session. */

@@ -30,6 +30,13 @@ public final class SessionBuilder extends SparkSessionBuilder {
         }
       };
 
+  /** With the options of a builder of sql.classic. */
+  public static SparkSessionBuilder like(SparkSessionBuilder other) {
+    SessionBuilder own = new SessionBuilder();
+    own.options().addAll(other.options());
+    return own;
+  }
+
   @Override
   public boolean handleBuilderConfig(String key, String value) {
     return false;

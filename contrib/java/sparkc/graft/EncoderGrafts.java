@@ -2,12 +2,14 @@ package sparkc.graft;
 
 import java.io.ByteArrayInputStream;
 import java.lang.invoke.MethodHandle;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.apache.spark.connect.proto.CommonInlineUserDefinedFunction;
 import org.apache.spark.connect.proto.DataType;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
+import org.apache.spark.sql.catalyst.expressions.GenericRowWithSchema;
 import org.apache.spark.sql.connect.KeyValueGroupedDatasetImpl;
 import org.apache.spark.sql.connect.UdfToProtoUtils$;
 import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers;
@@ -16,11 +18,17 @@ import org.apache.spark.sql.connect.client.arrow.ArrowSerializer$;
 import org.apache.spark.sql.connect.common.DataTypeProtoConverter$;
 import org.apache.spark.sql.expressions.UserDefinedAggregator;
 import org.apache.spark.sql.expressions.UserDefinedFunction;
+import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.types.UserDefinedType;
 import org.sparkproject.org.apache.arrow.memory.BufferAllocator;
+import org.sparkproject.org.apache.arrow.vector.FieldVector;
 import org.sparkproject.org.apache.arrow.vector.VectorSchemaRoot;
+import org.sparkproject.org.apache.arrow.vector.complex.StructVector;
+import scala.Function1;
+import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 import sparkc.rdd.Plans;
+import sparkc.shared.Failures;
 import sparkc.shared.Loader;
 import sparkc.worker.Encoders;
 import sparkc.worker.Values;
@@ -37,6 +45,64 @@ public final class EncoderGrafts {
       @Override
       public Object get(int row) {
         return reader.apply(row);
+      }
+    };
+  }
+
+  /** As in classic Spark, the fields of a Row go by position, so they may share a name. */
+  @Replaces
+  public static Object deserializerFor(
+      MethodHandle original,
+      ArrowDeserializers$ self,
+      AgnosticEncoder<?> encoder,
+      Object data,
+      String zone)
+      throws Throwable {
+    StructVector struct = data instanceof StructVector vector ? vector : null;
+    if (!(encoder instanceof AgnosticEncoders.RowEncoder row)
+        || (struct == null && !(data instanceof VectorSchemaRoot))) {
+      return original.invoke(self, encoder, data, zone);
+    }
+    List<FieldVector> vectors =
+        struct == null
+            ? ((VectorSchemaRoot) data).getFieldVectors()
+            : struct.getChildrenFromFields();
+    StructType schema = row.schema();
+    if (vectors.size() < schema.length()) {
+      return original.invoke(self, encoder, data, zone); // for its error
+    }
+    ArrowDeserializers.Deserializer<?>[] fields =
+        new ArrowDeserializers.Deserializer<?>[schema.length()];
+    Arrays.setAll(
+        fields,
+        i -> self.deserializerFor(row.fields().apply(i).enc(), (Object) vectors.get(i), zone));
+    return new ArrowDeserializers.Deserializer<Object>() {
+      @Override
+      public Object get(int at) {
+        if (struct != null && struct.isNull(at)) {
+          return null;
+        }
+        Object[] values = new Object[fields.length];
+        for (int i = 0; i < values.length; i++) {
+          values[i] = fields[i].get(at);
+        }
+        return new GenericRowWithSchema(values, schema);
+      }
+    };
+  }
+
+  /** Columns that a class does not have may share a name. */
+  @Replaces
+  public static Function1<String, Object> createFieldLookup(
+      MethodHandle original, ArrowDeserializers$ self, Seq<FieldVector> vectors) {
+    return name -> {
+      var alike = vectors.toList().filter(vector -> vector.getName().equalsIgnoreCase(name));
+      try {
+        @SuppressWarnings("unchecked")
+        var lookup = (Function1<String, Object>) original.invoke(self, alike);
+        return lookup.apply(name);
+      } catch (Throwable error) {
+        throw Failures.unchecked(error);
       }
     };
   }

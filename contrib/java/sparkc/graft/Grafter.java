@@ -9,10 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -32,6 +36,7 @@ import sparkc.shared.Invocation;
 public final class Grafter {
   private static final List<Class<?>> REPLACEMENTS =
       List.of(
+          ClassicGrafts.class,
           ConnectorGrafts.class,
           ContextGrafts.class,
           EncoderGrafts.class,
@@ -40,6 +45,7 @@ public final class Grafter {
           SessionGrafts.class,
           TaskGrafts.class);
   private static final String CONSTRUCTOR = "<init>";
+  private static final String SHELLS = "sql.classic"; // their key among the refusals
   private static final Type OBJECT = Type.getType(Object.class);
 
   private Grafter() {}
@@ -240,10 +246,12 @@ public final class Grafter {
   private static final class Rewriter extends ClassVisitor {
     private final String owner;
     private final List<Rule> rules;
+    private final Set<Method> complete;
     boolean hasChanged;
 
-    Rewriter(ClassWriter to, String owner, List<Rule> rules) {
+    Rewriter(ClassWriter to, String owner, List<Rule> rules, Set<Method> complete) {
       super(Opcodes.ASM9, to);
+      this.complete = complete;
       this.owner = owner;
       this.rules = rules;
     }
@@ -254,7 +262,9 @@ public final class Grafter {
       Target target = new Target(owner, access, name, descriptor);
       MethodVisitor method = super.visitMethod(access, name, descriptor, signature, thrown);
       Rule rule = rules.stream().filter(each -> each.matches(target)).findFirst().orElse(null);
-      if (rule == null || target.has(Opcodes.ACC_BRIDGE)) {
+      if (rule == null
+          || target.has(Opcodes.ACC_BRIDGE)
+          || complete.contains(new Method(name, descriptor))) {
         return method;
       }
       rule.isSatisfied = true;
@@ -279,13 +289,17 @@ public final class Grafter {
       reader = new ClassReader(code);
     }
     if ((reader.getAccess() & Opcodes.ACC_INTERFACE) != 0
+        && !Shells.classes().contains(type)
         && rules.stream().allMatch(Interception.class::isInstance)) {
       return; // Scala repeats the methods of a trait in its classes
     }
+    Set<Method> complete = new HashSet<>();
+    ClassReader converted = Shells.convert(reader, complete);
+    reader = converted == null ? reader : converted;
     ClassWriter writer = new ClassWriter(reader, ClassWriter.COMPUTE_MAXS);
-    Rewriter rewriter = new Rewriter(writer, name, rules);
+    Rewriter rewriter = new Rewriter(writer, name, rules, complete);
     reader.accept(rewriter, 0);
-    if (rewriter.hasChanged) {
+    if (rewriter.hasChanged || converted != null) {
       Path file = classes.resolve(name + ".class");
       Files.createDirectories(file.getParent());
       Files.write(file, writer.toByteArray());
@@ -299,11 +313,18 @@ public final class Grafter {
     }
   }
 
+  /** A parameter of the type Object matches any class, so a rule with fewer goes first. */
+  private static long wildcards(java.lang.reflect.Method method) {
+    return Arrays.stream(method.getParameterTypes()).filter(Object.class::equals).count();
+  }
+
   /** Build.java calls it, with Spark's jars and the directory `classes` on the class path. */
   public static void run(Path refusals, Path classes) throws IOException {
     Map<String, List<Rule>> rules = new TreeMap<>();
     for (Class<?> type : REPLACEMENTS) {
-      for (java.lang.reflect.Method method : type.getDeclaredMethods()) {
+      java.lang.reflect.Method[] methods = type.getDeclaredMethods(); // in an order that varies
+      Arrays.sort(methods, Comparator.comparingLong(Grafter::wildcards));
+      for (java.lang.reflect.Method method : methods) {
         if (method.isAnnotationPresent(Replaces.class)) {
           Replacement rule = new Replacement(method);
           rules.computeIfAbsent(rule.owner(), owner -> new ArrayList<>()).add(rule);
@@ -319,12 +340,27 @@ public final class Grafter {
     try (Reader text = Files.newBufferedReader(refusals)) {
       table.load(text);
     }
+    String advice = (String) table.remove(SHELLS);
     for (String key : table.stringPropertyNames()) {
       String[] parts = key.split("[#,]");
       List<Rule> own =
           rules.computeIfAbsent("org.apache.spark." + parts[0], k -> new ArrayList<>());
+      Set<String> replaced = new TreeSet<>();
+      own.stream().filter(Replacement.class::isInstance).forEach(rule -> replaced.add("-" + rule));
       for (int i = 1; i < parts.length; i++) {
-        own.add(new Refusal(parts[i], table.getProperty(key)));
+        if (!replaced.remove(parts[i])) {
+          own.add(new Refusal(parts[i], table.getProperty(key)));
+        }
+      }
+      if (parts[1].equals("*") && !replaced.isEmpty()) {
+        throw new IOException("The refusal " + key + " must also list " + replaced + ".");
+      }
+    }
+    for (String type : Shells.classes()) {
+      List<Rule> own = rules.computeIfAbsent(type, key -> new ArrayList<>());
+      if (Shells.isShell(type.replace('.', '/'))) {
+        own.add(new Refusal("*?", advice));
+        own.add(new Refusal(CONSTRUCTOR + "?", advice));
       }
     }
     for (Map.Entry<String, List<Rule>> each : rules.entrySet()) {

@@ -25,6 +25,7 @@ import org.apache.spark.sql.internal.SqlApiConf$;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.ExecutionListenerManager;
 import org.apache.spark.sql.util.QueryExecutionListener;
+import scala.Function0;
 import scala.Function1;
 import scala.collection.immutable.Map;
 import scala.jdk.javaapi.CollectionConverters;
@@ -39,9 +40,12 @@ import sparkc.shared.Causes;
 import sparkc.shared.Failures;
 import sparkc.shared.Members;
 import sparkc.shared.TimeClasses;
+import sparkc.worker.Values;
 
 /** What classic Spark's sessions and Datasets have, and those of its Connect client lack. */
 public final class SessionGrafts {
+  private static final ThreadLocal<Object> CHOSEN_CONF = new ThreadLocal<>();
+
   private SessionGrafts() {}
 
   // ---- sessions ----
@@ -61,6 +65,9 @@ public final class SessionGrafts {
 
   @Replaces
   public static Object get(SQLConf$ self) {
+    if (CHOSEN_CONF.get() != null) {
+      return CHOSEN_CONF.get();
+    }
     Scope connector = Scope.current();
     if (connector != null) {
       return connector.conf();
@@ -72,6 +79,17 @@ public final class SessionGrafts {
             && active.get() instanceof Session session
         ? session.internals().conf()
         : self.getFallbackConf();
+  }
+
+  @Replaces
+  public static Object withExistingConf(SQLConf$ self, Object conf, Function0<?> work) {
+    Object outer = CHOSEN_CONF.get();
+    CHOSEN_CONF.set(conf);
+    try {
+      return work.apply();
+    } finally {
+      CHOSEN_CONF.set(outer);
+    }
   }
 
   /** The original sets up all settings of Spark SQL. */
@@ -115,6 +133,14 @@ public final class SessionGrafts {
   public static Column outer(MethodHandle original, Column self) throws Throwable {
     Analysis.noteOuterReference();
     return (Column) original.invokeExact(self);
+  }
+
+  /** The constructor asks before the Dataset is complete. */
+  @Replaces
+  public static Encoder<?> encoder(MethodHandle original, Dataset<?> self) throws Throwable {
+    return self.agnosticEncoder() == null
+        ? (Encoder<?>) original.invokeExact(self)
+        : Values.bound(self.agnosticEncoder(), self::schema);
   }
 
   // ---- RDDs ----
@@ -177,7 +203,7 @@ public final class SessionGrafts {
 
   @Replaces
   public static SessionState sessionState(SparkSession self) {
-    return Session.of(self).internals().state();
+    return Session.of(self).internals().part(SessionState.class);
   }
 
   @Replaces
@@ -198,12 +224,12 @@ public final class SessionGrafts {
 
   @Replaces
   public static ExecutionListenerManager listenerManager(SparkSession self) {
-    return Session.of(self).internals().manager();
+    return Session.of(self).internals().part(ExecutionListenerManager.class);
   }
 
   @Replaces
   public static ExecutionListenerManager listenerManager(SessionState self) {
-    return Internals.of(self).manager();
+    return Internals.of(self).part(ExecutionListenerManager.class);
   }
 
   @Replaces

@@ -22,7 +22,6 @@ import org.apache.spark.rdd.RDD;
 import org.apache.spark.sql.Encoder;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
-import org.apache.spark.sql.catalyst.encoders.RowEncoder;
 import org.apache.spark.sql.connect.Dataset;
 import org.sparkproject.org.apache.arrow.vector.BigIntVector;
 import scala.collection.Iterator;
@@ -168,9 +167,7 @@ public final class Datasets {
     }
     Session session = Session.of(dataset.sparkSession());
     Jobs.check(session.application());
-    boolean isUntyped = dataset.agnosticEncoder() instanceof AgnosticEncoders.UnboundRowEncoder$;
-    AgnosticEncoder<?> encoder =
-        isUntyped ? RowEncoder.encoderFor(dataset.schema()) : dataset.agnosticEncoder();
+    AgnosticEncoder<?> encoder = AgnosticEncoders.agnosticEncoderFor(dataset.encoder());
     return RDDS.computeIfAbsent(dataset, key -> new OfDataset<>(session, dataset.plan(), encoder));
   }
 

@@ -17,6 +17,7 @@ import org.sparkproject.org.apache.arrow.vector.complex.ListVector;
 import org.sparkproject.org.apache.arrow.vector.complex.StructVector;
 import org.sparkproject.org.apache.arrow.vector.types.pojo.Field;
 import org.sparkproject.org.apache.arrow.vector.util.TransferPair;
+import sparkc.catalyst.Evaluation;
 
 /**
  * An Aggregator. A row is a struct of its arguments, and a group is a list of rows or of items. An
@@ -27,18 +28,23 @@ final class Aggregates {
   private static final int COMBINED_ROWS_MIN = 16;
 
   private final Job job;
+  private final Evaluation resolved; // a Catalyst aggregate; null: the next two serve
   private final UdfPacket packet;
-  private final Aggregator<Object, Object, Object> function;
   private final AgnosticEncoder<?> encoder;
+  private final Aggregator<Object, Object, Object> function;
   private final boolean isRow; // its one argument is a struct of all columns
   private boolean combines = true; // until a buffer cannot be serialized
 
   @SuppressWarnings("unchecked")
   Aggregates(Job job, Fields record) {
     this.job = job;
-    packet = job.packet(record);
-    function = (Aggregator<Object, Object, Object>) packet.function();
-    encoder = packet.inputEncoders().head();
+    resolved = record.has("resolved") ? Evaluation.of(record, job.loader) : null;
+    packet = resolved == null ? job.packet(record) : null;
+    encoder = resolved == null ? packet.inputEncoders().head() : null;
+    function =
+        resolved == null
+            ? (Aggregator<Object, Object, Object>) packet.function()
+            : resolved.aggregator();
     isRow = record.number("row") != 0;
   }
 
@@ -60,12 +66,15 @@ final class Aggregates {
   }
 
   private void nameRows(int... path) {
-    if (!isRow && encoder.isStruct() && !encoder.schema().isEmpty()) {
+    if (resolved == null && !isRow && encoder.isStruct() && !encoder.schema().isEmpty()) {
       job.input.renaming = fields -> named(fields, path, 0);
     }
   }
 
   private IntFunction<Object> reader(FieldVector rows) {
+    if (resolved != null) {
+      return resolved.reader(rows.getChildrenFromFields())::apply;
+    }
     return job.values.objectReader(encoder, isRow ? rows.getChildrenFromFields().get(0) : rows);
   }
 
@@ -145,7 +154,10 @@ final class Aggregates {
    */
   void finish(boolean hasItems) {
     nameRows(hasItems ? new int[] {0, 0, 1} : new int[] {0, 0});
-    ArrowSerializer.Serializer writer = Values.writer(packet.outputEncoder(), job.output.column(0));
+    ArrowSerializer.Serializer writer =
+        resolved == null
+            ? Values.writer(packet.outputEncoder(), job.output.column(0))
+            : resolved.writer(job.output.column(0));
     IntFunction<Object> reader = null;
     Object result = null;
     while (job.input.next()) {

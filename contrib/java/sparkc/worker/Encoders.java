@@ -199,20 +199,20 @@ public final class Encoders {
     return value instanceof java.util.Map<?, ?> map ? CollectionConverters.asScala(map) : value;
   }
 
-  /** The client would leave the other fields null, or drop them. */
-  private static Object asRow(Object value, int fields) {
+  /** The client would leave the other fields null. */
+  private static Object asRow(Object value, int fields, boolean dropsRest) {
     Row row =
         value instanceof Product product && !(value instanceof Row)
             ? Row$.MODULE$.fromTuple(product)
             : (Row) value;
-    if (row.length() != fields) {
+    if (dropsRest ? row.length() < fields : row.length() != fields) {
       throw new IllegalArgumentException(
           "A Row has " + row.length() + " values, but its schema has " + fields + " fields.");
     }
     return row;
   }
 
-  private static AgnosticEncoder<?> lenient(AgnosticEncoder<?> encoder) {
+  private static AgnosticEncoder<?> lenient(AgnosticEncoder<?> encoder, boolean dropsRest) {
     if (encoder instanceof AgnosticEncoders.LeafEncoder
         && encoder.dataType() instanceof DecimalType type) {
       return converting(
@@ -229,7 +229,7 @@ public final class Encoders {
       return new AgnosticEncoders.InstantEncoder(true);
     } else if (encoder instanceof AgnosticEncoders.RowEncoder row) {
       int fields = row.fields().size();
-      return converting(encoder, encoder, value -> asRow(value, fields));
+      return converting(encoder, encoder, value -> asRow(value, fields, dropsRest));
     }
     return encoder instanceof AgnosticEncoders.MapEncoder
             && encoder.clsTag().runtimeClass() == scala.collection.Map.class
@@ -238,7 +238,7 @@ public final class Encoders {
   }
 
   /** It rounds decimals, and takes Java's maps, Scala's tuples and either class of a time. */
-  static AgnosticEncoder<?> forResults(AgnosticEncoder<?> encoder) {
-    return (AgnosticEncoder<?>) map(encoder, part -> convertible(lenient(part), true));
+  static AgnosticEncoder<?> forResults(AgnosticEncoder<?> encoder, boolean dropsRest) {
+    return (AgnosticEncoder<?>) map(encoder, part -> convertible(lenient(part, dropsRest), true));
   }
 }

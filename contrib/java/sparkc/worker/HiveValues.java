@@ -23,6 +23,8 @@ import org.apache.hadoop.hive.serde2.typeinfo.TypeInfoUtils;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.RowFactory;
 import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.IntegralType;
+import org.apache.spark.sql.types.StringType;
 import scala.jdk.javaapi.CollectionConverters;
 
 /** Between the types and values of a Row and Hive's. */
@@ -32,7 +34,7 @@ final class HiveValues {
   /** `constant` is the text of a literal, or null. */
   static ObjectInspector inspector(DataType type, String constant) {
     TypeInfo info = TypeInfoUtils.getTypeInfoFromTypeString(type.catalogString());
-    if (constant == null) {
+    if (constant == null || !(type instanceof StringType || type instanceof IntegralType)) {
       return TypeInfoUtils.getStandardJavaObjectInspectorFromTypeInfo(info);
     }
     Object value =

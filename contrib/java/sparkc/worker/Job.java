@@ -45,7 +45,7 @@ public final class Job implements AutoCloseable {
     }
     files.enter(channel, record);
     loader = files.loader;
-    values = new Values(record.records("settings").get(0).text("spark.sql.session.timeZone"));
+    values = new Values(settings().text("spark.sql.session.timeZone"));
     input = new Input(channel::receive, record.text("arguments"));
     output = new Output(channel, record.all("results").get(0), this::reportUpdates);
     scope = record.has("connector") ? Scope.ofTask(record.records("connector").get(0)) : null;
@@ -73,6 +73,10 @@ public final class Job implements AutoCloseable {
 
   public int number(String key) {
     return (int) record.number(key);
+  }
+
+  Fields settings() {
+    return record.records("settings").get(0);
   }
 
   Map<String, String> localProperties() {

@@ -2,9 +2,11 @@ package sparkc.worker;
 
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import org.apache.spark.sql.AnalysisException;
 import org.apache.spark.sql.catalyst.JavaTypeInference;
 import org.apache.spark.sql.types.DataType;
 import org.sparkproject.org.apache.arrow.vector.VarBinaryVector;
+import sparkc.catalyst.Evaluation;
 import sparkc.shared.Failures;
 
 /** A class that registerJavaFunction or CREATE FUNCTION has named. */
@@ -50,16 +52,21 @@ interface NamedFunction {
     return new HiveFunction(given, record.records("parameters"));
   }
 
+  private static Fields.Builder description(Job job) throws Exception {
+    if (job.function.has("payload")) {
+      return Evaluation.describe(job.function, job.settings(), job.loader);
+    }
+    NamedFunction function = load(job, job.function);
+    return new Fields.Builder()
+        .put("returns", function.returns().json())
+        .put("nondeterministic", !function.isDeterministic());
+  }
+
   /** Answers roles/driver/compiler/analyzer/functions/java.c. */
   static void describe(Job job) {
     byte[] reply;
     try {
-      NamedFunction function = load(job, job.function);
-      reply =
-          new Fields.Builder()
-              .put("returns", function.returns().json())
-              .put("nondeterministic", !function.isDeterministic())
-              .toBytes();
+      reply = description(job).toBytes();
     } catch (ClassNotFoundException error) {
       reply =
           new Fields.Builder()
@@ -68,7 +75,11 @@ interface NamedFunction {
     } catch (IllegalArgumentException error) {
       reply = new Fields.Builder().put("refusal", String.valueOf(error.getMessage())).toBytes();
     } catch (Exception | LinkageError error) {
-      reply = new Fields.Builder().put("refusal", Failures.summarize(error)).toBytes();
+      boolean isPlain = error instanceof AnalysisException || Failures.isRefusal(error);
+      reply =
+          new Fields.Builder()
+              .put("refusal", isPlain ? error.getMessage() : Failures.summarize(error))
+              .toBytes();
     }
     ((VarBinaryVector) job.output.column(0)).setSafe(0, reply);
     job.output.endRow();

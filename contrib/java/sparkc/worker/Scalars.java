@@ -13,6 +13,7 @@ import org.sparkproject.org.apache.arrow.vector.FieldVector;
 import scala.Function1;
 import scala.Function2;
 import scala.jdk.javaapi.CollectionConverters;
+import sparkc.catalyst.Evaluation;
 
 /** Scalar functions. The input has the arguments of one after another, and a result for each. */
 final class Scalars {
@@ -53,6 +54,8 @@ final class Scalars {
     }
   }
 
+  private final int count;
+  private final IntFunction<Object> expression; // of Catalyst; null: it is a function
   private final Argument[] arguments;
   private final Object[] values;
   private final BitVector guard; // null: it is called for every row
@@ -63,7 +66,20 @@ final class Scalars {
 
   @SuppressWarnings("unchecked")
   Scalars(Job job, Fields record, List<FieldVector> columns, FieldVector results) throws Exception {
-    int count = record.all("keyword").size();
+    count = record.all("keyword").size();
+    guard = record.has("guarded") ? (BitVector) columns.get(count) : null;
+    if (record.has("resolved")) {
+      Evaluation resolved = Evaluation.of(record, job.loader);
+      expression = resolved.scalar(columns.subList(0, count));
+      writer = resolved.writer(results);
+      arguments = new Argument[0];
+      values = null;
+      function = null;
+      unary = null;
+      numbers = null;
+      return;
+    }
+    expression = null;
     UdfPacket packet = record.has("payload") ? job.packet(record) : null;
     List<AgnosticEncoder<?>> encoders =
         packet == null ? List.of() : CollectionConverters.asJava(packet.inputEncoders());
@@ -74,7 +90,6 @@ final class Scalars {
       FieldVector vector = columns.get(i);
       arguments[i] = new Argument(job.values, encoder, vector, record.number("row") != 0);
     }
-    guard = record.has("guarded") ? (BitVector) columns.get(count) : null;
     function =
         packet == null
             ? NamedFunction.load(job, record).callable()
@@ -83,7 +98,7 @@ final class Scalars {
     AgnosticEncoder<?> result =
         packet == null ? Values.untyped(results.getField(), true) : packet.outputEncoder();
     numbers = Numbers.of(result, results);
-    writer = Values.writer(result, results);
+    writer = Values.resultWriter(result, results);
   }
 
   /** Calls the one method of an interface such as Function3 or UDF3. */
@@ -112,6 +127,9 @@ final class Scalars {
   private Object compute(int row) throws Throwable {
     if (guard != null && guard.get(row) == 0) {
       return null;
+    }
+    if (expression != null) {
+      return expression.apply(row);
     }
     if (unary != null) { // without the array, the compiler can keep a number unboxed
       return arguments[0].skips(row) ? null : unary.apply(arguments[0].get(row));
@@ -156,7 +174,7 @@ final class Scalars {
       calls[i] =
           new Scalars(
               job, job.functions.get(i), all.subList(column, all.size()), job.output.column(i));
-      column += calls[i].arguments.length + (calls[i].guard == null ? 0 : 1);
+      column += calls[i].count + (calls[i].guard == null ? 0 : 1);
     }
     return calls;
   }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoder;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders;
 import org.apache.spark.sql.catalyst.encoders.AgnosticEncoders.EncoderField;
@@ -12,6 +13,8 @@ import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers;
 import org.apache.spark.sql.connect.client.arrow.ArrowDeserializers$;
 import org.apache.spark.sql.connect.client.arrow.ArrowSerializer;
 import org.apache.spark.sql.connect.client.arrow.ArrowSerializer$;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.StructType;
 import org.sparkproject.org.apache.arrow.vector.BaseVariableWidthVector;
 import org.sparkproject.org.apache.arrow.vector.FieldVector;
 import org.sparkproject.org.apache.arrow.vector.VectorSchemaRoot;
@@ -35,18 +38,19 @@ public final class Values {
   }
 
   /** A DataFrame's encoder has no schema; nor has it inside the pairs of joinWith. */
-  private static AgnosticEncoder<?> bound(AgnosticEncoder<?> encoder, Field field) {
+  public static AgnosticEncoder<?> bound(
+      AgnosticEncoder<?> encoder, Supplier<? extends DataType> type) {
     if (encoder instanceof AgnosticEncoders.UnboundRowEncoder$) {
-      return untyped(field, false);
+      return RowEncoder$.MODULE$.encoderForDataType(type.get(), false);
     }
-    if (!(encoder instanceof AgnosticEncoders.ProductEncoder<?> product)
-        || !encoder.clsTag().runtimeClass().getName().startsWith("scala.Tuple")
-        || product.fields().size() != field.getChildren().size()) {
+    if (!(encoder instanceof AgnosticEncoders.ProductEncoder<?> product) || !isUnbound(encoder)) {
       return encoder;
     }
+    StructType columns = (StructType) type.get();
     List<EncoderField> fields = new ArrayList<>();
     for (EncoderField f : CollectionConverters.asJava(product.fields())) {
-      AgnosticEncoder<?> own = bound(f.enc(), field.getChildren().get(fields.size()));
+      int at = fields.size();
+      AgnosticEncoder<?> own = bound(f.enc(), () -> columns.apply(at).dataType());
       fields.add(
           new EncoderField(
               f.name(), own, f.nullable(), f.metadata(), f.readMethod(), f.writeMethod()));
@@ -55,6 +59,12 @@ public final class Values {
         product.clsTag(),
         CollectionConverters.asScala(fields).toSeq(),
         product.outerPointerGetter());
+  }
+
+  private static boolean isUnbound(AgnosticEncoder<?> encoder) {
+    return encoder instanceof AgnosticEncoders.UnboundRowEncoder$
+        || (encoder instanceof AgnosticEncoders.ProductEncoder<?> product
+            && product.fields().exists(field -> isUnbound(field.enc())));
   }
 
   /** `data` is a vector or a batch. */
@@ -72,7 +82,7 @@ public final class Values {
 
   /** Of one value. */
   IntFunction<Object> reader(AgnosticEncoder<?> given, FieldVector vector) {
-    AgnosticEncoder<?> encoder = bound(given, vector.getField());
+    AgnosticEncoder<?> encoder = bound(given, () -> UserTypes.typeOf(vector.getField()));
     return checked(encoder, vector, Nulls.ofArgument(encoder, vector));
   }
 
@@ -100,13 +110,19 @@ public final class Values {
     Field row =
         new Field(
             "", FieldType.notNullable(ArrowType.Struct.INSTANCE), columns.getSchema().getFields());
-    AgnosticEncoder<?> encoder = bound(given, row);
+    AgnosticEncoder<?> encoder = bound(given, () -> UserTypes.typeOf(row));
     return checked(encoder, columns, Nulls.ofFields(encoder, columns.getFieldVectors()));
   }
 
   /** `data` is a vector or a batch. */
   static ArrowSerializer.Serializer writer(AgnosticEncoder<?> encoder, Object data) {
-    return ArrowSerializer$.MODULE$.serializerFor(Encoders.forResults(encoder), data);
+    return ArrowSerializer$.MODULE$.serializerFor(Encoders.forResults(encoder, true), data);
+  }
+
+  /** Of a scalar function's results, whose Rows must not be longer than their schema. */
+  static ArrowSerializer.Serializer resultWriter(AgnosticEncoder<?> encoder, FieldVector vector) {
+    return ArrowSerializer$.MODULE$.serializerFor(
+        Encoders.forResults(encoder, false), (Object) vector);
   }
 
   /** About how many bytes the first rows have, while the vector is being written. */

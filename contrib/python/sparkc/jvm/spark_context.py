@@ -65,6 +65,12 @@ class CachedPlan(JavaObject):
         return self
 
 
+class RDDInfo(Wrapper):
+    _java_name = "org.apache.spark.storage.RDDInfo"
+    _remedy = REST_API
+    _same = names("id name")
+
+
 class StatusTracker(Wrapper):
     _java_name = "org.apache.spark.SparkStatusTracker"
     _remedy = "Use sc.statusTracker()."
@@ -146,6 +152,9 @@ class SparkContext(_Context):
     def getPersistentRDDs(self) -> Map:
         return Map(self._python._java_context.getPersistentRDDs())
 
+    def getRDDStorageInfo(self) -> list[RDDInfo]:
+        return [RDDInfo(rdd) for rdd in self._python._java_context.getPersistentRDDs().values()]
+
     def getExecutorIds(self) -> Seq:
         return Seq(process["id"] for process in _processes(self._python)[1:])
 
@@ -170,7 +179,7 @@ class JavaSparkContext(_Context):
 
     def getPersistentRDDs(self) -> HashMap:
         application = self._python._application
-        entries = json.loads(application.session.conf.get("spark.sparkc.app.cached"))
+        entries = [e for e in json.loads(application.session.conf.get("spark.sparkc.app.cached")) if e["is_used"]]
         self._cached = {e["id"]: self._cached.get(e["id"]) or CachedPlan(application, e) for e in entries}
         rdds = [node for node in application.persisted_rdds if node.level]
         return HashMap({rdd.id(): rdd for rdd in [*rdds, *self._cached.values()]})

@@ -231,7 +231,7 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     SC_TRY(writable(x, &s->truncate.name, "TRUNCATE TABLE", &t));
     if (sc_table_format_of(x->s, t->format))
         return s->truncate.n_partition ? sc_run_refuse(x, t, SC_FAULT_TRUNCATE_PARTITION) : sc_run_change(x, (struct sc_table_change){SC_CHANGE_TRUNCATE, t});
-    if (t->catalog.n && sc_table_is_provided(t))
+    if (sc_table_is_provided(t) && !sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT))
         return SC_ERR(TABLE_OPERATION, {"tableName", sc_table_name(x->a, t)}, {"operation", "TRUNCATE TABLE; use INSERT OVERWRITE with a query without rows"});
     if (t->external) return sc_error_at(SC_ERR(TRUNCATE_EXTERNAL, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);
     if (s->truncate.n_partition && !t->n_partition) return sc_error_at(SC_ERR(TRUNCATE_NOT_PARTITIONED, {"tableName", sc_table_name(x->a, t)}), s->truncate.name.at);

@@ -385,6 +385,10 @@ static struct sc_error *insert(struct sc_run *x, const struct sc_ast_create *c, 
     return sc_run_insert(x, s);
 }
 
+static bool is_v2(const struct sc_table *t) {
+    return sc_table_is_provided(t) && !sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT);
+}
+
 static bool analyzes_inserts(const struct sc_run *x, const struct sc_table *t) {
     return sc_table_is_provided(t) && sc_provider_of(x->s, t->format, SC_USE_TABLE)->analyze_insert;
 }
@@ -411,9 +415,8 @@ static struct sc_error *write_to(struct sc_run *x, const struct sc_save *how, co
         return SC_ERR(WRITE_TO_VIEW, {"name", sc_table_name(x->a, t)});
     if (sc_table_format_of(x->s, t->format))
         return write_by_name(x, how, c, t);
-    const bool is_v2 = sc_table_is_provided(t) && !sc_table_catalog_has(t, SC_CATALOG_V1_OUTPUT);
-    return is_v2 || analyzes_inserts(x, t) ? insert_by_name(x, how, *c, t)
-                                           : SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)});
+    return is_v2(t) || analyzes_inserts(x, t) ? insert_by_name(x, how, *c, t)
+                                              : SC_ERR(REPLACE_WHERE, {"tableName", sc_table_name(x->a, t)});
 }
 
 /* ---- tables ---- */
@@ -437,7 +440,7 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
         SC_TRY(ns.catalog->ops->find_table(x, &ns, parts[2], &t));
     if (t && !t->temporary && sc_table_format_of(x->s, t->format))
         return write_by_name(x, how, c, t);
-    if (t && t->catalog.n && analyzes_inserts(x, t)) {
+    if (t && is_v2(t) && analyzes_inserts(x, t)) {
         struct sc_ast_create whole = *c;
         whole.name = c->name.n > 1 || !ns.name.n ? c->name : (struct sc_ast_name){.n = 3, .parts = parts};
         return insert_by_name(x, how, whole, t);

@@ -23,6 +23,7 @@
 /* The worker has the defaults of those that are not set. */
 static void put_settings(struct sc_buf *record, const struct sc_compile_env *env) {
     static const char *const keys[] = {
+        "spark.sql.ansi.enabled",
         "spark.sql.execution.arrow.maxRecordsPerBatch",
         "spark.sql.execution.arrow.useLargeVarTypes",
         "spark.sql.execution.pandas.convertToArrowArraySafely",

@@ -3,6 +3,7 @@
 #include "roles/common/plan/record.h"
 #include "roles/driver/planner/step.h"
 #include "roles/driver/session/languages/java.h"
+#include "roles/common/conf/refusals.h"
 
 /* Ends the record, which gets the session's JARs. */
 static struct sc_error *describe(struct sc_df_planner *p, const char *name, const char *work, struct sc_buf *record,
@@ -33,7 +34,8 @@ static struct sc_error *describe_closure(struct sc_df_planner *p, const Connect_
     sc_record_put_number(&record, "row", takes_row);
     SC_TRY(describe(p, name, work, &record, ret));
     (*ret)->is_never_null = !m->nullable;
-    return sc_plan_type(p, m->outputtype, &(*ret)->returns);
+    /* A Catalyst expression is asked for its type, once those of its arguments are known. */
+    return m->outputtype || takes_row ? sc_plan_type(p, m->outputtype, &(*ret)->returns) : NULL;
 }
 
 /* Spark's client sends no types for a Java lambda. An Aggregator takes the fields of its input as arguments. */
@@ -83,8 +85,7 @@ static struct sc_error *describe_class(struct sc_df_planner *p, const Connect__J
                                        struct sc_python_function **ret) {
     struct sc_buf record = {0};
     if (m->aggregate)
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "UserDefinedAggregateFunction; register an Aggregator with functions.udaf"});
+        return sc_refuse(SC_REFUSAL_JAVA_UDAF);
     SC_TRY(check_class(p, m->class_name ? m->class_name : "", name));
     sc_record_put(&record, "class", sc_str_c(m->class_name));
     SC_TRY(describe(p, name, "scalar", &record, ret));

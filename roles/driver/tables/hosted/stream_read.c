@@ -7,7 +7,7 @@
 #include "roles/driver/compiler/logical.h"
 #include "roles/driver/tables/source.h"
 
-#define POLL_MS 200 /* each look for new rows is a job */
+#define POLL_MS 200 /* in Python, each look for new rows is a job */
 
 struct hosted_stream {
     struct sc_stream_source source;
@@ -79,7 +79,7 @@ static struct sc_error *offer(struct sc_stream_source *source, struct sc_run *x,
                               struct sc_source_offer *ret) {
     struct sc_str reply, latest;
     (void)wait_ms;
-    *ret = (struct sc_source_offer){.retry_ms = POLL_MS};
+    *ret = (struct sc_source_offer){.retry_ms = source->commit ? POLL_MS : 0};
     SC_TRY(call((struct hosted_stream *)source, x, SC_SOURCE_OFFER, start, (struct sc_str){0}, &reply));
     if (!reply.n) /* a connector offers nothing */
         return NULL;
@@ -145,7 +145,7 @@ static struct sc_error *open_stream(struct sc_run *x, const struct sc_source_con
         (struct sc_stream_source){.description = is_python ? "PythonMicroBatchStream" : "ConnectorMicroBatchStream",
                                   .offer = offer,
                                   .read = read_batch,
-                                  .commit = commit,
+                                  .commit = is_python ? commit : NULL,
                                   .stop = is_python ? NULL : stop,
                                   .close = close_stream};
     s->context = context;

@@ -249,7 +249,9 @@ public record Ledger(String name, String file)
       return new Part(0);
     }
 
-    public void commit(Offset offset) {}
+    public void commit(Offset offset) {
+      table.log("done " + offset.json());
+    }
 
     public void stop() {
       table.log("stop");

@@ -44,11 +44,12 @@ static bool may_be_skipped(const struct sc_expr *const *args, uint32_t n) {
 }
 
 static struct sc_error *read_description(struct sc_an *an, struct sc_str reply, struct sc_python_function *fn) {
-    struct sc_str rest = reply, record = fn->record, text, name = SC_STR("");
+    struct sc_str rest = reply, record = fn->record, text, name = fn->name;
     fn->returns = sc_record_find(&rest, "returns", &text) ? sc_type_from_json(an->a, text) : NULL;
     fn->is_deterministic = !sc_record_number(reply, "nondeterministic");
+    fn->is_never_null = sc_record_number(reply, "never null");
     if (fn->returns)
-        return NULL;
+        return sc_record_find(&rest, "resolved", &text) ? sc_record_append(an->a, &fn->record, "resolved", text) : NULL;
     (void)sc_record_find(&record, "class", &name);
     const char *reason =
         sc_record_find(&reply, "refusal", &text) ? sc_arena_str(an->a, text).p : "its type is unknown.";
@@ -57,16 +58,19 @@ static struct sc_error *read_description(struct sc_an *an, struct sc_str reply, 
                   {"functionName", sc_an_quote(an, &fn->name, 1)}, {"reason", reason});
 }
 
-/* Hive's functions may ask for the value of a constant. */
-static void put_parameter(struct sc_buf *b, const struct sc_expr *x) {
+/* Hive's functions and Catalyst's expressions may require a constant. One that fails is left to fail when it runs. */
+static void put_parameter(struct sc_an *an, struct sc_buf *b, const struct sc_expr *x) {
     struct sc_buf json = {0};
-    const bool is_constant = x->kind == SC_X_LITERAL && !x->value->null;
+    const bool is_plain = sc_type_is_numeric(x->type) || sc_type_is_string(x->type) || x->type->id == SC_T_BOOLEAN;
+    const struct sc_expr *text =
+        is_plain && sc_an_is_constant(x) ? sc_expr_cast(an->a, x, sc_type_of(SC_T_STRING), SC_ANSI) : NULL;
     sc_type_json(&json, x->type);
     sc_record_move(b, "type", &json);
-    if (is_constant && sc_type_is_string(x->type))
-        sc_record_put(b, "constant", x->value->s);
-    else if (is_constant && sc_type_is_integral(x->type))
-        sc_record_put_number(b, "constant", x->value->i);
+    sc_record_put_number(b, "nullable", x->nullable);
+    if (text)
+        sc_error_free(sc_an_fold(an, text, &text));
+    if (text && text->kind == SC_X_LITERAL && !text->value->null)
+        sc_record_put(b, "constant", text->value->s);
 }
 
 /* The analysis fails at first, and is repeated with a worker's answer. */
@@ -76,7 +80,7 @@ static struct sc_error *describe_class(struct sc_an *an, const struct sc_expr *c
     struct sc_buf types = {0}, request = {0};
     for (uint32_t i = 0; i < n; i++) {
         struct sc_buf parameter = {0};
-        put_parameter(&parameter, args[i]);
+        put_parameter(an, &parameter, args[i]);
         sc_record_move(&types, "parameter", &parameter);
     }
     sc_put_bytes(&request, fn->record.p, fn->record.n);
