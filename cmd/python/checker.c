@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "launch.h"
+#include "roles/executor/jvm/runtime.h"
 
 #define BOOTSTRAP "sparkc_check/bootstrap.py"
 
@@ -23,6 +24,8 @@ static struct sc_error *write_sources(int fd, const char **ret_bootstrap) {
         if (!strcmp(path, BOOTSTRAP))
             *ret_bootstrap = text;
     }
+    if (!write_field(fd, "sparkc-refusals.properties") || !write_field(fd, sc_jvm_refusals()))
+        return sc_error_io("write", "the checker's sources to memory");
     return NULL;
 }
 

@@ -6,6 +6,7 @@ usage: check_jvm.py [NAME ...]      (of a part, a case or a program)
 
 import difflib
 import functools
+import json
 import os
 import pty
 import re
@@ -27,6 +28,7 @@ from processes import run_tests
 
 SOURCES = Path(__file__).with_name("jvm")
 DATASET_PROGRAMS = "Report Lambdas Beans HiveFunctions Datasets Scalars Typed Groups Aggregators Streams Errors".split()
+LIBRARY_PROGRAMS = ["Internals"]
 RDD_PROGRAMS = ["Rdds", "RddFiles", "Classic"]
 ML_PROGRAMS = ["MlFeatures", "MlModels", "MlPipelines"]  # in Ml.scala
 TWO_EXECUTORS = "local-cluster[2,1,1024]"
@@ -72,7 +74,9 @@ def run_program(engine, master, name, home=jvm_programs.SPARK_HOME, root=None, m
         command = [*jvm_programs.SUBMIT[engine], *options, *more, application, root or directory]
         command += [jar("library"), "", "--x y"]
         env = jvm_programs.environment(STATE.name, home) | {"LC_ALL": "C.UTF-8", "TZ": "America/Los_Angeles"}
-        done = subprocess.run(command, cwd=directory, env=env, capture_output=True, text=True, timeout=WAIT_S)
+        done = subprocess.run(
+            command, cwd=directory, env=env, capture_output=True, text=True, errors="replace", timeout=WAIT_S
+        )
     return f"{done.stdout}exit {done.returncode}\n", done.stderr
 
 
@@ -99,8 +103,35 @@ def program(name):
 
 
 def the_oldest_release_of_spark_4(_):
-    for name in "Report", "Lambdas", "Typed", "Aggregators", "Streams", "Rdds", "RddFiles", "Classic", *ML_PROGRAMS:
+    for name in *DATASET_PROGRAMS, *LIBRARY_PROGRAMS, *RDD_PROGRAMS, *ML_PROGRAMS:
         compare(name, "local[2]", oldest_spark())
+
+
+def every_function_that_works_in_spark(scratch):
+    """Spark finds arguments that each method of `functions` accepts, and sparkc repeats those calls."""
+    expected, errors = run_program("spark", "local[2]", "Functions", root=scratch.directory)
+    assert expected.count("\n") > 500, errors[-3000:]
+    output, errors = run_program("sparkc", "local[2]", "Functions", root=scratch.directory)
+    difference = "".join(difflib.unified_diff(expected.splitlines(True), output.splitlines(True), n=0))
+    assert not difference, difference + errors[-3000:]
+
+
+def check_reports_what_is_refused(scratch):
+    source = SOURCES / "refused/Refused.scala"
+    application = jvm_programs.build(scratch.directory / "refused.jar", [SOURCES / "Cases.scala", source])
+    done = scratch.run("submit", "--class", "Refused", application, env=OWN)
+    refused = sorted(re.findall(r"UNSUPPORTED_FEATURE.*sparkc does not have (\S+)\. ", done.stdout))
+    assert len(refused) == source.read_text().count("() =>") - 1, done
+    for path in application, source:
+        findings = json.loads(scratch.run("check", "--json", path, env=OWN).stdout)["findings"]
+        reported = [
+            re.search(r"(uses|not have) ([\w.]+)[,.]", f["message"])[2] for f in findings if f["rule"] == "java"
+        ]
+        assert sorted(reported) == refused, (path, set(reported) ^ set(refused))
+    fine = json.loads(
+        scratch.run("check", "--json", SOURCES / "Internals.scala", SOURCES / "Shims.scala", env=OWN).stdout
+    )
+    assert not fine["summary"]["blockers"], fine
 
 
 def each_engine_loads_the_models_of_the_other(scratch):
@@ -367,7 +398,13 @@ PARTS = {
         sparks_scheduler_and_planner_never_run,
     ],
     "ml": [*map(program, ML_PROGRAMS), each_engine_loads_the_models_of_the_other],
-    "releases": [the_oldest_release_of_spark_4, delta_tables],
+    "oldest": [the_oldest_release_of_spark_4],
+    "libraries": [
+        *map(program, LIBRARY_PROGRAMS),
+        every_function_that_works_in_spark,
+        check_reports_what_is_refused,
+        delta_tables,
+    ],
     "applications": [
         crashes_and_exceptions_are_retried_on_a_cluster,
         time_in_the_jvm_is_not_called_pythons,

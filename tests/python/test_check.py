@@ -3,13 +3,17 @@
 import json
 import os
 import re
+import struct
+import sys
 import zipfile
+from pathlib import Path
 
 import pyspark
 import pytest
 from programs import SESSION, output
 from server import SPARKC
 
+REFUSALS = Path(__file__).parents[2] / "roles/common/conf/refusals.def"
 PRELUDE = SESSION + "sc = spark.sparkContext\ndf = spark.range(3)\n"
 # A program, and a part of the error that the engine gives.
 REFUSED = [
@@ -27,7 +31,9 @@ REFUSED = [
     ("df.selectExpr('id', 'no_such(id) AS x').collect()", "UNRESOLVED_ROUTINE"),
     ("df.where('no_such(id)').collect()", "UNRESOLVED_ROUTINE"),
     ("spark.conf.set('spark.sql.shuffle.partitions', 'many')", "INVALID_CONF_VALUE"),
-    ("spark.udf.registerJavaUDAF('f', 'a.B')", "UNSUPPORTED_FEATURE"),
+    ("spark.sql('FROM STREAM t WATERMARK c DELAY OF INTERVAL 1 DAY')", "UNSUPPORTED_FEATURE] "),
+    ("spark.sql('SELECT * FROM t CHANGES FROM VERSION 0')", "table_changes"),
+    ("spark.sql(\"CREATE TABLE o (a INT) USING csv OPTIONS (sep = ',' || ';')\")", "expression in OPTIONS"),
     ("jvm = sc._jvm\njvm.java.sql.DriverManager.getConnection('x')", "java.sql.DriverManager"),
     ("spark._jvm.java.lang.System.loadLibrary('x')", "loadLibrary"),
     ("sc._jsc.sc().listenerBus()", "listenerBus"),
@@ -40,6 +46,38 @@ REFUSED = [
     ("from pyspark.mllib import clustering\nclustering.KMeans.train(sc.parallelize([[1.0]]), 1)", "clustering.KMeans"),
     ("from pyspark.mllib.random import RandomRDDs\nRandomRDDs.normalRDD(sc, 1)", "pyspark.mllib"),
 ]
+STREAM = "spark.readStream.format('rate').load().writeStream.format('noop')"
+JDBC = "spark.read.format('jdbc').options(url='jdbc:postgresql:d', dbtable='t', {}).load()"
+CATALOG = "--conf=spark.sql.catalog.c"
+OPTIONS = [f"{CATALOG}=org.apache.iceberg.spark.SparkCatalog", f"{CATALOG}.type=hadoop", f"{CATALOG}.warehouse=w"]
+OPTIONS += ["--packages", "org.apache.spark:spark-avro_2.13:4.2.0"]
+# For each row of refusals.def, by its name or keyword.
+PROVOKED = {
+    "continuous": [f"{STREAM}.trigger(continuous='1 second').start()"],
+    "realTime": [f"{STREAM}.trigger(realTime='1 minute').start()"],
+    "changes": ["spark.read.changes('t').count()", "spark.readStream.changes('t').schema"],
+    "copyFromLocalToFs": ["spark.copyFromLocalToFs('cases/00.py', '/x')"],
+    "registerJavaUDAF": ["spark.udf.registerJavaUDAF('f', 'a.B')"],
+    "avroSchemaUrl": ["df.write.option('avroSchemaUrl', 's').format('avro').save('a')"],
+    "positionalFieldMatching": [
+        "df.write.save('b', 'avro', positionalFieldMatching=True)",
+        "spark.sql('CREATE TABLE p USING avro OPTIONS (positionalFieldMatching true) AS SELECT 1 a')",
+    ],
+    "withEventTimeOrder": [
+        "df.write.save('d', 'delta'); spark.readStream.format('delta').option('withEventTimeOrder', 'true').load('d')"
+        ".writeStream.format('noop').start().processAllAvailable()"
+    ],
+    **{
+        name: [JDBC.format(f"{name}='x'") + ".count()"]
+        for name in ("keytab", "principal", "hint", "connectionProvider")
+    },
+    "python_worker_logs": ["spark.tvf.python_worker_logs().count()", "spark.sql('FROM python_worker_logs()').count()"],
+    **{
+        name: [f"spark.sql('CALL c.system.{name}(1)')"]
+        for name in ("compute_partition_stats", "compute_table_stats", "rewrite_table_path")
+    },
+}
+REFUSED += [(code, "UNSUPPORTED_FEATURE") for programs in PROVOKED.values() for code in programs]
 ACCEPTED = """
     from py4j.java_gateway import java_import
     from pyspark.ml.feature import Tokenizer
@@ -80,6 +118,8 @@ ACCEPTED = """
     sc._jvm.org.apache.log4j.LogManager.getLogger("a").debug(df._jdf.queryExecution().toString())
     Tokenizer(inputCol="s", outputCol="w").transform(df.selectExpr("'a b' AS s")).collect()
     Statistics.colStats(sc.parallelize([HashingTF(4).transform(["a"])])).mean()
+    spark.readStream.format("delta").option("withEventTimeOrder", False).table("d").schema
+    spark.sql("SELECT CAST(NULL AS TIMESTAMP WITH LOCAL TIME ZONE) AS changes FROM range(1) watermark").collect()
     print("done")
 """
 
@@ -96,6 +136,11 @@ def brief(findings):
     return [" ".join(str(f[k]) for k in ("path", "cell", "line", "severity", "rule") if f[k]) for f in findings]
 
 
+def test_each_row_of_the_table_of_refusals_is_provoked():
+    rows = re.findall(r'(?m)^SC_REFUSAL\(\w+, (\w+), "[^"]*", "(\w+)", "(\w*)"', REFUSALS.read_text())
+    assert sorted(detail if kind == "CALL" and detail else name for kind, name, detail in rows) == sorted(PROVOKED)
+
+
 def test_the_engine_refuses_each_blocker(sandbox):
     for i, (code, _) in enumerate(REFUSED):
         sandbox.write(f"cases/{i:02}.py", PRELUDE, code)
@@ -110,7 +155,8 @@ def test_the_engine_refuses_each_blocker(sandbox):
             except Exception as e:
                 print(repr(str(e)))
     """
-    errors = output(sandbox.submit(program))
+    sandbox.write("run.py", program)
+    errors = output(sandbox.run(SPARKC, "submit", *OPTIONS, "run.py"))
     assert [(code, error) for (code, part), error in zip(REFUSED, errors, strict=True) if part not in error] == []
 
 
@@ -316,16 +362,33 @@ def test_connectors_in_packages(sandbox, package, source, of_package, of_source)
 
 
 def test_what_java_and_scala_cannot_do(sandbox):
+    def compiled(methods):
+        """The pool of constants, which begins with a long."""
+        pool = b"\5" + bytes(8)
+        for i, (owner, _, member) in enumerate(name.encode().partition(b"#") for name in methods):
+            pool += b"".join(struct.pack(">BH", 1, len(text)) + text for text in (owner, member))
+            at = 3 + 5 * i
+            pool += struct.pack(">BHBHHBHH", 7, at, 12, at + 1, at + 1, 10, at + 2, at + 3)
+        return b"\xca\xfe\xba\xbe" + struct.pack(">IH", 61, 3 + 5 * len(methods)) + pool
+
     def jar(name, classes):
         with zipfile.ZipFile(sandbox.write(name, ""), "w") as archive:
             for path, names in classes.items():
-                archive.writestr(path, "\0".join(names))
+                archive.writestr(path, compiled(names))
 
     session = "org/apache/spark/sql/SparkSession"
     supported = [f"org/apache/spark/{name}" for name in ("rdd/RDD", "graphx/Graph", "ml/Pipeline")]
-    jar("fine.jar", {"a/A.class": [session, *supported], "b/B.class": ["scala/Serializable"]})
+    plan = "org/apache/spark/sql/execution/QueryExecution#"
+    jar("fine.jar", {"a/A.class": [session, *supported, plan + "analyzed"], "b/B.class": ["scala/Serializable"]})
     jar("old.jar", {"a/A$.class": [session, "scala/collection/mutable/WrappedArray"]})
-    jar("stream.jar", {"a/A.class": ["org/apache/spark/streaming/StreamingContext"]})
+    jar("stream.jar", {"a/A.class": ["org/apache/spark/streaming/StreamingContext#<init>"]})
+    inside = {"org/apache/spark/sql/Shim.class": [plan + "executedPlan"]}
+    jar("tools.jar", inside)
+    jar("with-spark.jar", inside | {f"{session}.class": [session]})
+    with zipfile.ZipFile(sandbox.write("torn.jar", ""), "w") as archive:
+        whole = compiled(["org/apache/spark/rdd/RDD#count"])
+        for n in range(len(whole)):
+            archive.writestr(f"a/A{n}.class", whole[:n] + b"\7org/apache/spark/")
     sandbox.write("A.scala", "import org.apache.spark.sql._\n// a.barrier()\ndf.rdd.count()\nrdd.barrier()\n")
     sandbox.write("build.sbt", 'libraryDependencies += "org.apache.spark" %% "spark-sql"\nscalaVersion := "2.12.18"\n')
     findings = check(sandbox)
@@ -335,14 +398,23 @@ def test_what_java_and_scala_cannot_do(sandbox):
         "build.sbt 2 blocker java",
         "old.jar blocker java",
         "stream.jar blocker java",
+        "tools.jar blocker java",
     ]
     assert "a.A$ was compiled for Scala 2.12" in findings[3]["message"]
-    assert "a.A uses DStreams" in findings[4]["message"]
+    assert "a.A uses StreamingContext" in findings[4]["message"]
+    assert "sql.Shim uses QueryExecution.executedPlan" in findings[5]["message"]
     (lack,) = check(sandbox, "fine.jar", JAVA_HOME="/no/such/java")
     assert (lack["severity"], lack["remedy"]) == ("blocker", "Install a JDK 17 or later.")
     sandbox.write("next/jars/connect-repl/spark-connect-client-jvm_2.13-4.10.0.jar", "")
     (lack,) = check(sandbox, "fine.jar", SPARK_HOME=str(sandbox.directory / "next"))
     assert "has those of 4.10.0" in lack["message"]
+    packages = f".env/lib/python{sys.version_info[0]}.{sys.version_info[1]}/site-packages"
+    sandbox.write(f"{packages}/pyspark/__init__.py", "raise SystemExit")
+    sandbox.write(f"{packages}/pyspark/jars/connect-repl/spark-connect-client-jvm_2.13-4.11.0.jar", "")
+    (python := sandbox.directory / ".env/bin/python").parent.mkdir()
+    python.symlink_to(sys.executable)
+    (lack,) = check(sandbox, "fine.jar", SPARK_HOME="", PYSPARK_PYTHON=str(python), PYTHONPATH="")
+    assert "has those of 4.11.0" in lack["message"]
 
 
 @pytest.mark.parametrize(

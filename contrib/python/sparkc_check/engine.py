@@ -61,9 +61,14 @@ class Engine:
         line = self._process.stdout.readline()
         self._asked += 1
         if not line.endswith(b"\n"):
-            raise EngineError(f"the engine gave no answer about the {request[0]} {request[1][:200]!a}")
+            raise EngineError(f"the engine gave no answer about the {request[0]} {''.join(request[1:2])[:200]!a}")
         answer: Answer = json.loads(line)
         return answer
+
+    @functools.cached_property
+    def refused_calls(self) -> Answer:
+        """Rows of roles/common/conf/refusals.def."""
+        return [row for row in self.ask("refusals") if row["kind"] in ("call", "function")]
 
     @functools.cached_property
     def submit_options(self) -> dict[str, Option]:

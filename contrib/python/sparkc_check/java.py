@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import glob
-import importlib.util
+import importlib.machinery
 import os
 import re
 import shutil
+import site
+import sys
 import zipfile
 import zlib
-from typing import NamedTuple
 
+from . import java_members
 from .project import Place, Project
 
 CLASS_BYTES_MAX = 4 << 20
 JAR_BYTES_MAX = 1 << 30  # of its classes, unpacked
-LIBRARY_PACKAGES = ("org/apache/spark/", "scala/", "io/delta/", "org/apache/iceberg/")
+LIBRARY_PACKAGES = ("scala/", "io/delta/", "org/apache/iceberg/")
+SPARK = "org/apache/spark/"
+OF_SPARK_ITSELF = (f"{SPARK}SparkContext.class", f"{SPARK}sql/SparkSession.class")
 CLIENT_JAR = "jars/connect-repl/spark-connect-client-jvm_2.13-*.jar"
 KNOWN_RELEASE = re.compile(r"4\.[0-3]\.")
 # As in contrib/java/sparkc/shared/Failures.java.
@@ -26,48 +30,17 @@ BUILT_FOR_2_12 = re.compile(r"""\bspark-(sql|core)_2\.1[12]\b|(?i:scala[\w.]*ver
 REBUILD = "Build it with Scala 2.13 and Spark 4."
 
 
-class Refusal(NamedTuple):
-    what: str
-    remedy: str
-    in_source: str
-    in_class: bytes
-
-
-REFUSALS = (
-    Refusal(
-        "functions with state",
-        "Use an aggregation, or Python's applyInPandasWithState or transformWithState.",
-        r"\.((flatM|m)apGroupsWithState|transformWithState)\b",
-        rb"apGroupsWithState|transformWithState",
-    ),
-    Refusal(
-        "DStreams",
-        "Use Structured Streaming.",
-        r"\borg\.apache\.spark\.streaming\.",
-        rb"org/apache/spark/streaming/",
-    ),
-    Refusal(
-        "barrier stages or resource profiles",
-        "Use PySpark's barrier mode, or spark.task.cpus.",
-        r"\b(BarrierTaskContext|ResourceProfileBuilder)\b|\.barrier\(\)",
-        rb"org/apache/spark/(rdd/RDDBarrier|BarrierTaskContext|resource/ResourceProfileBuilder)",
-    ),
-    Refusal(
-        "plans or extensions of Catalyst",
-        "Use the Dataset API, or SQL.",
-        r"\borg\.apache\.spark\.sql\.(classic|catalyst\.(plans\.logical|rules))\.|\bSparkSessionExtensions\b",
-        rb"org/apache/spark/sql/(classic/|catalyst/(plans/logical|rules)/|SparkSessionExtensions)",
-    ),
-)
-
-
 def _has_java() -> bool:
     home = os.environ.get("JAVA_HOME")
     return bool(shutil.which("java", path=os.path.join(home, "bin") if home else None))
 
 
 def _release_of_jars() -> str | None:
-    pyspark = importlib.util.find_spec("pyspark")
+    """The checker runs without `site`, which would execute .pth files, so it looks where that module would."""
+    environment = os.path.dirname(os.path.dirname(sys.executable))
+    paths = [*filter(None, os.environ.get("PYTHONPATH", "").split(os.pathsep)), *site.getsitepackages([environment])]
+    paths += [site.getusersitepackages(), *site.getsitepackages()]
+    pyspark = importlib.machinery.PathFinder.find_spec("pyspark", paths)
     homes = [os.environ.get("SPARK_HOME"), *((pyspark and pyspark.submodule_search_locations) or ())]
     jars = [jar for home in homes if home for jar in glob.glob(os.path.join(glob.escape(home), CLIENT_JAR))]
     return jars[0].rpartition("_2.13-")[2][: -len(".jar")] if jars else None
@@ -102,10 +75,9 @@ def read_source(project: Project, text: str, path: str) -> None:
     place = Place(path, 0, _line_of(code, imports))
     project.add(place, "unchecked", "language", "The SQL, data sources and settings of this code are not checked.")
     require_runtime(project, place)
-    for refusal in REFUSALS:
-        if found := re.search(refusal.in_source, code):
-            message = f"sparkc has no {refusal.what} in Java or Scala."
-            project.add(Place(path, 0, _line_of(code, found)), "blocker", "java", message, refusal.remedy)
+    for at, refusal in java_members.table(project.tables.java_refusals).in_source(code):
+        message = f"sparkc does not have {refusal.name}."
+        project.add(Place(path, 0, code.count("\n", 0, at) + 1), "blocker", "java", message, refusal.remedy)
 
 
 def read_build(project: Project, text: str, path: str) -> None:
@@ -115,9 +87,10 @@ def read_build(project: Project, text: str, path: str) -> None:
 
 
 def _read_classes(project: Project, jar: zipfile.ZipFile, place: Place) -> None:
-    entries = [
-        e for e in jar.infolist() if e.filename.endswith(".class") and not e.filename.startswith(LIBRARY_PACKAGES)
-    ]
+    """Libraries put classes into Spark's packages to reach its private members, so those count unless Spark is here."""
+    has_spark = not set(OF_SPARK_ITSELF).isdisjoint(jar.namelist())
+    skipped = (*LIBRARY_PACKAGES, SPARK) if has_spark else LIBRARY_PACKAGES
+    entries = [e for e in jar.infolist() if e.filename.endswith(".class") and not e.filename.startswith(skipped)]
     if sum(min(entry.file_size, CLASS_BYTES_MAX) for entry in entries) > JAR_BYTES_MAX:
         project.add(place, "unchecked", "file", f"Its classes have more than {JAR_BYTES_MAX >> 20} MiB.")
         return
@@ -125,16 +98,14 @@ def _read_classes(project: Project, jar: zipfile.ZipFile, place: Place) -> None:
     for entry in entries:
         with jar.open(entry) as file:
             code = file.read(CLASS_BYTES_MAX)
-        if b"org/apache/spark/" not in code:
+        if SPARK.encode() not in code:
             continue
         name = entry.filename.removesuffix(".class").replace("/", ".")
         require_runtime(project, place)
         if OF_SCALA_2_12.search(code):
             problems.setdefault("was compiled for Scala 2.12, but Spark 4 requires Scala 2.13", (name, REBUILD))
-        for refusal in REFUSALS:
-            if re.search(refusal.in_class, code):
-                what = f"uses {refusal.what}, which sparkc does not have in Java or Scala"
-                problems.setdefault(what, (name, refusal.remedy))
+        for refusal in java_members.table(project.tables.java_refusals).in_class(code):
+            problems.setdefault(f"uses {refusal.name}, which sparkc does not have", (name, refusal.remedy))
     for what, (name, remedy) in problems.items():
         project.add(place, "blocker", "java", f"The class {name} {what}.", remedy)
 

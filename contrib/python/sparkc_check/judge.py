@@ -198,6 +198,13 @@ class Judge:
             answer = self._engine.ask("source", format_name, name)
             self._relay(use, "option", [item for item in answer if item["kind"] == "warning"])
 
+    def option_value(self, use: Use, name: str, format_name: str, value: str) -> None:
+        for item in self._engine.ask("option", format_name, name, value):
+            self._add(use, "unchecked" if HOLE in value else "blocker", "option", item["message"])
+
+    def refused(self, use: Use, message: str) -> None:
+        self._add(use, "unchecked" if HOLE in message else "blocker", "sql", message)
+
     def path(self, use: Use, path: str) -> None:
         if scheme := re.match(r"([A-Za-z][\w+.-]+):/", path):
             self._relay(use, "path", self._engine.ask("scheme", scheme[1]), "Use a file system of docs/storage.md.")

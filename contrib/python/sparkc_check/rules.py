@@ -19,7 +19,6 @@ NOT_OPTIONS = ("path", "paths", "schema", "format", "partitionBy", "name", "mode
 SETTERS = ("config", "set", "setConf", "setIfMissing", "setSystemProperty")
 PATH_METHODS = ("textFile", "wholeTextFiles", "binaryFiles", "saveAsTextFile", "setCheckpointDir")
 JAVA_FUNCTIONS = ("registerJavaFunction", "registerJavaUDAF")
-NO_JAVA = "Port it to a pandas_udf, or to an Aggregator in a Java or Scala application."
 
 
 class Rules:
@@ -116,6 +115,7 @@ class Rules:
     def call(self, call: Call) -> Chain:
         chain = call.callee
         self._mentions(call)
+        self._refused_by_engine(call)
         if chain.source:
             is_method = chain.names[-1] in READERS_AND_WRITERS  # of a file or a model
             return chain._replace(source=None if is_method else self._source(call, chain.source))
@@ -167,7 +167,8 @@ class Rules:
         name, first = call.callee.names[-1], call.get(0)
         if not self._is_spark and name in FORMAT_METHODS:
             return None
-        keywords = [Text(k, call.line, call.line, self.cell) for k in call.keywords if k not in NOT_OPTIONS]
+        given = [(k, value) for k, value in call.keywords.items() if k not in NOT_OPTIONS]
+        keywords = [(Text(k, call.line, call.line, self.cell), text_of(value)) for k, value in given]
         chosen = call.keywords.get("format")
         if name == "format":
             chosen = self._text(call.get(0, "source"), call.line)
@@ -179,14 +180,16 @@ class Rules:
             self._use("source", chosen)
             source = source._replace(format=chosen.value)
         if name == "option" and isinstance(key := call.get(0, "key"), Text):
-            source = source._replace(options=(*source.options, key))
+            source = source._replace(options=(*source.options, (key, text_of(call.get(1, "value")))))
             if key.value in ("path", "checkpointLocation"):
                 self._path_use(call.get(1, "value"))
         elif name == "options" or name in FORMAT_METHODS or name in ("load", "save"):
             source = source._replace(options=(*source.options, *keywords))
-        if source.format and not source.is_stream:  # a stream takes options of its own before the format sees them
-            for option in source.options:
-                self._use("option", option, source.format)
+        if source.format:
+            for option, value in source.options:
+                self._use("option_value", option, source.format, value)
+                if not source.is_stream:  # a stream takes options of its own before the format sees them
+                    self._use("option", option, source.format)
             source = source._replace(options=())
         if name in ("saveAsTable", "toTable", "table", "insertInto"):
             self._table(first)
@@ -230,15 +233,22 @@ class Rules:
 
     def _registration(self, call: Call) -> None:
         owner, name = call.callee.names[-2:]
-        if name == "registerJavaUDAF":
-            self._refuse(call.line, "jvm", "sparkc does not run a UserDefinedAggregateFunction.", NO_JAVA)
-        elif name == "registerJavaFunction":
+        if name == "registerJavaFunction":
             self._project.use("required_jar", self._place(call.line), HOLE)
         if name in JAVA_FUNCTIONS or name == "registerFunction" or (name == "register" and owner in ("udf", "udtf")):
             self._project.functions.add(text_of(call.get(0, "name")).lower())
         elif name == "register" and owner == "dataSource":
             cls = call.get(0, "dataSource")
             self._project.registered_classes.add(cls.names[-1] if isinstance(cls, Chain) else HOLE)
+
+    def _refused_by_engine(self, call: Call) -> None:
+        *before, name = call.callee.names
+        for row in self._project.engine.refused_calls:
+            if name != row["name"] or not (before and self._may_be_spark(call.callee)):
+                continue
+            has_owner = not row["owner"] or not set(row["owner"].split("|")).isdisjoint(before)
+            if has_owner and (not row["detail"] or row["detail"] in call.keywords):
+                self._refuse(call.line, "api", f"This is not supported: {row['feature']}.", "")
 
     def _refused_method(self, call: Call) -> None:
         chain, name = call.callee, call.callee.names[-1]

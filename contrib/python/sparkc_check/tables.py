@@ -78,6 +78,10 @@ class Tables:
                     found[name] = owner, remedy
         return found
 
+    @functools.cached_property
+    def java_refusals(self) -> str:
+        return self._sources["sparkc-refusals.properties"]
+
     def jvm_remedy(self, name: str) -> str:
         """That module is the one that imports nothing of sparkc or PySpark, so it can run."""
         members: dict[str, Any] = {}

@@ -25,7 +25,7 @@ class Source(NamedTuple):
 
     is_stream: bool
     format: str = ""
-    options: tuple[Text, ...] = ()  # the names that have not been judged yet
+    options: tuple[tuple[Text, str], ...] = ()  # the names and values that have not been judged yet
 
 
 class Chain(NamedTuple):

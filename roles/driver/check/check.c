@@ -11,6 +11,7 @@
 #include "roles/driver/ml/core/registry.h"
 #include "roles/driver/tables/provider.h"
 #include "uses.h"
+#include "roles/common/conf/refusals.h"
 
 struct request {
     struct sc_checker *checker;
@@ -118,6 +119,26 @@ static struct sc_error *source(struct request *r) {
     return NULL;
 }
 
+static struct sc_error *option(struct request *r) {
+    return sc_refuse_options(sc_format_short_name(r->args[0]), &(struct sc_option){r->args[1], r->args[2]}, 1);
+}
+
+static struct sc_error *refusals(struct request *r) {
+    static const char *const kinds[] = {[SC_REFUSED_CALL] = "call",
+                                        [SC_REFUSED_OPTION] = "option",
+                                        [SC_REFUSED_FUNCTION] = "function",
+                                        [SC_REFUSED_PROCEDURE] = "procedure"};
+    for (const struct sc_refusal *row = sc_refusals; row < sc_refusals + SC_REFUSAL_COUNT; row++) {
+        open_item(r->out, kinds[row->kind]);
+        sc_json_string(r->out, "owner", row->owner);
+        sc_json_string(r->out, "name", row->name);
+        sc_json_string(r->out, "detail", row->detail);
+        sc_json_string(r->out, "feature", row->feature);
+        sc_json_close(r->out, '}');
+    }
+    return NULL;
+}
+
 static bool is_built_in_library(struct sc_str key, struct sc_str item) {
     if (sc_str_eqc(key, "spark.jars") && !sc_is_ivy_uri(item))
         return sc_is_built_in_jar(item);
@@ -166,6 +187,7 @@ static const struct kind {
     {"split", 1, split},       {"statement", 1, statement}, {"expression", 1, expression},
     {"function", 1, function}, {"source", 1, source},       {"setting", 2, setting},
     {"key", 1, key},           {"scheme", 1, scheme},       {"ml", 1, ml_class},
+    {"option", 3, option},     {"refusals", 0, refusals},
 };
 
 struct sc_error *sc_checker_answer(struct sc_checker *c, const struct sc_str *request, size_t n, struct sc_buf *out) {

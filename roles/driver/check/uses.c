@@ -1,9 +1,11 @@
 #include "uses.h"
 
 #include "base/json_writer.h"
+#include "base/warn.h"
 #include "roles/driver/catalog/catalog.h"
 #include "roles/driver/compiler/builtins.h"
 #include "roles/driver/compiler/compile.h"
+#include "roles/common/conf/refusals.h"
 
 /* A node may have several parents, so that a walk of nested CASE x WHEN … would take exponential time. */
 #define VISITS_MAX 4000000u
@@ -43,6 +45,16 @@ static void put_use(struct walk *w, const char *kind, struct sc_error_place at, 
     close_use(w);
 }
 
+/* Takes the error, which may be NULL. */
+static void put_refusal(struct walk *w, struct sc_error_place at, struct sc_error *e) {
+    char message[SC_WARNING_MAX_BYTES];
+    if (!e)
+        return;
+    sc_error_message(e, message, sizeof message);
+    put_use(w, "refused", at, (const struct sc_str[]){sc_str_c(message)}, 1);
+    sc_error_free(e);
+}
+
 static void put_path(struct walk *w, struct sc_error_place at, struct sc_str path) {
     if (path.n)
         put_use(w, "path", at, &path, 1);
@@ -52,6 +64,7 @@ static void put_source(struct walk *w, struct sc_error_place at, struct sc_str f
                        uint32_t n) {
     if (!format.n)
         return;
+    put_refusal(w, at, sc_refuse_options(format, options, n));
     open_use(w, "source", at);
     sc_json_str(w->out, NULL, format);
     for (uint32_t i = 0; i < n; i++)
@@ -153,6 +166,8 @@ static void walk_rel(struct walk *w, const struct sc_ast_rel *r) {
         walk_exprs(w, r->values.rows, r->values.n);
         break;
     case SC_R_FUNCTION:
+        if (r->function->name.n == 1)
+            put_refusal(w, r->at, sc_refuse_name(SC_REFUSED_FUNCTION, r->function->name.parts[0]));
         walk_expr(w, r->function);
         break;
     case SC_R_SELECT:
@@ -281,6 +296,10 @@ static void walk_statement(struct walk *w, const struct sc_ast_statement *s) {
         if (s->alter.what != SC_O_SCHEMA)
             put_table(w, &s->alter.name);
         walk_query(w, s->alter.query);
+        break;
+    case SC_S_CALL:
+        if (s->call.name.n)
+            put_refusal(w, s->at, sc_refuse_name(SC_REFUSED_PROCEDURE, s->call.name.parts[s->call.name.n - 1]));
         break;
     case SC_S_CACHE:
         walk_query(w, s->cache.query);

@@ -1,6 +1,7 @@
 /* One relation after another: finding it in the caches, calling its handler, analyzing the tree. */
 #include "keep.h"
 #include "roles/common/expr/eval/program.h"
+#include "roles/common/conf/refusals.h"
 
 #define COLLECTED_BYTES_MAX ((size_t)1 << 30)
 
@@ -166,6 +167,8 @@ static struct sc_error *dispatch(struct sc_df_planner *p, const Connect__Relatio
     case CONNECT__RELATION__REL_TYPE_ML_RELATION:
     case CONNECT__RELATION__REL_TYPE_EXTENSION:
         return p->plan_other ? p->plan_other(p->arg, r, ret) : unsupported(r);
+    case CONNECT__RELATION__REL_TYPE_RELATION_CHANGES:
+        return sc_refuse(SC_REFUSAL_CHANGES);
     default:
         return unsupported(r);
     }

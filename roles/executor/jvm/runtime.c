@@ -270,3 +270,10 @@ struct sc_error *sc_jvm_command(struct sc_arena *a, const struct sc_jvm_request 
     SC_TRY(add_tuning(l, ret));
     return add_options(a, ret, request->options);
 }
+
+const char *sc_jvm_refusals(void) {
+    for (size_t i = 0; i < SC_COUNTOF(java_files); i++)
+        if (!strcmp(java_files[i].path, "sparkc-refusals.properties"))
+            return java_files[i].text;
+    return "";
+}

@@ -29,4 +29,7 @@ struct sc_jvm_command {
 /* The result lies in `a`. It blocks for seconds when it compiles. Errors: JAVA_SETUP, with the remedy. */
 struct sc_error *sc_jvm_command(struct sc_arena *a, const struct sc_jvm_request *request, struct sc_jvm_command *ret);
 
+/* The text of contrib/java/sparkc-refusals.properties, which is static. */
+const char *sc_jvm_refusals(void);
+
 #endif

@@ -1,21 +1,13 @@
 #include "type.h"
 
 #include "../forms.h"
-
-/* What would change the meaning of the bytes is not passed over. */
-static struct sc_error *refuse_others(const struct sc_option *o, uint32_t n) {
-    const struct sc_option *url = sc_option_find(o, n, "avroSchemaUrl"), *by_place = sc_option_find(o, n, "positionalFieldMatching");
-    bool places = false;
-    if (url) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option avroSchemaUrl (pass the schema itself in avroSchema)"});
-    if (by_place) SC_TRY(sc_option_bool(by_place, &places));
-    return places ? SC_ERR(UNSUPPORTED_FEATURE, {"feature", "the option positionalFieldMatching (fields are matched by name)"}) : NULL;
-}
+#include "roles/common/conf/refusals.h"
 
 struct sc_error *sc_avro_options_read(const struct sc_option *o, uint32_t n, struct sc_avro_options *ret) {
     const struct sc_option *x;
     int64_t depth = 0;
     *ret = (struct sc_avro_options){.prefix = SC_STR("member_")};
-    SC_TRY(refuse_others(o, n));
+    SC_TRY(sc_refuse_options(SC_STR("avro"), o, n));
     if ((x = sc_option_find(o, n, "avroSchema"))) ret->schema = x->value;
     if ((x = sc_option_find(o, n, "stableIdentifierPrefixForUnionType"))) ret->prefix = x->value;
     if ((x = sc_option_find(o, n, "enableStableIdentifiersForUnionType"))) SC_TRY(sc_option_bool(x, &ret->stable));

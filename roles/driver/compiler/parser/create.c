@@ -104,7 +104,7 @@ static struct sc_error *table_clause(struct sc_parser *p, struct sc_ast_create *
     SC_TRY(clause(p, c, ret));
     if (*ret) return NULL;
     *ret = true;
-    if (sc_p_take_kw(p, SC_KW_OPTIONS)) return sc_p_options(p, &c->options, &c->n_options);
+    if (sc_p_take_kw(p, SC_KW_OPTIONS)) return sc_p_table_options(p, &c->options, &c->n_options);
     if (sc_p_take_kw(p, SC_KW_LOCATION)) return sc_p_string(p, &c->location);
     if (sc_p_take_kw2(p, SC_KW_PARTITIONED, SC_KW_BY)) return partitioned_by(p, c);
     if (sc_p_take_kw2(p, SC_KW_CLUSTERED, SC_KW_BY)) return clustered_by(p, c);

@@ -120,10 +120,12 @@ static struct sc_error *time_type(struct sc_parser *p, uint32_t from, bool times
         SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
         if (precision > 6) return sc_error_at(SC_ERR(TIME_PRECISION, {"precision", SC_F("%" PRIu64, precision)}), sc_p_place(p, from));
     }
-    bool without = sc_p_take_kw2(p, SC_KW_WITHOUT, SC_KW_TIME);
+    const uint32_t local = timestamp ? sc_p_words(p, "WITH LOCAL TIME ZONE") : 0;
+    p->at += local;
+    bool without = !local && sc_p_take_kw2(p, SC_KW_WITHOUT, SC_KW_TIME);
     if (without) SC_TRY(sc_p_expect_kw(p, SC_KW_ZONE));
     if (!timestamp) return new_type(p, (struct sc_type){.id = SC_T_TIME, .precision = (uint8_t)precision}, ret);
-    *ret = sc_type_of(without || p->timestamp_ntz ? SC_T_TIMESTAMP_NTZ : SC_T_TIMESTAMP);
+    *ret = sc_type_of(without || (p->timestamp_ntz && !local) ? SC_T_TIMESTAMP_NTZ : SC_T_TIMESTAMP);
     return NULL;
 }
 

@@ -50,7 +50,7 @@ static struct sc_error *parse(struct sc_arena *a, const struct sc_conf *conf, co
     struct sc_ast_statement *s = SC_NEW(a, struct sc_ast_statement);
     SC_TRY_ALLOC(s);
     s->text = t->text;
-    SC_TRY(with_text(statement(&p, s), t->text));
+    SC_TRY(with_text(sc_p_name_missing(&p, statement(&p, s)), t->text));
     s->at = sc_p_place(&p, 0);
     s->n_params = p.n_params;
     s->n_named_params = p.n_named;
@@ -111,7 +111,7 @@ static struct sc_error *whole_expression(struct sc_arena *a, const struct sc_con
     struct sc_error *e = rule(&p, ret);
     if (!e) e = sc_p_expect(&p, SC_TK_END);
     if (!e && t.text.n != text.n) e = SC_ERR(PARSE_SYNTAX, {"error", "';'"}, {"hint", ""}); /* more than one statement */
-    return with_text(e, text);
+    return with_text(sc_p_name_missing(&p, e), text);
 }
 
 struct sc_error *sc_parse_check(struct sc_arena *a, const struct sc_conf *conf, struct sc_str text) {

@@ -211,9 +211,13 @@ struct sc_error *sc_p_inner(struct sc_parser *p, struct sc_str text, struct sc_a
 bool sc_p_begins_script(const struct sc_parser *p);
 struct sc_error *sc_p_no_cursor(const struct sc_parser *p); /* the error when a statement on a cursor begins here, outside of a script */
 struct sc_error *sc_p_options(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n); /* (k = v, k2 v2), each key once */
+struct sc_error *sc_p_table_options(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n); /* where Spark takes expressions too */
 struct sc_error *sc_p_keys(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n);    /* (k, k2) */
 /* Options that become properties of a table or schema: some names are taken. */
 struct sc_error *sc_p_properties(struct sc_parser *p, bool of_table, const struct sc_option **ret, uint32_t *ret_n);
+
+/* Takes an error; one of syntax becomes UNSUPPORTED_FEATURE if the text has a form of Spark's that is missing here (missing.c). */
+struct sc_error *sc_p_name_missing(const struct sc_parser *p, struct sc_error *e);
 
 /* ---- serde.c ---- */
 struct sc_p_storage { /* the ROW FORMAT and STORED AS clauses of a statement; zeroed: none */

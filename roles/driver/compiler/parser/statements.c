@@ -55,6 +55,29 @@ static struct sc_error *options(struct sc_parser *p, bool with, const struct sc_
 }
 
 struct sc_error *sc_p_options(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n) { return options(p, true, ret, ret_n); }
+
+static struct sc_error *skip_option_expressions(struct sc_parser *p) {
+    struct sc_ast_expr *value;
+    struct sc_str key;
+    SC_TRY(sc_p_expect(p, SC_TK_LPAREN));
+    do {
+        SC_TRY(option_key(p, &key));
+        sc_p_take(p, SC_TK_EQ);
+        SC_TRY(sc_p_expr(p, &value));
+    } while (sc_p_take(p, SC_TK_COMMA));
+    return sc_p_expect(p, SC_TK_RPAREN);
+}
+
+struct sc_error *sc_p_table_options(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n) {
+    struct sc_parser again = *p;
+    struct sc_error *e = sc_p_options(p, ret, ret_n);
+    if (!e || e->cls != SC_E_PARSE_SYNTAX) return e;
+    const struct sc_error_place at = e->at;
+    sc_error_free(e);
+    SC_TRY(skip_option_expressions(&again));
+    return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", "an expression in OPTIONS; give its value"}), at);
+}
+
 struct sc_error *sc_p_keys(struct sc_parser *p, const struct sc_option **ret, uint32_t *ret_n) { return options(p, false, ret, ret_n); }
 
 /* What has a clause of its own is no property. */

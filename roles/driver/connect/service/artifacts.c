@@ -13,6 +13,7 @@
 #include "roles/common/storage/storage.h"
 #include "roles/driver/app/side_data.h"
 #include "service.h"
+#include "roles/common/conf/refusals.h"
 
 #define NAME_BYTES_MAX 1024u
 #define ARTIFACTS_MAX 100000u /* of a session */
@@ -78,7 +79,7 @@ static struct sc_error *check_name(const char *name) {
     if (s.n > NAME_BYTES_MAX)
         return bad_name(name, SC_F("it is longer than %u bytes", NAME_BYTES_MAX));
     if (sc_str_starts(s, SC_STR("forward_to_fs/")))
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "copyFromLocalToFs; copy the file with the system's own tools"});
+        return sc_refuse(SC_REFUSAL_COPY_TO_FS);
     for (size_t i = 0; i < SC_COUNTOF(stored); i++)
         known |= sc_str_starts(s, sc_str_c(stored[i]));
     if (!known)

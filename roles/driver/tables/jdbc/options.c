@@ -7,6 +7,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/driver/compiler/compile.h"
 #include "roles/driver/tables/options.h"
+#include "roles/common/conf/refusals.h"
 
 #define DEFAULT_BATCH_ROWS 1000
 
@@ -108,18 +109,14 @@ static uint8_t take_isolation(struct reading *r) {
 static void take_inert(struct reading *r) {
     static const char *const flags[] = {"pushDownAggregate", "pushDownOffset", "pushDownTableSample", "pushDownJoin",
                                         "refreshKrb5Config"};
-    static const char *const refused[] = {"keytab", "principal", "hint"};
-    const char *provider = take(r, "connectionProvider");
-    (void)take(r, "driver");
-    (void)take(r, "path");
-    (void)take(r, SC_JDBC_CONNECTION);
+    static const char *const texts[] = {"keytab", "principal",       "hint", "connectionProvider", "driver",
+                                        "path",   SC_JDBC_CONNECTION};
     for (size_t i = 0; i < SC_COUNTOF(flags); i++)
         (void)take_bool(r, flags[i], false);
-    for (size_t i = 0; i < SC_COUNTOF(refused); i++)
-        if (take_text(r, refused[i]) && !r->error)
-            r->error = SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the JDBC option %s", refused[i])});
-    if (provider && strcmp(provider, "basic") && !r->error)
-        r->error = SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a JDBC connectionProvider other than basic"});
+    for (size_t i = 0; i < SC_COUNTOF(texts); i++)
+        (void)take(r, texts[i]);
+    if (!r->error)
+        r->error = sc_refuse_options(SC_STR("jdbc"), r->v, r->n);
 }
 
 static struct sc_error *translate(struct sc_arena *a, const char **sql) {

@@ -8,6 +8,7 @@
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/value/string/collator.h"
+#include "roles/common/conf/refusals.h"
 
 static struct sc_error *no_reference(const struct sc_typed *x, struct sc_an *an) {
     return sc_error_at(SC_ERR(INLINE_TABLE_EXPR, {"expr", sc_an_sql(an, x->label)}), x->at);
@@ -321,7 +322,6 @@ bool sc_an_gives_table(struct sc_str name) {
 }
 
 struct sc_error *sc_an_table_function(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
-    static const char *const later[] = {"python_worker_logs"};
     const struct sc_ast_expr *x = r->function;
     struct sc_ast_expr named = *x;
     if (x->name.identifier) {
@@ -332,8 +332,8 @@ struct sc_error *sc_an_table_function(struct sc_an *an, const struct sc_around *
     if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "sql_keywords")) return sql_keywords(an, x, ret);
     if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], "collations")) return collations(an, x, ret);
     if (sc_an_is_generator(x)) return sc_an_table_generator(an, around, x, ret);
-    for (size_t i = 0; i < SC_COUNTOF(later); i++)
-        if (x->name.n == 1 && sc_str_ieqc(x->name.parts[0], later[i])) return sc_an_unsupported(SC_F("the table-valued function %s", later[i]), x->at);
+    struct sc_error *refusal = x->name.n == 1 ? sc_refuse_name(SC_REFUSED_FUNCTION, x->name.parts[0]) : NULL;
+    if (refusal) return sc_error_at(refusal, x->at);
     bool found;
     SC_TRY(sc_an_python_table(an, around, r, x, ret, &found));
     if (found) return NULL;

@@ -5,6 +5,7 @@
 #include "roles/driver/planner/sources/sources.h"
 #include "roles/driver/session/sharing.h"
 #include "streaming.h"
+#include "roles/common/conf/refusals.h"
 
 #define TRIGGER(name) CONNECT__WRITE_STREAM_OPERATION_START__TRIGGER_##name
 #define DESTINATION(name) CONNECT__WRITE_STREAM_OPERATION_START__SINK_DESTINATION_##name
@@ -37,9 +38,9 @@ static struct sc_error *set_trigger(const message *m, struct sc_stream_spec *spe
         spec->trigger = SC_TRIGGER_ONCE;
         return NULL;
     case TRIGGER(CONTINUOUS_CHECKPOINT_INTERVAL):
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "continuous triggers; use processingTime"});
+        return sc_refuse(SC_REFUSAL_CONTINUOUS);
     case TRIGGER(REAL_TIME_BATCH_DURATION):
-        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "real-time triggers of streaming queries; use processingTime"});
+        return sc_refuse(SC_REFUSAL_REAL_TIME);
     default:
         return NULL;
     }

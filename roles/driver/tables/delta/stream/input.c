@@ -4,6 +4,7 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/driver/tables/options.h"
+#include "roles/common/conf/refusals.h"
 
 #define DEFAULT_MAX_FILES 1000
 
@@ -94,12 +95,8 @@ static struct sc_error *take_option(const struct sc_delta_table *d, struct sc_op
         in->excluded = o.value;
         return check_pattern(d, o);
     }
-    if (sc_str_ieqc(o.key, "withEventTimeOrder") && sc_str_ieqc(o.value, "false"))
-        return NULL;
     if (sc_str_ieqc(o.key, "withEventTimeOrder"))
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "the option withEventTimeOrder of streams from Delta tables; read the table's first "
-                                  "rows in one batch, with a large maxFilesPerTrigger"});
+        return sc_refuse_options(SC_STR("delta"), &o, 1);
     bool is_taken;
     SC_TRY(take_tracking_option(d, o, &in->tracking, &is_taken));
     return is_taken ? NULL : sc_options_append(d->x->a, &in->table.options, &in->table.n_options, o.key, o.value);

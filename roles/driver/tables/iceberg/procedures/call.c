@@ -8,6 +8,7 @@
 #include "roles/driver/query/query.h"
 #include "roles/driver/session/variables.h"
 #include "roles/driver/tables/objects.h"
+#include "roles/common/conf/refusals.h"
 
 static const struct procedure {
     const char *name, *parameters, *columns;
@@ -173,19 +174,8 @@ static struct sc_error *run_recorded(const struct procedure *p, struct sc_iceber
 }
 
 static struct sc_error *not_found(const struct sc_ast_procedure_call *call) {
-    static const struct {
-        const char *name, *alternative;
-    } missing[] = {
-        {"compute_partition_stats", "query the metadata table `partitions` instead"},
-        {"compute_table_stats",
-         "plans use the counts and bounds in the manifests; for distinct values, query approx_count_distinct"},
-        {"rewrite_table_path", "copy the rows with CREATE TABLE … LOCATION … AS SELECT"},
-    };
     const struct sc_str name = call->name.parts[call->name.n - 1];
-    for (size_t i = 0; i < SC_COUNTOF(missing); i++)
-        if (sc_str_ieqc(name, missing[i].name))
-            return SC_ERR(UNSUPPORTED_FEATURE,
-                          {"feature", SC_F("Iceberg's procedure %s; %s", missing[i].name, missing[i].alternative)});
+    SC_TRY(sc_refuse_name(SC_REFUSED_PROCEDURE, name));
     return sc_error_at(SC_ERR(ROUTINE_NOT_FOUND, {"routineName", SC_F("`" SC_STR_FMT "`", SC_STR_ARG(name))},
                               {"searchPath", "[`system`]"}),
                        call->name.at);
