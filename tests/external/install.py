@@ -6,6 +6,7 @@ import sys
 
 import check_clients
 import check_jvm
+import check_jvm_libraries
 import check_versions
 import check_wheel
 import connector_servers
@@ -60,6 +61,7 @@ INSTALLERS = {
     "image": [servers.image_wheels],
     "jdbc": [databases.driver_jars, databases.old_postgresql_programs, databases.mysql_programs],
     "jvm": [check_jvm.install],
+    "jvm_libraries": [check_jvm_libraries.install],
     "kafka": [kafka_broker.broker_jars, lambda: kafka_broker.spark_connector(pyspark.__version__)],
     "kubernetes": [node.install, spark_operator.install],
     "mesos": [cluster.install],

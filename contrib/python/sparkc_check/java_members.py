@@ -37,10 +37,9 @@ class Refusal(NamedTuple):
     remedy: str
 
 
-def _api_name(name: str) -> str:
+def _simple(name: str) -> str:
     """Programs are compiled against the API or against Spark's classic classes, and the table names Connect's."""
-    name = name.replace("/", ".").removeprefix("org.apache.spark.").removesuffix("$")
-    return re.sub(r"^sql\.(connect|classic)\.", "sql.", name)
+    return re.split(r"[./]", name)[-1].removesuffix("$")
 
 
 def _methods(code: bytes) -> Iterator[tuple[str, str]]:
@@ -69,33 +68,29 @@ class Table:
     def __init__(self, text: str) -> None:
         self._remedies: dict[str, dict[str, str]] = {}  # of each class and member; empty for one that works
         for owner, members, remedy in re.findall(r"(?m)^([\w.$]+)#(\S+) = +(.*)", re.sub(r"\\\n *", "", text)):
-            own = self._remedies.setdefault(_api_name(owner), {})
+            own = self._remedies.setdefault(_simple(owner), {})
             own.update({name.strip("-?"): "" if name.startswith("-") else remedy for name in members.split(",")})
 
     def _refusal(self, owner: str, member: str) -> Refusal | None:
         own = self._remedies.get(owner, {})
         is_covered = member not in (CONSTRUCTOR, *OF_OBJECT)
         remedy = own.get(member, own.get(ANY, "") if is_covered else "")
-        simple = owner.rpartition(".")[2]
-        return Refusal(simple if member == CONSTRUCTOR else f"{simple}.{member}", remedy) if remedy else None
+        return Refusal(owner if member == CONSTRUCTOR else f"{owner}.{member}", remedy) if remedy else None
 
     def in_class(self, code: bytes) -> Iterator[Refusal]:
         of_spark = ((owner, name) for owner, name in _methods(code) if owner.startswith("org/apache/spark/"))
-        return filter(
-            None, (self._refusal(_api_name(owner), name.partition("$default")[0]) for owner, name in of_spark)
-        )
+        return filter(None, (self._refusal(_simple(owner), name.partition("$default")[0]) for owner, name in of_spark))
 
     def in_source(self, code: str) -> Iterator[tuple[int, Refusal]]:
         """Each at its first place. Types are not known, so a plain word counts only after something like its class."""
         seen = set()
         for owner, members in self._remedies.items():
-            simple = owner.rpartition(".")[2]
             receivers = {
-                simple,
-                re.sub(r"^Spark(Session)$", "spark", simple),
-                re.sub(r"^Data\w*Reader$", "read", simple),
+                owner,
+                re.sub(r"^Spark(Session)$", "spark", owner),
+                re.sub(r"^Data\w*Reader$", "read", owner),
             }
-            patterns = [rf"(?i:{'|'.join(receivers)})(?:\(\))?\s*\.(\w+)", rf"\bnew\s+(?:[\w.]+\.)?{simple}\b()"]
+            patterns = [rf"(?i:{'|'.join(receivers)})(?:\(\))?\s*\.(\w+)", rf"\bnew\s+(?:[\w.]+\.)?{owner}\b()"]
             patterns += [
                 rf"\.({name})\b" for name, remedy in members.items() if re.search("[a-z][A-Z]", name) and remedy
             ]

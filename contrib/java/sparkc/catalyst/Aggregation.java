@@ -3,7 +3,6 @@ package sparkc.catalyst;
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 import static scala.jdk.javaapi.CollectionConverters.asScala;
 
-import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -17,12 +16,15 @@ import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.expressions.JoinedRow;
 import org.apache.spark.sql.catalyst.expressions.MutableProjection;
 import org.apache.spark.sql.catalyst.expressions.SpecificInternalRow;
+import org.apache.spark.sql.catalyst.expressions.UnsafeProjection;
+import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
 import org.apache.spark.sql.catalyst.expressions.aggregate.AggregateFunction;
 import org.apache.spark.sql.catalyst.expressions.aggregate.DeclarativeAggregate;
 import org.apache.spark.sql.catalyst.expressions.aggregate.ImperativeAggregate;
 import org.apache.spark.sql.catalyst.expressions.aggregate.TypedImperativeAggregate;
 import org.apache.spark.sql.catalyst.expressions.package$;
 import org.apache.spark.sql.expressions.Aggregator;
+import org.apache.spark.sql.types.StructType;
 import scala.collection.immutable.Seq;
 
 /**
@@ -30,21 +32,14 @@ import scala.collection.immutable.Seq;
  * been serialized can be merged into another, and it is of no other use afterwards.
  */
 @SuppressWarnings("serial") // it is made in each task
-final class Aggregation extends Aggregator<Object, Object, Object> {
+public final class Aggregation extends Aggregator<Object, Object, Object> {
   private final AggregateFunction function;
   private final Consumer<InternalRow> initialize;
   private final BiConsumer<InternalRow, InternalRow> update;
   private final BiConsumer<InternalRow, InternalRow> merge;
   private final Function<InternalRow, Object> evaluate;
-
-  private record Buffer(InternalRow row, AggregateFunction function) implements Serializable {
-    private Object writeReplace() {
-      if (function instanceof TypedImperativeAggregate<?> typed) {
-        typed.serializeAggregateBufferInPlace(row);
-      }
-      return row;
-    }
-  }
+  private final StructType schema; // of a buffer
+  private UnsafeProjection packing;
 
   private static Seq<Attribute> both(
       Seq<? extends Attribute> left, Seq<? extends Attribute> right) {
@@ -61,6 +56,7 @@ final class Aggregation extends Aggregator<Object, Object, Object> {
   }
 
   Aggregation(Evaluation resolved) {
+    schema = ((AggregateFunction) resolved.body()).aggBufferSchema();
     if (resolved.body() instanceof DeclarativeAggregate own) {
       var fields = own.aggBufferAttributes();
       var first = step(own.initialValues(), both(fields, resolved.inputs()));
@@ -85,28 +81,42 @@ final class Aggregation extends Aggregator<Object, Object, Object> {
     evaluate = own::eval;
   }
 
+  public byte[] serialize(Object buffer) {
+    if (function instanceof TypedImperativeAggregate<?> typed) {
+      typed.serializeAggregateBufferInPlace((InternalRow) buffer);
+    }
+    packing = packing == null ? UnsafeProjection.create(schema) : packing;
+    return packing.apply((InternalRow) buffer).copy().getBytes();
+  }
+
+  public Object deserialize(byte[] bytes) {
+    UnsafeRow buffer = new UnsafeRow(schema.length());
+    buffer.pointTo(bytes, bytes.length);
+    return buffer;
+  }
+
   @Override
   public Object zero() {
-    InternalRow row = new SpecificInternalRow(function.aggBufferSchema());
+    InternalRow row = new SpecificInternalRow(schema);
     initialize.accept(row);
-    return new Buffer(row, function);
+    return row;
   }
 
   @Override
   public Object reduce(Object buffer, Object input) {
-    update.accept(((Buffer) buffer).row, (InternalRow) input);
+    update.accept((InternalRow) buffer, (InternalRow) input);
     return buffer;
   }
 
   @Override
   public Object merge(Object buffer, Object other) {
-    merge.accept(((Buffer) buffer).row, (InternalRow) other);
+    merge.accept((InternalRow) buffer, (InternalRow) other);
     return buffer;
   }
 
   @Override
   public Object finish(Object buffer) {
-    return evaluate.apply(((Buffer) buffer).row);
+    return evaluate.apply((InternalRow) buffer);
   }
 
   @Override

@@ -26,7 +26,6 @@ import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.catalyst.types.DataTypeUtils;
 import org.apache.spark.sql.connect.client.arrow.ArrowSerializer;
-import org.apache.spark.sql.expressions.Aggregator;
 import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
@@ -146,7 +145,7 @@ public record Evaluation(Expression body, Seq<Attribute> inputs) implements Seri
   }
 
   public IntFunction<InternalRow> reader(List<FieldVector> arguments) {
-    return FromArrow.rows(DataTypeUtils.fromAttributes(inputs), arguments);
+    return FromArrow.cursor(DataTypeUtils.fromAttributes(inputs), arguments);
   }
 
   /** Of a scalar one: for each row of the arguments, its result. */
@@ -157,7 +156,7 @@ public record Evaluation(Expression body, Seq<Attribute> inputs) implements Seri
     return row -> result.apply(rows.apply(row)).get(0, type);
   }
 
-  public Aggregator<Object, Object, Object> aggregator() {
+  public Aggregation aggregator() {
     return new Aggregation(this);
   }
 

@@ -3,10 +3,12 @@ package sparkc.connector;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.sql.catalyst.expressions.SpecificInternalRow;
 import org.apache.spark.sql.catalyst.util.ArrayBasedMapData;
 import org.apache.spark.sql.catalyst.util.ArrayData;
 import org.apache.spark.sql.catalyst.util.GenericArrayData;
@@ -20,7 +22,9 @@ import org.apache.spark.sql.types.UserDefinedType;
 import org.apache.spark.sql.types.VariantType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.apache.spark.unsafe.types.VariantVal;
+import org.sparkproject.org.apache.arrow.vector.BigIntVector;
 import org.sparkproject.org.apache.arrow.vector.FieldVector;
+import org.sparkproject.org.apache.arrow.vector.Float8Vector;
 import org.sparkproject.org.apache.arrow.vector.IntervalYearVector;
 import org.sparkproject.org.apache.arrow.vector.VarCharVector;
 import org.sparkproject.org.apache.arrow.vector.complex.ListVector;
@@ -43,6 +47,41 @@ public final class FromArrow {
       }
       return new GenericInternalRow(values);
     };
+  }
+
+  /** As rows, but each call fills the same one, as Spark does for an expression. */
+  public static IntFunction<InternalRow> cursor(StructType type, List<FieldVector> vectors) {
+    InternalRow to = new SpecificInternalRow(type);
+    IntConsumer[] fields = new IntConsumer[type.length()];
+    Arrays.setAll(fields, i -> copier(type.apply(i).dataType(), vectors.get(i), to, i));
+    return row -> {
+      for (IntConsumer field : fields) {
+        field.accept(row);
+      }
+      return to;
+    };
+  }
+
+  private static IntConsumer copier(DataType type, FieldVector from, InternalRow to, int at) {
+    if (from instanceof Float8Vector doubles) {
+      return row -> {
+        if (doubles.isSet(row) == 0) {
+          to.setNullAt(at);
+        } else {
+          to.setDouble(at, Float8Vector.get(doubles.getDataBuffer(), row));
+        }
+      };
+    } else if (from instanceof BigIntVector longs) {
+      return row -> {
+        if (longs.isSet(row) == 0) {
+          to.setNullAt(at);
+        } else {
+          to.setLong(at, BigIntVector.get(longs.getDataBuffer(), row));
+        }
+      };
+    }
+    IntFunction<Object> values = of(type, from);
+    return row -> to.update(at, values.apply(row));
   }
 
   private static IntFunction<ArrayData> arrays(

@@ -168,7 +168,9 @@ public final class Datasets {
     Session session = Session.of(dataset.sparkSession());
     Jobs.check(session.application());
     AgnosticEncoder<?> encoder = AgnosticEncoders.agnosticEncoderFor(dataset.encoder());
-    return RDDS.computeIfAbsent(dataset, key -> new OfDataset<>(session, dataset.plan(), encoder));
+    int cores = session.sparkContext().defaultParallelism(); // Spark divides local rows among them
+    Plan plan = (dataset.isLocal() ? dataset.coalesce(cores) : dataset).plan();
+    return RDDS.computeIfAbsent(dataset, key -> new OfDataset<>(session, plan, encoder));
   }
 
   /** Can a task compute any of its partitions without rows from the engine? */

@@ -17,6 +17,7 @@ import org.sparkproject.org.apache.arrow.vector.complex.ListVector;
 import org.sparkproject.org.apache.arrow.vector.complex.StructVector;
 import org.sparkproject.org.apache.arrow.vector.types.pojo.Field;
 import org.sparkproject.org.apache.arrow.vector.util.TransferPair;
+import sparkc.catalyst.Aggregation;
 import sparkc.catalyst.Evaluation;
 
 /**
@@ -82,6 +83,9 @@ final class Aggregates {
 
   /** Null if its class does not allow it. */
   private byte[] serialize(Object buffer) {
+    if (function instanceof Aggregation own) {
+      return own.serialize(buffer);
+    }
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
       out.writeObject(buffer);
@@ -92,11 +96,17 @@ final class Aggregates {
     return bytes.toByteArray();
   }
 
+  private Object deserialize(byte[] bytes) {
+    return function instanceof Aggregation own
+        ? own.deserialize(bytes)
+        : job.loader.deserialize(bytes);
+  }
+
   /** For each group, its buffer; null if its rows stay as they are. */
   private byte[][] reduce(BatchGroups groups, IntFunction<Object> reader) {
     Object[] buffers = new Object[groups.count];
     byte[][] serialized = new byte[groups.count][];
-    for (int row = 0; combines && row < job.input.rows(); row++) {
+    for (int row = 0; combines && row < groups.ofRow.length; row++) {
       int group = groups.ofRow[row];
       if (group >= 0 && groups.sizes[group] >= COMBINED_ROWS_MIN) {
         Object buffer = row == groups.firsts[group] ? function.zero() : buffers[group];
@@ -120,7 +130,8 @@ final class Aggregates {
     while (job.input.next()) {
       List<FieldVector> columns = job.input.root().getFieldVectors();
       BitVector guard = job.function.has("guarded") ? (BitVector) job.input.column(-1) : null;
-      List<FieldVector> keys = columns.subList(1, columns.size() - (guard == null ? 0 : 1));
+      List<FieldVector> keys =
+          List.copyOf(columns.subList(1, columns.size() - (guard == null ? 0 : 1)));
       reader = reader == null ? reader(columns.get(0)) : reader;
       BatchGroups groups = new BatchGroups(keys, guard, job.input.rows());
       byte[][] buffers = reduce(groups, reader);
@@ -129,21 +140,20 @@ final class Aggregates {
       for (FieldVector argument : columns.get(0).getChildrenFromFields()) {
         copies.add(argument.makeTransferPair(rows.getChildrenFromFields().get(copies.size())));
       }
-      for (int row = 0; row < job.input.rows(); row++) {
+      for (int row = 0; row < groups.ofRow.length; row++) {
         int group = groups.ofRow[row];
         if (group >= 0 && buffers[group] == null) {
-          items.setIndexDefined(job.output.row);
-          rows.setIndexDefined(job.output.row);
+          items.setIndexDefined(row);
+          rows.setIndexDefined(row);
           for (TransferPair copy : copies) {
-            copy.copyValueSafe(row, job.output.row);
+            copy.copyValueSafe(row, row);
           }
         } else if (group >= 0 && row == groups.firsts[group]) {
-          items.setIndexDefined(job.output.row);
-          results.setSafe(job.output.row, buffers[group]);
+          items.setIndexDefined(row);
+          results.setSafe(row, buffers[group]);
         }
-        job.output.endRow();
       }
-      job.output.flush();
+      job.output.endBatch(groups.ofRow.length);
     }
   }
 
@@ -173,7 +183,7 @@ final class Aggregates {
             buffer =
                 partials == null || partials.isNull(row)
                     ? function.reduce(buffer, reader.apply(row))
-                    : function.merge(buffer, job.loader.deserialize(partials.get(row)));
+                    : function.merge(buffer, deserialize(partials.get(row)));
           }
           result = function.finish(buffer);
         }

@@ -20,6 +20,11 @@ final class BatchGroups {
     ofRow = new int[rows];
     firsts = new int[rows];
     sizes = new int[rows];
+    if (keys.isEmpty() && guard == null && rows > 0) {
+      sizes[count++] = rows;
+      return;
+    }
+    FieldVector[] columns = keys.toArray(FieldVector[]::new);
     int[] hashes = new int[rows];
     int[] table = new int[Integer.highestOneBit(rows) * 4]; // groups, from 1
     for (int row = 0; row < rows; row++) {
@@ -28,7 +33,7 @@ final class BatchGroups {
         continue;
       }
       int hash = 0;
-      for (FieldVector key : keys) {
+      for (FieldVector key : columns) {
         hash = (hash + key.hashCode(row)) * 0x9E3779B1;
       }
       int slot = (hash ^ hash >>> 16) & (table.length - 1);

@@ -125,6 +125,13 @@ public final class Output implements AutoCloseable {
     }
   }
 
+  /** For a result that is about as large as its input: after so many rows, from the first. */
+  void endBatch(int rows) {
+    channel.progress += rows;
+    row = rows;
+    flush();
+  }
+
   void flush() {
     if (row == 0) {
       return;

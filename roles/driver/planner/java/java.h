@@ -3,7 +3,8 @@
  * The field "java" of a function's record says what its worker does: scalar, aggregate, partitions, groups, reduce,
  * foreach, load or describe; or each, combine or merge, with the function in "inner" (compiler/optimizer/java.h).
  * With "row", its one argument is a struct of all columns, from which its encoder makes the
- * Dataset's object. */
+ * Dataset's object. A function without a result type is a Catalyst expression, which the analyzer has resolved in the
+ * JVM (contrib/java/sparkc/catalyst). */
 #ifndef SC_PLANNER_JAVA_JAVA_H
 #define SC_PLANNER_JAVA_JAVA_H
 
