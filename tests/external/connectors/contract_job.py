@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 from pyspark.sql import SparkSession
+from pyspark.sql import functions as F  # noqa: F401 (the statements use it)
 
 LOG = Path("calls.log").resolve()
 MODE = "spark.sql.sources.partitionOverwriteMode"
