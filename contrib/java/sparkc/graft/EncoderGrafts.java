@@ -59,6 +59,9 @@ public final class EncoderGrafts {
       String zone)
       throws Throwable {
     StructVector struct = data instanceof StructVector vector ? vector : null;
+    if (struct != null && encoder instanceof AgnosticEncoders.UnboundRowEncoder$) {
+      return self.deserializerFor(Values.forRows(struct), data, zone); // as in Seq[Row]
+    }
     if (!(encoder instanceof AgnosticEncoders.RowEncoder row)
         || (struct == null && !(data instanceof VectorSchemaRoot))) {
       return original.invoke(self, encoder, data, zone);

@@ -61,6 +61,10 @@ public final class Values {
         product.outerPointerGetter());
   }
 
+  public static AgnosticEncoder<?> forRows(FieldVector rows) {
+    return Encoders.forArguments(Encoders.forUntypedArgument(untyped(rows.getField(), false)));
+  }
+
   private static boolean isUnbound(AgnosticEncoder<?> encoder) {
     return encoder instanceof AgnosticEncoders.UnboundRowEncoder$
         || (encoder instanceof AgnosticEncoders.ProductEncoder<?> product

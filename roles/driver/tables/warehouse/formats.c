@@ -90,7 +90,7 @@ struct sc_error *sc_warehouse_replace_files(struct sc_run *x, const struct sc_na
     SC_TRY(sc_run_check_unread(x, old));
     char id[SC_UUID_CHARS];
     SC_TRY(sc_uuid_new(id));
-    const struct sc_str name = sc_str_c(sc_arena_printf(x->a, "sparkc_replacement_%.8s", id));
+    const struct sc_str name = sc_str_c(sc_arena_printf(x->a, "sparkc_replacement_%s", strrchr(id, '-') + 1));
     SC_TRY_ALLOC(name.p);
     t->name = name;
     SC_TRY(sc_warehouse_create_in_format(x, c, t));
