@@ -13,7 +13,7 @@ import pytest
 from programs import SESSION, output
 from server import SPARKC
 
-REFUSALS = Path(__file__).parents[2] / "roles/common/conf/refusals.def"
+REFUSALS = Path(__file__).parents[2] / "roles/common/conf/refusals/refusals.def"
 PRELUDE = SESSION + "sc = spark.sparkContext\ndf = spark.range(3)\n"
 # A program, and a part of the error that the engine gives.
 REFUSED = [

@@ -124,6 +124,10 @@ def test_a_planted_secret_shows_nowhere(tmp_path):
 
 
 def test_an_error_quotes_no_secret(sandbox):
-    for statement in (f"CREATE TABLE t USING jdbc OPTIONS (url url '{ODBC}')", "DROP TABLE password 'canary'"):
+    for statement, condition in (
+        (f"CREATE TABLE t USING jdbc OPTIONS (url url '{ODBC}')", "UNSUPPORTED_TYPED_LITERAL"),
+        (f"CREATE TABLE t USING jdbc OPTIONS (url '{ODBC}' url)", "PARSE_SYNTAX_ERROR"),
+        ("DROP TABLE password 'canary'", "PARSE_SYNTAX_ERROR"),
+    ):
         result = sandbox.run(SPARKC, "sql", "-e", statement)
-        assert "PARSE_SYNTAX_ERROR" in result.stderr and "******" in result.stderr and "canary" not in result.stderr
+        assert condition in result.stderr and "******" in result.stderr and "canary" not in result.stderr

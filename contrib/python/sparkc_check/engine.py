@@ -67,7 +67,7 @@ class Engine:
 
     @functools.cached_property
     def refused_calls(self) -> Answer:
-        """Rows of roles/common/conf/refusals.def."""
+        """Rows of roles/common/conf/refusals/refusals.def."""
         return [row for row in self.ask("refusals") if row["kind"] in ("call", "function")]
 
     @functools.cached_property

@@ -11,7 +11,7 @@
 #include "roles/driver/ml/core/registry.h"
 #include "roles/driver/tables/provider.h"
 #include "uses.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 struct request {
     struct sc_checker *checker;

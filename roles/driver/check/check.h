@@ -8,7 +8,7 @@
  *     function NAME               function, unless it is built in
  *     source FORMAT OPTION...     error or warnings
  *     option FORMAT KEY VALUE     error
- *     refusals                    the rows of conf/refusals.def
+ *     refusals                    the rows of conf/refusals/refusals.def
  *     setting KEY VALUE           error, warning, or built_in for one that only enables what sparkc always has
  *     key KEY                     warning, for a setting whose value is not known
  *     scheme NAME                 error

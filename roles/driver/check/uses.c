@@ -5,7 +5,7 @@
 #include "roles/driver/catalog/catalog.h"
 #include "roles/driver/compiler/builtins.h"
 #include "roles/driver/compiler/compile.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 /* A node may have several parents, so that a walk of nested CASE x WHEN … would take exponential time. */
 #define VISITS_MAX 4000000u

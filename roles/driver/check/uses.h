@@ -5,7 +5,7 @@
  *     table       the parts of a name of two, which may be a format and a path
  *     catalog     a catalog other than the session's
  *     source      a format, then the names of its options
- *     refused     the message of a refusal (conf/refusals.def)
+ *     refused     the message of a refusal (conf/refusals/refusals.def)
  *     path        a location
  *     setting     a key and its value
  *     required_jar  a path after USING JAR

@@ -1,7 +1,7 @@
 /* One relation after another: finding it in the caches, calling its handler, analyzing the tree. */
 #include "keep.h"
 #include "roles/common/expr/eval/program.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 #define COLLECTED_BYTES_MAX ((size_t)1 << 30)
 

@@ -1,7 +1,7 @@
 #include "type.h"
 
 #include "../forms.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 struct sc_error *sc_avro_options_read(const struct sc_option *o, uint32_t n, struct sc_avro_options *ret) {
     const struct sc_option *x;

@@ -13,7 +13,7 @@
 #include "roles/common/storage/storage.h"
 #include "roles/driver/app/side_data.h"
 #include "service.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 #define NAME_BYTES_MAX 1024u
 #define ARTIFACTS_MAX 100000u /* of a session */

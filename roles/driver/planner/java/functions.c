@@ -3,7 +3,7 @@
 #include "roles/common/plan/record.h"
 #include "roles/driver/planner/step.h"
 #include "roles/driver/session/languages/java.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 /* Ends the record, which gets the session's JARs. */
 static struct sc_error *describe(struct sc_df_planner *p, const char *name, const char *work, struct sc_buf *record,

@@ -7,7 +7,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/driver/compiler/compile.h"
 #include "roles/driver/tables/options.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 #define DEFAULT_BATCH_ROWS 1000
 

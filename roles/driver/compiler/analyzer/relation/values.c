@@ -8,7 +8,7 @@
 #include "roles/driver/compiler/analyzer/types/types.h"
 #include "roles/common/column/collation.h"
 #include "roles/common/value/string/collator.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 static struct sc_error *no_reference(const struct sc_typed *x, struct sc_an *an) {
     return sc_error_at(SC_ERR(INLINE_TABLE_EXPR, {"expr", sc_an_sql(an, x->label)}), x->at);

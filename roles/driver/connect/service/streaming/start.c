@@ -5,7 +5,7 @@
 #include "roles/driver/planner/sources/sources.h"
 #include "roles/driver/session/sharing.h"
 #include "streaming.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 #define TRIGGER(name) CONNECT__WRITE_STREAM_OPERATION_START__TRIGGER_##name
 #define DESTINATION(name) CONNECT__WRITE_STREAM_OPERATION_START__SINK_DESTINATION_##name

@@ -4,7 +4,7 @@
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/value/string/regex.h"
 #include "roles/driver/tables/options.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 #define DEFAULT_MAX_FILES 1000
 

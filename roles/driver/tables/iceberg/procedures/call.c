@@ -8,7 +8,7 @@
 #include "roles/driver/query/query.h"
 #include "roles/driver/session/variables.h"
 #include "roles/driver/tables/objects.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 static const struct procedure {
     const char *name, *parameters, *columns;

@@ -1,14 +1,14 @@
 /* Spark's syntax that the parser lacks. It is looked for only after a syntax error, which would blame the user.
  * tests/external/check_syntax.py generates statements from Spark's grammar to find what belongs here. */
-#include "parser.h"
-#include "roles/common/conf/refusals.h"
+#include "roles/driver/compiler/parser/parser.h"
+#include "roles/common/conf/refusals/refusals.h"
 
 #define STREAMS "use spark.readStream"
 #define MIXED "substring with both commas and keywords between its arguments; use commas"
 #define SCRIPTS "this form of MAP and REDUCE; use SELECT TRANSFORM … FROM"
 
 /* The words of a pattern are tokens that follow each other, anywhere in the statement. `_` is any token, `*` any number
- * of them, `^` the place of the syntax error, and `$` the end. */
+ * of them, `#` a version such as 7 or v7, `^` the place of the syntax error, and `$` the end. */
 static const struct {
     const char *pattern, *feature;
 } forms[] = {
@@ -27,8 +27,8 @@ static const struct {
     {"JSON_TABLE ( * ^ COLUMNS (", "JSON_TABLE; use from_json and inline"},
     {") WITH ^ ORDINALITY", "UNNEST … WITH ORDINALITY; use posexplode"},
     {"BIN BY ( RANGE", "BIN BY; use explode and sequence"},
-    {"^ @ _", "time travel with @; use VERSION AS OF or TIMESTAMP AS OF"},
-    {"^ @V", "time travel with @; use VERSION AS OF or TIMESTAMP AS OF"},
+    {"^ @ #", "time travel with @; use VERSION AS OF or TIMESTAMP AS OF"},
+    {"^ @ V #", "time travel with @; use VERSION AS OF or TIMESTAMP AS OF"},
     {"COMMENT ON TABLE * ^ COLUMN", "COMMENT ON TABLE … COLUMN; use ALTER TABLE … ALTER COLUMN … COMMENT"},
     {"SHOW * ^ AS JSON", "SHOW … AS JSON; use to_json on the statement's DataFrame"},
     {"INSERT INTO * ) ^ REPLACE WHERE",
@@ -52,6 +52,13 @@ static const struct {
     {"REDUCE * USING _ ^ LATERAL VIEW", SCRIPTS},
 };
 
+static bool fits(struct sc_str word, struct sc_str token) {
+    if (!sc_str_eqc(word, "#"))
+        return sc_str_eqc(word, "_") || sc_str_ieq(word, token);
+    const size_t first = token.n > 1 && (*token.p == 'v' || *token.p == 'V');
+    return token.n && token.p[first] >= '0' && token.p[first] <= '9';
+}
+
 /* Do the words up to the next `*` stand at token *at? Then both move behind them. */
 static bool take_run(const struct sc_parser *p, uint32_t error, struct sc_str *pattern, uint32_t *at) {
     struct sc_str rest = *pattern;
@@ -66,7 +73,7 @@ static bool take_run(const struct sc_parser *p, uint32_t error, struct sc_str *p
         if (sc_str_eqc(word, "^") || sc_str_eqc(word, "$")) {
             if (*word.p == '^' ? p->v[i].start != error : !is_end)
                 return false;
-        } else if (is_end || !(sc_str_eqc(word, "_") || sc_str_ieq(word, sc_p_text(p, &p->v[i])))) {
+        } else if (is_end || !fits(word, sc_p_text(p, &p->v[i]))) {
             return false;
         } else {
             i++;

@@ -3,7 +3,7 @@
 #define SC_CONF_REFUSALS_H
 
 #include "base/error.h"
-#include "option.h"
+#include "roles/common/conf/option.h"
 
 enum sc_refusal_kind { SC_REFUSED_CALL, SC_REFUSED_OPTION, SC_REFUSED_FUNCTION, SC_REFUSED_PROCEDURE };
 
