@@ -28,7 +28,7 @@ static const struct {
     {") WITH ^ ORDINALITY", "UNNEST … WITH ORDINALITY; use posexplode"},
     {"BIN BY ( RANGE", "BIN BY; use explode and sequence"},
     {"^ @ #", "time travel with @; use VERSION AS OF or TIMESTAMP AS OF"},
-    {"^ @ V #", "time travel with @; use VERSION AS OF or TIMESTAMP AS OF"},
+    {"^ @ V _", "time travel with @; use VERSION AS OF or TIMESTAMP AS OF"},
     {"COMMENT ON TABLE * ^ COLUMN", "COMMENT ON TABLE … COLUMN; use ALTER TABLE … ALTER COLUMN … COMMENT"},
     {"SHOW * ^ AS JSON", "SHOW … AS JSON; use to_json on the statement's DataFrame"},
     {"INSERT INTO * ) ^ REPLACE WHERE",
