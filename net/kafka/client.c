@@ -104,6 +104,8 @@ static struct sc_error *configure(struct sc_kafka_client *c, rd_kafka_conf_t *co
         SC_TRY(set(c, conf, "ssl.ca.location", "probe"));
     if (c->batches.bytes)
         SC_TRY(set(c, conf, "batch.size", SC_F("%" PRId64, c->batches.bytes)));
+    if (c->fetch.bytes)
+        SC_TRY(set(c, conf, "max.partition.fetch.bytes", SC_F("%" PRId64, c->fetch.bytes)));
     c->fn.rd_kafka_conf_set_opaque(conf, c->link);
     c->fn.rd_kafka_conf_set_log_cb(conf, on_log);
     c->fn.rd_kafka_conf_set_error_cb(conf, on_error);
@@ -178,6 +180,10 @@ static struct sc_error *start(struct sc_kafka_client *c, struct sc_str settings)
     SC_TRY_ALLOC((c->settings = sc_arena_str(&c->mem, settings)).p);
     if (c->role == SC_KAFKA_PRODUCER && !sc_kafka_find_setting(c->settings, "batch.size"))
         c->batches.bytes = SC_KAFKA_BATCH_BYTES_MAX;
+    if (c->role == SC_KAFKA_CONSUMER && !sc_kafka_find_setting(c->settings, "max.partition.fetch.bytes")) {
+        c->fetch.bytes = SC_KAFKA_FETCH_BYTES;
+        c->fetch.bytes_max = SC_KAFKA_FETCH_BYTES_MAX;
+    }
     return create_handle(c);
 }
 

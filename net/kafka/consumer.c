@@ -3,7 +3,10 @@
 #include "metrics/account/wait.h"
 #include "private.h"
 
-#define SILENCE_MS 2000 /* after which it asks whether the range still exists */
+#define SILENCE_MS 2000               /* after which it asks whether the range still exists */
+#define MESSAGE_BYTES 400             /* what librdkafka spends on a record beside its text */
+#define FETCH_MEMORY_BYTES (12 << 20) /* that one fetch should take once it is unpacked */
+#define FETCH_BYTES_MIN (64 << 10)
 
 static void drop_message(struct sc_kafka_client *c) {
     if (c->cursor.message)
@@ -12,9 +15,23 @@ static void drop_message(struct sc_kafka_client *c) {
     c->cursor.is_pending = false;
 }
 
+/* Takes many at once from librdkafka, which looks the partition up and reads the clock in every call. */
+static rd_kafka_message_t *next_message(struct sc_kafka_client *c, int wait_ms) {
+    struct sc_kafka_cursor *r = &c->cursor;
+    if (r->next_taken == r->n_taken) {
+        size_t wanted = wait_ms ? 1 : SC_COUNTOF(r->taken); /* it would wait for all of them */
+        ssize_t n = c->fn.rd_kafka_consume_batch(r->topic, r->read.range.partition, wait_ms, r->taken, wanted);
+        r->n_taken = n > 0 ? (size_t)n : 0;
+        r->next_taken = 0;
+    }
+    return r->next_taken < r->n_taken ? r->taken[r->next_taken++] : NULL;
+}
+
 static void stop_fetching(struct sc_kafka_client *c) {
     struct sc_kafka_cursor *r = &c->cursor;
     drop_message(c);
+    while (r->next_taken < r->n_taken)
+        c->fn.rd_kafka_message_destroy(r->taken[r->next_taken++]);
     if (r->is_fetching)
         (void)c->fn.rd_kafka_consume_stop(r->topic, r->read.range.partition);
     r->is_fetching = false;
@@ -42,7 +59,7 @@ void sc_kafka_cursor_rest(struct sc_kafka_client *c) {
     struct sc_kafka_cursor *r = &c->cursor;
     while (r->is_fetching && !r->is_pending) {
         drop_message(c);
-        r->message = c->fn.rd_kafka_consume(r->topic, r->read.range.partition, 0);
+        r->message = next_message(c, 0);
         if (r->message && !r->message->err)
             r->is_pending = r->message->offset >= r->read.range.from;
         else if (r->message && r->message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
@@ -180,14 +197,44 @@ static void resume_fetching(struct sc_kafka_client *c) {
     r->run_records = r->run_bytes = 0;
 }
 
+/* What a fetch would best ask for, judged by the one that has just arrived in an empty queue. Large fetches save the
+ * broker work, but one of small or compressed records takes a hundred times its size in memory. */
+static int64_t choose_fetch_size(struct sc_kafka_client *c) {
+    const struct sc_kafka_cursor *r = &c->cursor;
+    const struct sc_kafka_range *range = &r->read.range;
+    rd_kafka_queue_t *queue = c->fn.rd_kafka_queue_get_partition(c->handle, range->topic, range->partition);
+    if (!queue)
+        return c->fetch.bytes;
+    size_t records = r->n_taken + c->fn.rd_kafka_queue_length(queue), sample = 0;
+    c->fn.rd_kafka_queue_destroy(queue);
+    for (size_t i = 0; i < r->n_taken; i++)
+        sample += MESSAGE_BYTES + (r->taken[i]->err ? 0 : r->taken[i]->key_len + r->taken[i]->len);
+    int64_t fitting = c->fetch.bytes * FETCH_MEMORY_BYTES / (int64_t)(sample / r->n_taken * records);
+    fitting = SC_MIN(SC_MAX(fitting, (int64_t)FETCH_BYTES_MIN), c->fetch.bytes_max);
+    bool has_backlog = (range->to - range->from) / 16 > (int64_t)records;
+    return fitting <= c->fetch.bytes / 3 || (has_backlog && fitting >= c->fetch.bytes * 3) ? fitting : c->fetch.bytes;
+}
+
+/* A handle keeps its size of fetches. One that has shrunk never grows again, so the changes come to an end. */
+static struct sc_error *fit_fetches(struct sc_kafka_client *c, const struct sc_cancel *cancel) {
+    int64_t bytes = choose_fetch_size(c);
+    if (bytes == c->fetch.bytes)
+        return NULL;
+    if (bytes < c->fetch.bytes)
+        c->fetch.bytes_max = bytes;
+    c->fetch.bytes = bytes;
+    return sc_kafka_reconnect(c, 0, cancel);
+}
+
 /* May return without a message. */
 static struct sc_error *receive(struct sc_kafka_client *c, struct wait *w, const struct sc_cancel *cancel) {
     struct sc_kafka_cursor *r = &c->cursor;
     drop_message(c);
     if (!r->is_fetching) /* and goes on to the deadline, in case each new attempt fails at once */
         SC_TRY(start_fetching(c));
-    else if ((r->message = c->fn.rd_kafka_consume(r->topic, r->read.range.partition, 0)))
-        return NULL;
+    else if ((r->message = next_message(c, 0)))
+        return c->fetch.bytes && r->run_records == 1 && r->next_taken == 1 && !r->message->err ? fit_fetches(c, cancel)
+                                                                                               : NULL;
     sc_ms now = sc_kafka_now_ms();
     if (!w->deadline_ms)
         *w = (struct wait){now + r->read.timeout_ms, now + SILENCE_MS};
@@ -200,7 +247,7 @@ static struct sc_error *receive(struct sc_kafka_client *c, struct wait *w, const
     }
     resume_fetching(c);
     sc_wait_begin(SC_WAIT_NETWORK);
-    r->message = c->fn.rd_kafka_consume(r->topic, r->read.range.partition, SC_KAFKA_POLL_MS);
+    r->message = next_message(c, SC_KAFKA_POLL_MS);
     sc_wait_end(0);
     return NULL;
 }

@@ -15,6 +15,9 @@
 /* What a consumer fetches ahead. */
 #define SC_KAFKA_AHEAD_RECORDS 50000
 #define SC_KAFKA_AHEAD_KIB 8192
+/* What it asks for at once, unless the settings have a size. */
+#define SC_KAFKA_FETCH_BYTES (1 << 20)
+#define SC_KAFKA_FETCH_BYTES_MAX (4 << 20)
 #define SC_KAFKA_BATCH_BYTES_MAX 1000000 /* unless the settings have a size */
 
 struct sc_rdkafka {
@@ -29,6 +32,8 @@ struct sc_kafka_cursor {
     struct sc_kafka_read read; /* range.from advances; range.topic is the client's copy, or NULL */
     int64_t log_end;           /* all records before it have arrived */
     rd_kafka_message_t *message;
+    rd_kafka_message_t *taken[256]; /* from librdkafka's queue; those from next_taken on follow `message` */
+    size_t n_taken, next_taken;
     bool is_pending;               /* `message` has not been returned yet */
     size_t run_records, run_bytes; /* since the queue was last empty */
     struct sc_kafka_record record;
@@ -75,6 +80,9 @@ struct sc_kafka_client {
     char last_error[512]; /* of a connection; librdkafka goes on trying */
     bool is_refused;      /* by authentication or TLS, so that trying again is useless */
     struct sc_kafka_cursor cursor;
+    struct {
+        int64_t bytes, bytes_max; /* of the next handle, too; 0: the settings have the size */
+    } fetch;
     struct sc_kafka_watch watch;
     rd_kafka_topic_t *target;     /* of the last record sent */
     struct sc_error *undelivered; /* the first such record */

@@ -121,6 +121,16 @@ def compression_and_many_records(f):
     assert tuple(totals) == (1_000_000, 5 * sum(range(200_000)))
 
 
+def records_of_changing_sizes(f):
+    """Fetches first grow for the long records, and then shrink for the short, compressed ones."""
+    topic = f.topic("sizes")
+    f.write(f.ours.range(0, 100_000, 1, 1).selectExpr("rpad(string(id), 500) value"), topic)
+    f.fill(topic, 100_000, 3_000_000, "0", **{"kafka.compression.type": "zstd"})
+    records = f.read(f.ours.read, subscribe=topic)
+    totals = records.selectExpr("count(*)", "count(DISTINCT offset)", "count_if(bigint(string(value)) = offset)")
+    assert tuple(totals.first()) == (3_000_000,) * 3
+
+
 def timestamps(f):
     topic = f.topic("times", 2)
     for start in (0, 10, 20):
@@ -347,6 +357,7 @@ def tls_and_sasl(f):
 
 
 CASES = [records_and_partitioner_are_sparks, compression_and_many_records, timestamps, tls_and_sasl]
+CASES += [records_of_changing_sizes]
 CASES += [gaps_of_transactions, gaps_of_compaction, batches_are_sparks, engines_take_turns_on_a_checkpoint]
 CASES += [dropped_records, refused_records, a_deleted_topic, new_partitions_and_a_killed_broker, a_rolling_restart]
 
