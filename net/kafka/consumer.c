@@ -205,11 +205,13 @@ static int64_t choose_fetch_size(struct sc_kafka_client *c) {
     rd_kafka_queue_t *queue = c->fn.rd_kafka_queue_get_partition(c->handle, range->topic, range->partition);
     if (!queue)
         return c->fetch.bytes;
-    size_t records = r->n_taken + c->fn.rd_kafka_queue_length(queue), sample = 0;
+    const size_t n_taken = r->n_taken, records = n_taken + c->fn.rd_kafka_queue_length(queue);
+    size_t sample = 0;
     c->fn.rd_kafka_queue_destroy(queue);
-    for (size_t i = 0; i < r->n_taken; i++)
+    for (size_t i = 0; i < n_taken; i++)
         sample += MESSAGE_BYTES + (r->taken[i]->err ? 0 : r->taken[i]->key_len + r->taken[i]->len);
-    int64_t fitting = c->fetch.bytes * FETCH_MEMORY_BYTES / (int64_t)(sample / r->n_taken * records);
+    const double memory_bytes = (double)sample / (double)n_taken * (double)records;
+    int64_t fitting = (int64_t)((double)c->fetch.bytes * FETCH_MEMORY_BYTES / memory_bytes);
     fitting = SC_MIN(SC_MAX(fitting, (int64_t)FETCH_BYTES_MIN), c->fetch.bytes_max);
     bool has_backlog = (range->to - range->from) / 16 > (int64_t)records;
     return fitting <= c->fetch.bytes / 3 || (has_backlog && fitting >= c->fetch.bytes * 3) ? fitting : c->fetch.bytes;
