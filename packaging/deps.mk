@@ -4,7 +4,7 @@ DEPS_BUILD := gcc make ccache pkg-config python3 python3-venv protobuf-c-compile
   libsodium-dev libsnappy-dev liblz4-dev libzstd-dev libbrotli-dev zlib1g-dev libxxhash-dev libpcre2-dev libicu-dev \
   libedit-dev libjansson-dev libcmocka-dev libxml2-dev libbz2-dev liblzma-dev libyaml-dev libcurl4-openssl-dev \
   libkrb5-dev libsasl2-dev libsasl2-modules librdkafka-dev libopenblas-dev liblapacke-dev libroaring-dev libzookeeper-mt-dev \
-  libpq-dev libmariadb-dev unixodbc-dev libuchardet-dev libdeflate-dev libisal-dev librocksdb-dev libzip-dev tzdata
+  libpq-dev libmariadb-dev unixodbc-dev libuchardet-dev libdeflate-dev libisal-dev libjose-dev librocksdb-dev libzip-dev tzdata
 # Installed where apt has them. On Ubuntu bpftool is only a virtual package.
 DEPS_OPTIONAL := bpftool
 
@@ -21,7 +21,7 @@ ARCHIVES = $(if $(filter yes,$(STATIC)),$(foreach group,$(STATIC_LIBS),$(call if
 PROGRAM_LIBS = $(ARCHIVES) $(if $(filter yes,$(STATIC)),-static-libgcc) $(LIBS)
 
 # Loaded on first use with dlopen. For each -lNAME, sonames.h defines SC_SONAME_NAME and the packages get a dependency.
-LAZY_LIBS := -lbpf -lbrotlienc -lbz2 -lcrypto -lcurl -ledit -lgssapi_krb5 -licui18n -licuuc -lisal -llapacke -llzma -lmariadb \
+LAZY_LIBS := -lbpf -lbrotlienc -lbz2 -lcrypto -lcurl -ledit -lgssapi_krb5 -licui18n -licuuc -lisal -ljose -llapacke -llzma -lmariadb \
   -lmicrohttpd -lnanomsg -lodbc -lopenblas -lpcre2-8 -lpq -lrdkafka -lroaring -lsasl2 -lssl -lsystemd -lxml2 \
   -lrocksdb -luchardet -lyaml -lzip -lzookeeper_mt
 ifeq ($(ZOOKEEPER),no)

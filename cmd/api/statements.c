@@ -19,10 +19,12 @@
 #include "rows.h"
 #include "trial.h"
 #include "roles/common/conf/storage.h"
+#include "roles/common/storage/path.h"
 #include "roles/common/storage/table_formats.h"
 #include "roles/driver/catalog/transient.h"
 #include "roles/driver/cluster/local_cluster.h"
 #include "roles/driver/dispatch/dispatch.h"
+#include "roles/driver/session/access/grants.h"
 #include "roles/driver/tables/warehouse/warehouse.h"
 
 /* Tables that outlive the application: in a metastore, or else in the warehouse. */
@@ -44,6 +46,18 @@ static struct sc_error *open_catalog(struct sc_client *c) {
                 "Spark's tables there once, with CREATE TABLE … USING … LOCATION.", directory);
     SC_TRY(sc_catalog_open(c->catalog, storage, sc_str_c(directory)));
     return sc_catalog_note_transient(c->catalog, getenv(SC_DRIVER_DIRECTORY_VARIABLE));
+}
+
+static struct sc_error *open_grants(struct sc_client *c) {
+    const char *given = sc_conf_str(&c->conf, SC_K_GRANTS_FILE);
+    struct sc_str path = sc_str_c(given);
+    if (!path.n) SC_TRY_ALLOC((path = sc_path_join(&c->conf.mem, sc_str_c(sc_conf_str(&c->conf, SC_K_WAREHOUSE_DIR)), SC_STR("_grants.json"))).p);
+    if (!sc_path_is_absolute(path)) SC_TRY_ALLOC((path = sc_path_join(&c->conf.mem, SC_STR("."), path)).p);
+    SC_TRY(sc_path_normalize(&c->conf.mem, &path));
+    const bool is_local = !strstr(path.p, "://");
+    if (!is_local && given && *given)
+        return SC_ERR(CONFIG_INVALID, {"confValue", given}, {"confName", sc_conf_info(SC_K_GRANTS_FILE)->key}, {"source", "configuration"}, {"reason", "expected a local file"});
+    return sc_grants_file_new(is_local ? path.p : NULL, &c->grants);
 }
 
 /* The text is borrowed, since it is empty until a cluster has accepted the application. */
@@ -72,6 +86,7 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
     SC_TRY(publish_app_id(c));
     SC_TRY(sc_catalog_new(&c->catalog));
     SC_TRY(open_catalog(c));
+    SC_TRY(open_grants(c));
     SC_TRY(sc_footer_cache_new(4096, &c->files));
     SC_TRY(sc_packages_new(&c->conf, &c->packages));
     *ret = (struct sc_session_env){.catalog = c->catalog,
@@ -82,6 +97,7 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
                                    .clock = sc_system_clock(),
                                    .conf = &c->running,
                                    .user = sc_str_c(user ? user : "root"),
+                                   .grants = c->grants,
                                    .warner = sc_warnings_sink(c->warnings),
                                    .memory = sc_engine_memory(c->engine)};
     SC_TRY(sc_connectors_new(c->engine, ret));
@@ -102,6 +118,7 @@ void sc_client_stop(struct sc_client *c, bool failed) {
         sc_trial_print_targets(sc_engine_storage(c->engine));
     sc_file_cache_free(c->files);
     sc_packages_free(c->packages);
+    sc_grants_file_free(c->grants);
     sc_catalog_free(c->catalog);
     sc_engine_stop(c->engine, failed);
     sc_progress_free(c->progress);

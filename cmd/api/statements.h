@@ -20,6 +20,7 @@ struct sc_client {
     struct sc_engine *engine;
     struct sc_connector_host *connectors;
     struct sc_catalog *catalog;
+    struct sc_grants_file *grants;
     struct sc_file_cache *files;
     struct sc_package_resolver *packages;
     struct sc_session *session;

@@ -106,6 +106,7 @@ static struct sc_error *start(struct server *s) {
     SC_TRY(sc_systemd_open(&s->systemd));
     SC_TRY(sc_client_start_engine(&s->client, "Spark Connect server", &s->options.env));
     SC_TRY(sc_scratch_make(&s->mem, sc_engine_local_dir(s->client.engine), &s->scratch));
+    SC_TRY(sc_server_share(s->options.listen.users, &s->options.env));
     s->options.scratch_dir = s->scratch.path;
     s->options.app = sc_engine_app(s->client.engine);
     s->options.serves_one_program = getenv("SPARKC_SERVES_ITS_PARENT") != NULL;

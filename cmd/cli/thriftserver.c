@@ -105,6 +105,7 @@ static struct sc_error *start(struct server *s) {
     SC_TRY(sc_client_start_engine(&s->client, "Thrift JDBC/ODBC Server", &sessions->env));
     sc_hiveserver_warn_ignored(sessions->env.warner, &s->own);
     SC_TRY(sc_scratch_make(&s->own.mem, sc_engine_local_dir(s->client.engine), &s->scratch));
+    SC_TRY(sc_server_share(s->options.listen.users, &sessions->env));
     sessions->scratch_dir = s->scratch.path;
     sessions->app = sc_engine_app(s->client.engine);
     SC_TRY(sc_hiveserver_start(&s->options, &s->running));

@@ -22,21 +22,21 @@ static struct sc_error *print_token(const char *key_file, bool of_drivers, const
 }
 
 /* One of the names is NULL. */
-static struct sc_error *change_users(const char *path, const char *added, const char *revoked) {
+static struct sc_error *change_users(const char *path, const char *added, const char *groups, const char *revoked) {
     char token[SC_USER_TOKEN_CHARS];
     if (!path || !*path)
         return SC_ERR(INVALID_ARGUMENT, {"what", added ? "--user" : "--revoke"},
                       {"reason", "specify the users file with --users-file or spark.sparkc.usersFile"});
     if (!added)
         return sc_users_revoke(path, revoked);
-    SC_TRY(sc_users_issue(path, added, token));
+    SC_TRY(sc_users_issue(path, added, groups, token));
     puts(token);
     return NULL;
 }
 
 int sc_cmd_token(int argc, char **argv) {
     const char *properties = NULL, *key_file = NULL, *driver = NULL, *submit = NULL;
-    const char *user = NULL, *revoked = NULL, *users_file = NULL;
+    const char *user = NULL, *groups = NULL, *revoked = NULL, *users_file = NULL;
     const struct sc_opt opts[] = {
         {"--properties-file", NULL, "FILE", NULL, "file of configuration properties (default: spark-defaults.conf)",
          &properties},
@@ -45,6 +45,8 @@ int sc_cmd_token(int argc, char **argv) {
         {"--submit", NULL, NULL, NULL, "for the master's submission API; its holder can run applications", &submit},
         {"--user", NULL, "NAME", NULL,
          "create or replace the token of a user of sparkc thriftserver and sparkc connect", &user},
+        {"--groups", NULL, "A,B", NULL, "that user's groups; the members of " SC_ADMINISTRATORS " may do everything",
+         &groups},
         {"--revoke", NULL, "NAME", NULL, "remove that user's token", &revoked},
         {"--users-file", NULL, "FILE", NULL, "file of those users (default: spark.sparkc.usersFile)", &users_file},
     };
@@ -58,13 +60,15 @@ int sc_cmd_token(int argc, char **argv) {
     if ((user || revoked || users_file) && (!user == !revoked || submit || driver || key_file || n))
         return sc_cmd_usage(argv[0],
                             "a users file requires either --user or --revoke, without the options for a web UI");
+    if (groups && !user)
+        return sc_cmd_usage(argv[0], "--groups requires --user");
     struct sc_str url = sc_str_c(n ? argv[1] : "");
     if (n && !sc_str_starts(url, SC_STR("http://")) && !sc_str_starts(url, SC_STR("https://")))
         return sc_cmd_usage(argv[0], "'%s' is not the URL of a web UI, such as https://HOST:8080", argv[1]);
     struct sc_conf conf = {0};
     struct sc_error *e = sc_cmd_defaults(&conf, properties);
     if (!e && (user || revoked))
-        e = change_users(users_file ? users_file : sc_conf_str(&conf, SC_K_USERS_FILE), user, revoked);
+        e = change_users(users_file ? users_file : sc_conf_str(&conf, SC_K_USERS_FILE), user, groups, revoked);
     else if (!e)
         e = print_token(key_file ? key_file : sc_conf_str(&conf, SC_K_KEY_FILE), driver != NULL,
                         submit ? SC_HTTP_SUBMISSIONS : SC_HTTP_PAGES, url);

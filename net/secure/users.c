@@ -15,6 +15,7 @@
 #include "net/loop/blocking.h"
 
 #define ALGORITHM "sha256:"
+#define GROUPS "groups:"
 #define LOCK_ATTEMPTS 1000
 #define LOCK_PAUSE_MS 10
 
@@ -25,7 +26,9 @@ struct digest {
 struct content {
     struct sc_text text;
     struct sc_str lines;
-    struct sc_map names; /* by digest */
+    struct sc_map names;  /* by digest */
+    struct sc_map groups; /* by name, separated by commas; none for a line without that field */
+    struct sc_map known;  /* the names */
 };
 
 struct sc_users {
@@ -33,6 +36,11 @@ struct sc_users {
     struct content content;
     struct stat seen; /* of the file that `content` is from */
     uint64_t version;
+    struct sc_oidc *oidc; /* may be NULL; constant, like the next two */
+    const struct sc_warner *warner;
+    struct sc_str reserved;
+    struct sc_arena mem;
+    struct sc_map signed_in; /* by name, to the sc_str of their groups */
     char path[];
 };
 
@@ -76,6 +84,41 @@ static bool is_valid_digest(struct sc_str hex) {
     return hex.n == sizeof(struct digest) - 1;
 }
 
+static bool are_valid_groups(struct sc_str groups) {
+    for (struct sc_str name; sc_text_next(&groups, ',', &name);)
+        if (!is_valid_name(name))
+            return false;
+    return true;
+}
+
+static bool put_text(struct content *c, struct sc_map *m, struct sc_str key, struct sc_str value) {
+    char *copy = sc_arena_strndup(&c->text.mem, value.p, value.n);
+    return copy && sc_map_put(&c->text.mem, m, key, copy);
+}
+
+static struct sc_error *read_line(const char *path, unsigned number, struct sc_str line, struct content *c) {
+    const struct sc_str name = first_word(line), rest = sc_str_trim(sc_str_sub(line, name.n, line.n));
+    const struct sc_str proof = first_word(rest), field = sc_str_trim(sc_str_sub(rest, proof.n, rest.n));
+    const struct sc_str hex = sc_str_sub(proof, strlen(ALGORITHM), proof.n);
+    const struct sc_str groups = sc_str_sub(field, strlen(GROUPS), field.n);
+    if (!is_valid_name(name) || !sc_str_starts(proof, SC_STR(ALGORITHM)) || !is_valid_digest(hex) ||
+        (field.n && (!sc_str_starts(field, SC_STR(GROUPS)) || !are_valid_groups(groups))))
+        return unreadable(path, SC_F("line %u is not a name followed by " ALGORITHM "DIGEST and " GROUPS
+                                     "A,B; correct or remove it",
+                                     number));
+    if (sc_map_get(&c->names, hex))
+        return unreadable(path, SC_F("line %u repeats the token of an earlier one; remove it", number));
+    const bool is_stored = put_text(c, &c->names, hex, name) && put_text(c, &c->known, name, name) &&
+                           (!field.n || put_text(c, &c->groups, name, groups));
+    return is_stored ? NULL : sc_error_no_memory();
+}
+
+/* NULL: there is no such user. */
+static const char *groups_of(const struct content *c, struct sc_str name) {
+    const char *groups = sc_map_get(&c->groups, name);
+    return groups ? groups : sc_map_get(&c->known, name) ? SC_ADMINISTRATORS : NULL;
+}
+
 static struct sc_error *read_content(const char *path, struct content *c) {
     const struct sc_str byte_order_mark = SC_STR("\xef\xbb\xbf");
     const int code = sc_text_read_file(&c->text, path, &c->lines);
@@ -88,17 +131,7 @@ static struct sc_error *read_content(const char *path, struct content *c) {
     for (struct sc_str rest = c->lines, line; sc_text_next(&rest, '\n', &line); number++) {
         if (!line.n || *line.p == '#')
             continue;
-        const struct sc_str name = first_word(line);
-        const struct sc_str proof = sc_str_trim(sc_str_sub(line, name.n, line.n));
-        const struct sc_str hex = sc_str_sub(proof, strlen(ALGORITHM), proof.n);
-        if (!is_valid_name(name) || !sc_str_starts(proof, SC_STR(ALGORITHM)) || !is_valid_digest(hex))
-            return unreadable(
-                path, SC_F("line %u is not a name followed by " ALGORITHM "DIGEST; correct or remove it", number));
-        if (sc_map_get(&c->names, hex))
-            return unreadable(path, SC_F("line %u repeats the token of an earlier one; remove it", number));
-        char *copy = sc_arena_strndup(&c->text.mem, name.p, name.n);
-        if (!copy || !sc_map_put(&c->text.mem, &c->names, hex, copy))
-            return sc_error_no_memory();
+        SC_TRY(read_line(path, number, line, c));
     }
     return c->text.failed ? sc_error_no_memory() : NULL;
 }
@@ -112,7 +145,7 @@ static bool is_same_file(const struct stat *a, const struct stat *b) {
 static struct sc_error *refresh(struct sc_users *u) {
     struct content fresh = {0};
     struct stat now = {0};
-    if (!stat(u->path, &now) && is_same_file(&now, &u->seen))
+    if (!*u->path || (!stat(u->path, &now) && is_same_file(&now, &u->seen)))
         return NULL;
     struct sc_error *e = read_content(u->path, &fresh);
     sc_arena_free(e ? &fresh.text.mem : &u->content.text.mem);
@@ -135,6 +168,8 @@ struct sc_error *sc_users_open(const char *path, struct sc_users **ret) {
 void sc_users_free(struct sc_users *u) {
     if (!u)
         return;
+    sc_oidc_free(u->oidc);
+    sc_arena_free(&u->mem);
     sc_arena_free(&u->content.text.mem);
     pthread_mutex_destroy(&u->lock);
     free(u);
@@ -145,8 +180,59 @@ static const char *name_of(const struct sc_users *u, struct sc_str token) {
     return sc_map_get(&u->content.names, sc_str_c(digest.hex));
 }
 
+/* ---- single sign-on ---- */
+
+struct sc_error *sc_users_trust(struct sc_users *u, const struct sc_oidc_options *o, struct sc_str reserved) {
+    u->warner = o->warner;
+    u->reserved = reserved;
+    return sc_oidc_open(o, &u->oidc);
+}
+
+/* With the lock. */
+static bool note_groups(struct sc_users *u, const struct sc_oidc_claims *c) {
+    const struct sc_str *known = sc_map_get(&u->signed_in, c->user);
+    if (known && sc_str_eq(*known, c->groups))
+        return true;
+    struct sc_str *groups = SC_NEW(&u->mem, struct sc_str);
+    u->version++;
+    return groups && (*groups = sc_arena_str(&u->mem, c->groups)).p &&
+           sc_map_put(&u->mem, &u->signed_in, c->user, groups);
+}
+
+/* The issuer does not decide who has the rights of a local name. */
+static bool admit(struct sc_users *u, const struct sc_oidc_claims *c) {
+    pthread_mutex_lock(&u->lock);
+    struct sc_error *e = refresh(u);
+    const bool is_free =
+        c->user.n < SC_USER_CHARS && !sc_str_eq(c->user, u->reserved) && !groups_of(&u->content, c->user);
+    const bool is_admitted = !e && is_free && note_groups(u, c);
+    pthread_mutex_unlock(&u->lock);
+    if (!is_free)
+        sc_warn(u->warner, "A token for single sign-on was refused: the name %.300s is too long, or a local user's.",
+                c->user.p);
+    sc_error_free(e);
+    return is_admitted;
+}
+
+static bool sign_in(struct sc_users *u, struct sc_str token, struct sc_user *ret) {
+    struct sc_arena a = {0};
+    struct sc_oidc_claims c;
+    if (sc_oidc_verify(u->oidc, &a, token, &c) && admit(u, &c)) {
+        const struct digest subject = digest_of(c.subject);
+        *ret = (struct sc_user){SC_USER_OIDC, .expiry_s = c.expiry_s};
+        memcpy(ret->name, c.user.p, c.user.n);
+        memcpy(ret->credential, subject.hex, sizeof subject.hex);
+    }
+    sc_arena_free(&a);
+    return ret->proof == SC_USER_OIDC;
+}
+
+/* ---- look-ups ---- */
+
 bool sc_users_find(struct sc_users *u, struct sc_str token, struct sc_user *ret) {
     *ret = (struct sc_user){0};
+    if (u && u->oidc && token.n && memchr(token.p, '.', token.n))
+        return sign_in(u, token, ret);
     if (!u || !token.n || token.n >= sizeof ret->credential)
         return false;
     pthread_mutex_lock(&u->lock);
@@ -188,6 +274,41 @@ bool sc_users_is_revoked(struct sc_users *u, const struct sc_user *user) {
     return is_revoked;
 }
 
+uint64_t sc_users_version(struct sc_users *u) {
+    if (!u)
+        return 0;
+    pthread_mutex_lock(&u->lock);
+    const uint64_t version = u->version;
+    pthread_mutex_unlock(&u->lock);
+    return version;
+}
+
+struct sc_error *sc_users_groups(struct sc_users *u, struct sc_arena *a, struct sc_str name, struct sc_str *ret) {
+    *ret = (struct sc_str){0};
+    if (!u)
+        return NULL;
+    pthread_mutex_lock(&u->lock);
+    const char *groups = groups_of(&u->content, name);
+    char *copy = groups ? sc_arena_printf(a, "%s%s", groups, *groups ? "," : "") : NULL;
+    const struct sc_str *of_token = groups ? NULL : sc_map_get(&u->signed_in, name); /* which never changes */
+    pthread_mutex_unlock(&u->lock);
+    if (of_token)
+        *ret = *of_token;
+    for (char *at = copy; at && (at = strchr(at, ','));)
+        *at = '\n';
+    *ret = copy ? sc_str_c(copy) : *ret;
+    return groups && !copy ? sc_error_no_memory() : NULL;
+}
+
+bool sc_groups_next(struct sc_str *groups, struct sc_str *ret) {
+    const char *end = groups->n ? memchr(groups->p, '\n', groups->n) : NULL;
+    if (!end)
+        return false;
+    *ret = (struct sc_str){groups->p, (size_t)(end - groups->p)};
+    *groups = sc_str_sub(*groups, ret->n + 1, groups->n);
+    return true;
+}
+
 /* ---- writing ---- */
 
 static struct sc_error *unwritable(const char *path) {
@@ -220,8 +341,8 @@ static struct sc_error *replace_file(int directory, const char *path, const stru
 }
 
 /* `token` NULL: the user gets no new line. */
-static struct sc_error *edit(const char *path, const char *name, const char *token, struct content *old,
-                             struct sc_buf *to) {
+static struct sc_error *edit(const char *path, const char *name, const char *token, const char *groups,
+                             struct content *old, struct sc_buf *to) {
     bool is_known = false;
     if (!token || !access(path, F_OK))
         SC_TRY(read_content(path, old));
@@ -234,7 +355,8 @@ static struct sc_error *edit(const char *path, const char *name, const char *tok
     if (!token)
         return is_known ? NULL : SC_ERR(INVALID_ARGUMENT, {"what", path}, {"reason", SC_F("it has no user %s", name)});
     const struct digest digest = digest_of(sc_str_c(token));
-    sc_put_fmt(to, "%s " ALGORITHM "%s\n", name, digest.hex);
+    groups = groups ? groups : groups_of(old, sc_str_c(name));
+    sc_put_fmt(to, "%s " ALGORITHM "%s " GROUPS "%s\n", name, digest.hex, groups ? groups : "");
     return NULL;
 }
 
@@ -247,13 +369,16 @@ static struct sc_error *lock(int directory, const char *path) {
     return NULL;
 }
 
-static struct sc_error *change(const char *path, const char *name, const char *token) {
+static struct sc_error *change(const char *path, const char *name, const char *token, const char *groups) {
     char target[PATH_MAX], parent[PATH_MAX];
     struct content old = {0};
     struct sc_buf lines = {0};
     if (!is_valid_name(sc_str_c(name)))
         return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The user name '%.100s'", name)},
                       {"reason", "expected 1 to 255 bytes without whitespace, ':' or '#'"});
+    if (!are_valid_groups(sc_str_c(groups)) || (groups && strpbrk(groups, " \t\r\n")))
+        return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("The groups '%.100s'", groups)},
+                      {"reason", "expected names without whitespace, ':' or '#', separated by commas"});
     if (realpath(path, target)) /* a symbolic link stays one */
         path = target;
     (void)snprintf(parent, sizeof parent, "%s", path);
@@ -262,7 +387,7 @@ static struct sc_error *change(const char *path, const char *name, const char *t
         return unwritable(path);
     struct sc_error *e = lock(directory, path);
     if (!e)
-        e = edit(path, name, token, &old, &lines);
+        e = edit(path, name, token, groups, &old, &lines);
     if (!e)
         e = replace_file(directory, path, &lines);
     close(directory);
@@ -271,13 +396,14 @@ static struct sc_error *change(const char *path, const char *name, const char *t
     return e;
 }
 
-struct sc_error *sc_users_issue(const char *path, const char *name, char ret_token[SC_USER_TOKEN_CHARS]) {
+struct sc_error *sc_users_issue(const char *path, const char *name, const char *groups,
+                                char ret_token[SC_USER_TOKEN_CHARS]) {
     unsigned char bytes[SC_USER_TOKEN_CHARS / 2];
     randombytes_buf(bytes, sizeof bytes);
     sodium_bin2hex(ret_token, SC_USER_TOKEN_CHARS, bytes, sizeof bytes);
-    return change(path, name, ret_token);
+    return change(path, name, ret_token, groups);
 }
 
 struct sc_error *sc_users_revoke(const char *path, const char *name) {
-    return change(path, name, NULL);
+    return change(path, name, NULL, NULL);
 }

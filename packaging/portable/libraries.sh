@@ -10,7 +10,7 @@
 set -euo pipefail
 
 SUITE=trixie
-SOURCES=(openssl nettle gnutls28 libmicrohttpd cyrus-sasl2 curl librdkafka postgresql-17 mariadb libbpf rocksdb)
+SOURCES=(openssl nettle gnutls28 libmicrohttpd cyrus-sasl2 curl librdkafka postgresql-17 mariadb libbpf rocksdb jose)
 CONFIGURE=(./configure --prefix=/usr/local --libdir=/usr/local/lib --sysconfdir=/etc)
 # Nothing links a plug-in, so auditwheel follows only its own search path to the bundled OpenSSL.
 PLUGIN_RUN_PATH='$ORIGIN/..'
@@ -92,6 +92,11 @@ build_mariadb() {
 
 build_libbpf() {
     make -C src PREFIX=/usr/local LIBDIR=/usr/local/lib install install_uapi_headers
+}
+
+build_jose() {
+    meson setup objects --prefix=/usr/local --libdir=lib --buildtype=release
+    ninja -C objects install
 }
 
 # Its own `install` would compile everything again for a static library.

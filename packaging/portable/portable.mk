@@ -3,9 +3,9 @@ PORTABLE := $(BUILD)/portable
 IN_ROOT  := bash packaging/portable/root.sh
 # libraries.sh builds these instead, and needs the tools that follow.
 PORTABLE_REBUILT := libssl-dev libmicrohttpd-dev libsasl2-dev libsasl2-modules libcurl4-openssl-dev librdkafka-dev \
-  libpq-dev libmariadb-dev libbpf-dev librocksdb-dev
+  libpq-dev libmariadb-dev libbpf-dev librocksdb-dev libjose-dev
 PORTABLE_DEPS := $(filter-out clang libcmocka-dev $(PORTABLE_REBUILT),$(DEPS_BUILD)) g++ \
-  dpkg-dev autoconf automake libtool bison flex cmake libgmp-dev libelf-dev
+  dpkg-dev autoconf automake libtool bison flex cmake meson libgmp-dev libelf-dev
 IN_PORTABLE = $(IN_ROOT) run $(PORTABLE)/root $(CURDIR):/src $(SC_CACHE)/portable:/cache
 
 .PHONY: portable-libraries portable portable-wheel portable-parts

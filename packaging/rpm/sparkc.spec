@@ -35,11 +35,11 @@ BuildRequires:  gcc make pkgconf python3 protobuf-c-compiler clang bpftool syste
 BuildRequires:  nanomsg-devel libbpf-devel systemd-devel libuv-devel libnghttp2-devel protobuf-c-devel libmicrohttpd-devel openssl-devel
 BuildRequires:  libsodium-devel snappy-devel lz4-devel libzstd-devel brotli-devel zlib-devel xxhash-devel pcre2-devel libicu-devel libcurl-devel libxml2-devel bzip2-devel libyaml-devel
 BuildRequires:  libedit-devel krb5-devel cyrus-sasl-devel cyrus-sasl-md5 jansson-devel lapack-devel librdkafka-devel openblas-devel xz-devel
-BuildRequires:  croaring-devel isa-l-devel libdeflate-devel libpq-devel libzip-devel mariadb-connector-c-devel rocksdb-devel uchardet-devel unixODBC-devel
+BuildRequires:  croaring-devel isa-l-devel libdeflate-devel libjose-devel libpq-devel libzip-devel mariadb-connector-c-devel rocksdb-devel uchardet-devel unixODBC-devel
 # Loaded on first use, so that nothing finds them by itself
 Requires:       openssl-libs libmicrohttpd libicu pcre2 libedit systemd-libs libbpf xz-libs croaring
 Requires:       bzip2-libs libbrotli lapack libcurl krb5-libs cyrus-sasl-lib cyrus-sasl-md5 librdkafka libxml2 libyaml nanomsg openblas
-Requires:       isa-l libpq libzip mariadb-connector-c rocksdb uchardet unixODBC
+Requires:       isa-l libjose libpq libzip mariadb-connector-c rocksdb uchardet unixODBC
 %if %{with zookeeper}
 BuildRequires:  zookeeper-devel
 Requires:       zookeeper

@@ -164,6 +164,8 @@ def test_by_default_other_users_of_the_machine_are_refused(transport):
 def test_connect_takes_the_same_tokens(users):
     path, ada, bob = users
     with connect_server("--users-file", path, env={"SPARK_CONNECT_AUTHENTICATE_TOKEN": "shared"}) as server:
+        administrator = SparkSession.builder.remote(f"{server.url}/;token=shared").create()
+        administrator.sql("GRANT ALL PRIVILEGES ON SERVER TO ada, bob")
         url = f"{server.url}/;session_id={uuid.uuid4()};user_id=ada;token="
         own, other, shared = (SparkSession.builder.remote(url + t).create() for t in (ada[1], bob[1], "shared"))
         own.sql("CREATE TEMP VIEW private AS SELECT current_user() AS name")
@@ -179,7 +181,7 @@ def test_connect_takes_the_same_tokens(users):
         token(path, "ada")
         with pytest.raises(Exception, match="token is missing or wrong"):
             own.table("private").first()
-        for session in own, other, shared:
+        for session in own, other, shared, administrator:
             with contextlib.suppress(Exception):
                 session.stop()
 

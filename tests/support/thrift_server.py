@@ -19,8 +19,9 @@ def options(settings):
     return [w for k, v in settings.items() for w in ("--conf" if k.startswith("spark.") else "--hiveconf", f"{k}={v}")]
 
 
-def token(users_file, name, option="--user"):
+def token(users_file, name, option="--user", groups=None):
     command = [SPARKC, "token", "--users-file", users_file, option, name]
+    command += [] if groups is None else ["--groups", groups]
     return subprocess.check_output(command, text=True, timeout=WAIT_S, env=environment(users_file.parent)).strip()
 
 

@@ -376,6 +376,7 @@ static struct sc_error *look_up(struct sc_catalog *c, const struct sc_scope *s, 
     const struct sc_str *parts = what->parts + (3 - SC_MIN(what->n_parts, 3u));
     const struct sc_table *t;
     *ret = (struct sc_fact){.what = *what, .kind = SC_FACT_ABSENT};
+    if (what->is_path && s->admit) SC_TRY(s->admit(s->open_arg, NULL, ret));
     if (what->is_path && sc_is_table_format(parts[0])) {
         struct sc_table at_path = {.format = parts[0], .path = parts[1], .external = true};
         SC_TRY(sc_path_options_add(a, s->path_options, parts[1], &at_path));
@@ -395,6 +396,8 @@ static struct sc_error *look_up(struct sc_catalog *c, const struct sc_scope *s, 
     if (!what->is_of_named_catalog || name.n == 1 || sc_names_session(name.v, name.n))
         SC_TRY(sc_txn_read_begin(s->txn)); /* ends as soon as the files are listed */
     struct sc_error *e = s->find ? s->find(s->open_arg, &scope, name, &t) : sc_catalog_find(c, &scope, hold, name.v, name.n, &t);
+    if (!e && t && s->admit)
+        e = s->admit(s->open_arg, t, ret);
     if (!e && t && t->catalog.n)
         sc_txn_read_end(s->txn);
     if (!e && t && !t->temporary && (t->catalog.n || sc_table_format_has(t->format, SC_TABLE_SELECTORS)))

@@ -246,7 +246,12 @@ struct sc_scope {
     struct sc_error *(*open)(void *arg, const struct sc_table *t, const struct sc_relation **ret);
     /* For sc_catalog_fact, also with `open_arg`: as sc_catalog_find, in all catalogs. NULL: there is only this one. */
     struct sc_error *(*find)(void *arg, const struct sc_scope *s, struct sc_name_parts name, const struct sc_table **ret);
+    /* Likewise, before it reads what it has found; t NULL: a path. May be NULL. */
+    struct sc_error *(*admit)(void *arg, const struct sc_table *t, struct sc_fact *fact);
     void *open_arg;
+    /* For information_schema. NULL: everything is listed. */
+    bool (*may_see)(const void *arg, enum sc_securable securable, struct sc_name_parts name);
+    const void *may_see_arg;
     /* For remote storage. */
     const struct sc_map *probes; /* path to sc_probe: what has just been seen there; may be NULL */
     bool skips_probes;

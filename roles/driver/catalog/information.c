@@ -139,19 +139,26 @@ static const struct view {
     {"views", {"table_catalog", "table_schema", "table_name", "view_definition"}, .of_table = views},
 };
 
+static bool is_visible(const struct rows *r, enum sc_securable securable, struct sc_str schema, struct sc_str name) {
+    const struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), schema, name};
+    return !r->scope->may_see || r->scope->may_see(r->scope->may_see_arg, securable, (struct sc_name_parts){parts, name.n ? 3 : 2});
+}
+
 static struct sc_error *put_schema(struct rows *r, const struct view *v, const struct sc_schema_info *s) {
     const struct sc_table **t = NULL;
     struct sc_str *names = NULL;
     uint32_t n_tables = 0, n_routines = 0;
+    if (!is_visible(r, SC_SECURABLE_SCHEMA, s->name, SC_STR(""))) return NULL;
     if (v->of_schema) v->of_schema(r, s);
     if (v->of_table && r->scope->external) SC_TRY(sc_external_tables(r->scope->external, s->name, &t, &n_tables));
     else if (v->of_table) SC_TRY(sc_catalog_tables(r->catalog, &r->mem, r->hold, s->name, &t, &n_tables));
-    for (uint32_t i = 0; i < n_tables; i++) SC_TRY(v->of_table(r, t[i]));
+    for (uint32_t i = 0; i < n_tables; i++)
+        if (is_visible(r, SC_SECURABLE_TABLE, s->name, t[i]->name)) SC_TRY(v->of_table(r, t[i]));
     if (v->of_routine) SC_TRY(sc_catalog_functions(r->catalog, &r->mem, s->name, &names, &n_routines));
     for (uint32_t i = 0; i < n_routines; i++) {
         const struct sc_routine *f;
         SC_TRY(sc_catalog_function(r->catalog, r->hold, s->name, names[i], &f));
-        if (f) v->of_routine(r, f);
+        if (f && is_visible(r, SC_SECURABLE_FUNCTION, s->name, f->name)) v->of_routine(r, f);
     }
     return NULL;
 }

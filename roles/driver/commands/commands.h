@@ -62,4 +62,8 @@ struct sc_error *sc_run_resources(struct sc_run *x, const struct sc_ast_resource
 struct sc_error *sc_run_use_jar(struct sc_run *x, struct sc_str *path);
 struct sc_error *sc_run_refresh(struct sc_run *x, const struct sc_ast_statement *s);
 
+/* PERMISSION_DENIED for the paths, data sources, options and properties of a CREATE or of a DataFrame's writer. */
+struct sc_error *sc_run_check_create(struct sc_run *x, const struct sc_ast_create *c);
+struct sc_error *sc_run_grant(struct sc_run *x, const struct sc_ast_statement *s);
+
 #endif

@@ -8,6 +8,7 @@
 #ifndef SC_COMPILER_COMPILE_H
 #define SC_COMPILER_COMPILE_H
 
+#include "privileges.h"
 #include "relation.h"
 #include "roles/common/conf/conf.h"
 #include "roles/common/plan/table_names.h"
@@ -47,6 +48,7 @@ struct sc_compile_env {
     struct sc_str path;          /* where names without a schema are looked up: see sc_path_next. Empty: in the current schema */
     struct sc_str path_text;     /* as current_path() shows it */
     struct sc_str user;
+    struct sc_str groups;         /* the user's, separated by newlines */
     uint16_t collation;           /* of strings that do not say theirs: a view's DEFAULT COLLATION; 0: none */
     const struct sc_vars *vars;   /* NULL: none */
     const struct sc_vars *params; /* for :name and ?, in order; NULL: none */
@@ -58,6 +60,9 @@ struct sc_compile_env {
     /* Gives relations better statistics once their filters are known, before the rules that compare costs. May be NULL. */
     struct sc_error *(*estimate)(void *arg, struct sc_opt *o, const struct sc_logical **plan);
     void *estimate_arg;
+    /* Decides on what the plan needs, from a snapshot of the grants. NULL: everything is permitted. */
+    struct sc_error *(*check)(const void *arg, const struct sc_permit *p);
+    const void *check_arg;
     uint64_t *fired;   /* gets a bit for each row of optimizer/rules.def that changes a plan; may be NULL */
     uint32_t used_ids; /* attribute IDs up to this one are those of an SC_R_PLAN */
 };
@@ -127,6 +132,7 @@ struct sc_fact_request {
     uint32_t n_options;
     const struct sc_option *options; /* t WITH (k = v): for this query, on top of the table's own */
     bool is_of_named_catalog;    /* unless a temporary view has the name. Case matters, and several parts begin with the catalog */
+    struct sc_str definer;       /* the owner of the view or function that it stands in, whose rights count; empty: the user's do */
     struct sc_name_parts longer; /* all parts of a table's name that has more than 3; else none */
 };
 
@@ -177,6 +183,8 @@ struct sc_fact {
     const struct sc_view_column *promise; /* in place of view_columns: what the view had when it was created; NULL: unknown */
     bool lasting;                /* the view outlives the session */
     bool of_session;             /* a temporary view that is not global: it is in no schema */
+    const struct sc_permit *permit; /* by which it was answered; NULL: none was needed */
+    struct sc_str definer;       /* of the requests in this view or function */
     struct sc_name_parts full_name; /* of a table of a named catalog or of Iceberg, which is asked for by name again; else none */
 };
 

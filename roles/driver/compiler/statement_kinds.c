@@ -55,6 +55,8 @@ const char *sc_statement_kind(const struct sc_ast_statement *s) {
                                             : "ALTER TABLE";
     case SC_S_MODIFY:
         return s->modify.source ? "MERGE" : s->modify.clauses->deletes ? "DELETE" : "UPDATE";
+    case SC_S_GRANT:
+        return (const char *const[]){"GRANT", "REVOKE", "SHOW GRANTS", "SET OWNER"}[s->grant.action];
     case SC_S_RESOURCES:
         return s->resources.list ? "LIST" : "ADD";
     case SC_S_MAINTAIN:
@@ -104,6 +106,8 @@ static const struct sc_ast_name *subject_or_empty(const struct sc_ast_statement 
         return &s->maintenance.name;
     case SC_S_CALL:
         return &s->call.name;
+    case SC_S_GRANT:
+        return &s->grant.name;
     default:
         return NULL;
     }

@@ -2,6 +2,7 @@
 #include "dispatch.h"
 
 #include "catalogs.h"
+#include "classify.h"
 #include "facts.h"
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/commands/commands.h"
@@ -43,6 +44,7 @@ static struct sc_error *explain(struct sc_run *x, const struct sc_ast_statement 
     if (s->explain.mode == SC_EXPLAIN_ANALYZE)
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "EXPLAIN ANALYZE of commands; leave out ANALYZE"});
     SC_TRY(sc_run_names(x, &of));
+    SC_TRY(sc_run_check_statement(x, of));
     if (of->kind == SC_S_INSERT)
         return sc_run_explain_insert(x, of, s->explain.mode);
     return (of->kind == SC_S_MODIFY ? sc_run_explain_modify : sc_run_explain_command)(x, of, s->explain.mode);
@@ -50,6 +52,7 @@ static struct sc_error *explain(struct sc_run *x, const struct sc_ast_statement 
 
 static struct sc_error *choose(struct sc_run *x, const struct sc_ast_statement *s) {
     SC_TRY(sc_run_names(x, &s));
+    SC_TRY(sc_run_check_statement(x, s));
     switch (s->kind) {
     case SC_S_QUERY:
         return sc_run_query(x, s->query);
@@ -107,6 +110,8 @@ static struct sc_error *choose(struct sc_run *x, const struct sc_ast_statement *
         return sc_run_assign(x, s);
     case SC_S_EXECUTE:
         return sc_run_execute(x, s);
+    case SC_S_GRANT:
+        return sc_run_grant(x, s);
     case SC_S_SCRIPT:
         return sc_run_script(x, s);
     default:

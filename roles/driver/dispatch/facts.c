@@ -6,6 +6,7 @@
 #include "roles/driver/commands/commands.h"
 #include "roles/driver/compiler/needs.h"
 #include "roles/driver/graph/graph.h"
+#include "roles/driver/session/access/rights.h"
 #include "roles/driver/session/languages/python_call.h"
 #include "roles/driver/tables/files/remote.h"
 
@@ -63,8 +64,18 @@ static struct sc_error *answer_each(struct sc_run *x, const struct sc_analysis *
     return NULL;
 }
 
+/* Tables and functions are checked when they have been found. */
+static struct sc_error *check_request(const struct sc_run *x, const struct sc_fact_request *what) {
+    if (what->is_python_call)
+        return sc_run_check_server(x, SC_PRIVILEGE_RUN_CODE, "for Python and Java functions");
+    return what->is_bytes && !what->graph ? sc_run_check_server(x, SC_PRIVILEGE_USE_PATHS, "to name a file") : NULL;
+}
+
 static struct sc_error *answer(struct sc_run *x, const struct sc_analysis *an) {
-    SC_TRY(sc_catalog_probe(x->s->env.catalog, &x->scope, x->a, &x->r->hold, an->needs, an->n_needs));
+    for (uint32_t i = 0; i < an->n_needs; i++)
+        SC_TRY(check_request(x, &an->needs[i]));
+    if (!x->rights) /* it would reach storage before any check */
+        SC_TRY(sc_catalog_probe(x->s->env.catalog, &x->scope, x->a, &x->r->hold, an->needs, an->n_needs));
     struct sc_error *e = answer_each(x, an);
     x->scope.probes = NULL; /* whatever is listed later must see what is there then */
     return e;

@@ -95,7 +95,7 @@ static struct sc_error *get(struct sc_df_planner *p, enum sc_metadata_kind kind,
 static bool is_absence(const struct sc_error *e) {
     return e->cls == SC_E_TABLE_NOT_FOUND || e->cls == SC_E_TABLE_FORGOTTEN || e->cls == SC_E_TABLE_IN_DERBY ||
            e->cls == SC_E_SCHEMA_NOT_FOUND || e->cls == SC_E_ROUTINE_NOT_FOUND || e->cls == SC_E_CATALOG_NOT_FOUND ||
-           e->cls == SC_E_ONE_PART_SCHEMA;
+           e->cls == SC_E_ONE_PART_SCHEMA || e->cls == SC_E_PERMISSION_DENIED;
 }
 
 /* True if the operation that returned e found its object. */

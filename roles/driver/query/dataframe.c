@@ -53,7 +53,7 @@ static struct sc_error *create_view(struct sc_run *x, struct sc_dataframe *df, s
     SC_TRY(sc_catalog_find(x->s->env.catalog, &x->scope, &x->r->hold, parts, SC_COUNTOF(parts), &old));
     if (replace && old && old->temporary)
         sc_session_uncache_view(x->s, old, df);
-    sc_change_begin_table(x, replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, &t);
+    SC_TRY(sc_change_begin_table(x, replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, &t));
     return sc_change_end(x, sc_run_store(x, &t, replace, false));
 }
 

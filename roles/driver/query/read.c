@@ -4,6 +4,7 @@
 #include "roles/common/formats/options/options.h"
 #include "roles/driver/cache/file_index.h"
 #include "roles/driver/compiler/analyzer/types/coerce.h"
+#include "roles/driver/session/access/rights.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/uses.h"
 
@@ -58,6 +59,7 @@ static struct sc_error *load(struct sc_run *x, const struct sc_file_source *from
     struct sc_table t = {.format = from->format, .n_options = from->n_options};
     const struct sc_type *schema = from->schema;
     t.options = (struct sc_option *)(uintptr_t)from->options; /* not written */
+    SC_TRY(sc_run_check_server(x, SC_PRIVILEGE_USE_PATHS, "to name a path or a data source"));
     SC_TRY(sc_read_check_use(x, &t, schema));
     if (provider->load) {
         SC_TRY(provider->load(x, from, ret));
@@ -82,7 +84,7 @@ struct sc_error *sc_session_read_files(struct sc_session *s, struct sc_dataframe
     struct sc_ast_rel *rel = SC_NEW(&df->shared.mem, struct sc_ast_rel);
     struct sc_run x;
     SC_TRY_ALLOC(rel);
-    *rel = (struct sc_ast_rel){.kind = SC_R_RELATION, .depth = 1};
+    *rel = (struct sc_ast_rel){.kind = SC_R_RELATION, .names_path = true, .depth = 1};
     SC_TRY(sc_run_begin(s, &statement, &df->shared.mem, SC_STR(""), &x));
     struct sc_error *e = load(&x, from, &rel->relation);
     sc_run_end(&x, e);

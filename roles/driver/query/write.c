@@ -75,7 +75,7 @@ static enum sc_change_operation operation_of(const struct sc_output *o) {
 struct sc_error *sc_run_write(struct sc_run *x, const struct sc_logical *plan, const struct sc_output *o) {
     SC_TRY(sc_table_check_use(x, SC_USE_WRITES, o->table, (struct sc_option_list){o->options, o->n_options},
                               sc_change_operation_name(operation_of(o))));
-    sc_change_begin_table(x, operation_of(o), o->table);
+    SC_TRY(sc_change_begin_table(x, operation_of(o), o->table));
     struct sc_error *e = write_rows(x, plan, o);
     if (!e)
         sc_change_note_columns(x, plan);

@@ -1,5 +1,6 @@
 #include "catalogs.h"
 
+#include "access/rights.h"
 #include "dispatcher.h"
 #include "roles/driver/catalog/caches.h"
 #include "roles/common/conf/catalogs.h"
@@ -32,12 +33,13 @@ struct sc_error *sc_run_catalog_names(struct sc_run *x, struct sc_name_parts *re
     struct sc_option *settings;
     uint32_t n;
     SC_TRY(sc_conf_with_prefix(x->a, &x->s->conf, SC_STR(SC_CATALOG_PREFIX), &settings, &n));
-    SC_TRY_ALLOC(sc_vec_push(x->a, &names, SC_STR(SC_CATALOG_NAME)));
-    for (uint32_t i = 0; i < n; i++)
-        if (sc_conf_is_named_catalog(&x->s->conf, settings[i].key))
-            SC_TRY_ALLOC(sc_vec_push(x->a, &names, settings[i].key));
-    qsort(names.v, names.n, sizeof *names.v, sc_str_order);
-    *ret = (struct sc_name_parts){names.v, (uint32_t)names.n};
+    for (uint32_t i = 0; i <= n; i++) {
+        const struct sc_str name = i < n ? settings[i].key : SC_STR(SC_CATALOG_NAME);
+        if ((i == n || sc_conf_is_named_catalog(&x->s->conf, name)) &&
+            sc_run_may_see(x, SC_SECURABLE_CATALOG, one_part(&name)))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &names, name));
+    }
+    *ret = sc_sorted_names(names.v, names.n);
     return NULL;
 }
 
@@ -132,6 +134,8 @@ struct sc_error *sc_run_not_in_catalog(struct sc_run *x, const struct sc_ast_nam
 struct sc_error *sc_run_find_namespace(struct sc_run *x, const struct sc_ast_name *n, struct sc_namespace *ret) {
     struct sc_schema_info info;
     SC_TRY(sc_run_namespace(x, n, ret));
+    if (sc_namespace_is_named(ret))
+        SC_TRY(sc_run_check_namespace(x, ret));
     return sc_namespace_is_named(ret) ? sc_error_at(ret->catalog->ops->describe_namespace(x, ret, &info), n->at)
                                       : sc_run_schema(x, n, &info.name);
 }
@@ -189,6 +193,12 @@ static struct sc_error *find_whole(struct sc_run *x, const struct sc_scope *scop
 
 struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts, uint32_t n,
                                const struct sc_table **ret) {
+    SC_TRY(sc_run_lookup_unchecked(x, scope, parts, n, ret));
+    return *ret && (*ret)->schema.n ? sc_run_check_table(x, SC_PRIVILEGE_SELECT, *ret) : NULL;
+}
+
+struct sc_error *sc_run_lookup_unchecked(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts,
+                                         uint32_t n, const struct sc_table **ret) {
     const struct sc_table *whole;
     SC_TRY(find_whole(x, scope, parts, n, ret));
     if (*ret || n < 2 || !sc_is_table_selector(parts[n - 1]))
@@ -213,8 +223,11 @@ struct sc_error *sc_run_list_partitions(struct sc_run *x, const struct sc_str *n
 
 struct sc_error *sc_run_provenance(struct sc_run *x, const struct sc_table *t, struct sc_provenance *ret) {
     struct sc_namespace ns;
+    struct sc_permit of;
     SC_TRY(sc_run_namespace_of(x, t, &ns));
-    return ns.catalog->ops->provenance(x, &ns, t, ret);
+    SC_TRY(ns.catalog->ops->provenance(x, &ns, t, ret));
+    SC_TRY(sc_permit_of_table(x->a, SC_PRIVILEGE_SELECT, t, &of));
+    return sc_run_owner(x, &of, &ret->owner);
 }
 
 struct sc_error *sc_run_require_catalog(struct sc_run *x, const struct sc_table *t,
@@ -288,7 +301,37 @@ struct sc_error *sc_namespace_tables(struct sc_run *x, const struct sc_namespace
 struct sc_error *sc_namespace_list(struct sc_run *x, const struct sc_namespace *ns, bool wants_views,
                                    const struct sc_table ***ret, uint32_t *ret_n) {
     const struct sc_catalog_ops *ops = ns->catalog->ops;
-    return (wants_views && ops->list_views ? ops->list_views : ops->list_tables)(x, ns, ret, ret_n);
+    SC_TRY((wants_views && ops->list_views ? ops->list_views : ops->list_tables)(x, ns, ret, ret_n));
+    if (!x->rights)
+        return NULL;
+    const struct sc_table **all = *ret;
+    const uint32_t n = *ret_n;
+    SC_TRY_ALLOC(*ret = SC_NEW_N(x->a, const struct sc_table *, n));
+    *ret_n = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        struct sc_error *denial = sc_run_check_table(x, SC_PRIVILEGE_SELECT, all[i]);
+        if (!denial)
+            (*ret)[(*ret_n)++] = all[i];
+        sc_error_free(denial);
+    }
+    return NULL;
+}
+
+struct sc_error *sc_namespace_children(struct sc_run *x, const struct sc_namespace *parent, struct sc_name_parts *ret) {
+    SC_VEC(struct sc_str) visible = {0};
+    const struct sc_str catalog = sc_namespace_catalog(parent);
+    SC_TRY(parent->catalog->ops->list_namespaces(x, parent, ret));
+    if (!x->rights)
+        return NULL;
+    for (uint32_t i = 0; i < ret->n; i++) {
+        struct sc_name_parts name = one_part(&catalog);
+        SC_TRY(sc_name_append(x->a, &name, parent->name));
+        SC_TRY(sc_name_append(x->a, &name, one_part(&ret->v[i])));
+        if (sc_run_may_see(x, SC_SECURABLE_SCHEMA, name))
+            SC_TRY_ALLOC(sc_vec_push(x->a, &visible, ret->v[i]));
+    }
+    *ret = (struct sc_name_parts){visible.v, (uint32_t)visible.n};
+    return NULL;
 }
 
 struct sc_error *sc_namespace_error(struct sc_run *x, enum sc_error_class cls, const struct sc_namespace *ns) {

@@ -114,7 +114,7 @@ struct sc_catalog_ops {
 
 /* An empty name is spark_catalog. CATALOG_NOT_FOUND, or what is wrong with its settings. */
 struct sc_error *sc_run_catalog(struct sc_run *x, struct sc_str name, const struct sc_open_catalog **ret);
-/* spark_catalog among them; sorted. */
+/* Those that the user may see, spark_catalog among them; sorted. */
 struct sc_error *sc_run_catalog_names(struct sc_run *x, struct sc_name_parts *ret);
 
 static inline bool sc_namespace_is_named(const struct sc_namespace *ns) {
@@ -155,9 +155,11 @@ struct sc_error *sc_run_not_in_catalog(struct sc_run *x, const struct sc_ast_nam
 /* As sc_run_namespace, and it must exist. */
 struct sc_error *sc_run_find_namespace(struct sc_run *x, const struct sc_ast_name *n, struct sc_namespace *ret);
 /* The table or view of a name in any catalog; *ret NULL if there is none. An Iceberg table may be named with one more
- * part, which becomes its `selector`. */
+ * part, which becomes its `selector`. PERMISSION_DENIED unless the user may read it. */
 struct sc_error *sc_run_lookup(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts, uint32_t n,
                                const struct sc_table **ret);
+struct sc_error *sc_run_lookup_unchecked(struct sc_run *x, const struct sc_scope *scope, const struct sc_str *parts,
+                                         uint32_t n, const struct sc_table **ret);
 /* Makes *t, which is not counted, have at least the wanted partitions, and does nothing unless they are pending. Each
  * name is that of a partition, or its first levels. The empty one wants all, and so does `names` NULL. Committing such
  * a table adds, changes and drops partitions where it differs from that list. */
@@ -177,6 +179,8 @@ struct sc_error *sc_namespace_table(struct sc_run *x, const struct sc_namespace 
 /* Such tables, or views, for names that it sorts. Repetitions are dropped. */
 struct sc_error *sc_namespace_tables(struct sc_run *x, const struct sc_namespace *ns, struct sc_str *names, size_t n,
                                      bool are_views, const struct sc_table ***ret, uint32_t *ret_n);
+/* Listings have only what the user may see. The last parts of the namespaces directly below, sorted. */
+struct sc_error *sc_namespace_children(struct sc_run *x, const struct sc_namespace *parent, struct sc_name_parts *ret);
 /* What SHOW TABLES lists or, with `wants_views`, a list that has the views among it. */
 struct sc_error *sc_namespace_list(struct sc_run *x, const struct sc_namespace *ns, bool wants_views,
                                    const struct sc_table ***ret, uint32_t *ret_n);

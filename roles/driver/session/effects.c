@@ -1,3 +1,4 @@
+#include "access/changes.h"
 #include "base/map.h"
 #include "dispatcher.h"
 #include "metrics/events/statement.h"
@@ -22,6 +23,7 @@ struct sc_recording {
     bool are_reads_closed;
     /* Of the current change. */
     struct sc_object_change current;
+    struct sc_ownership_change ownership;
     enum sc_commit_outcome outcome_before; /* the transaction's */
     bool is_described, has_outcome;
 };
@@ -36,6 +38,8 @@ const char *sc_object_kind_name(enum sc_object_kind kind) {
         [SC_OBJECT_PATH] = "path",
         [SC_OBJECT_JDBC_TABLE] = "JDBC table",
         [SC_OBJECT_KAFKA_TOPIC] = "Kafka topic",
+        [SC_OBJECT_CATALOG] = "catalog",
+        [SC_OBJECT_SERVER] = "server",
     };
     return names[kind];
 }
@@ -51,6 +55,7 @@ const char *sc_change_operation_name(enum sc_change_operation operation) {
         [SC_OPERATION_ANALYZE] = "analyze",   [SC_OPERATION_OPTIMIZE] = "optimize",
         [SC_OPERATION_RESTORE] = "restore",   [SC_OPERATION_VACUUM] = "vacuum",
         [SC_OPERATION_GENERATE] = "generate", [SC_OPERATION_PROCEDURE] = "procedure",
+        [SC_OPERATION_GRANT] = "grant",
     };
     return names[operation];
 }
@@ -125,27 +130,37 @@ struct sc_object_change *sc_change_current(const struct sc_run *x) {
     return x->effects.depth && x->effects.recording ? &x->effects.recording->current : NULL;
 }
 
-void sc_change_begin(struct sc_run *x, enum sc_change_operation operation, const struct sc_data_object *object) {
-    struct sc_recording *r = x->effects.depth++ ? NULL : recording_of(x);
-    if (!r)
-        return;
+bool sc_change_claims_name(const struct sc_run *x) {
+    return sc_change_current(x) && x->effects.recording->ownership.how == SC_OWNERSHIP_NEW;
+}
+
+struct sc_error *sc_change_begin(struct sc_run *x, enum sc_change_operation operation,
+                                 const struct sc_data_object *object) {
+    if (x->effects.depth) {
+        x->effects.depth++;
+        return NULL;
+    }
+    struct sc_recording *r = recording_of(x);
+    SC_TRY_ALLOC(r);
+    x->effects.depth++;
     r->current =
         (struct sc_object_change){copy_object(x, object), operation, NULL, SC_NOT_COMMITTED, -1, -1, -1, -1, -1, -1};
     r->outcome_before = x->txn.outcome;
     r->is_described = r->has_outcome = false;
+    struct sc_error *e = sc_run_check_change(x, operation, object, &r->ownership);
+    return e ? sc_change_end(x, e) : NULL;
 }
 
 struct sc_error *sc_change_end(struct sc_run *x, struct sc_error *e) {
     struct sc_recording *r = x->effects.recording;
     if (--x->effects.depth || !r)
         return e;
-    const struct sc_data_object *o = &r->current.object;
-    if (e && !r->is_described && !o->name && !o->location && !o->format) /* its target was not found */
-        return e;
     if (!r->has_outcome && !e)
         r->current.outcome = SC_COMMITTED;
     else if (!r->has_outcome && x->txn.outcome != r->outcome_before)
         r->current.outcome = x->txn.outcome;
+    if (r->current.outcome == SC_COMMITTED)
+        sc_run_follow_change(x, &r->ownership, r->current.detail);
     if (r->changes.n == SC_EFFECTS_CHANGES_MAX || !sc_vec_push(x->a, &r->changes, r->current))
         sc_run_note_incomplete(x);
     return e;

@@ -25,6 +25,8 @@ enum sc_object_kind {
     SC_OBJECT_PATH, /* files, or a Delta or Iceberg table, without a name in a catalog */
     SC_OBJECT_JDBC_TABLE,
     SC_OBJECT_KAFKA_TOPIC,
+    SC_OBJECT_CATALOG, /* this and the next only have grants */
+    SC_OBJECT_SERVER,
 };
 
 enum sc_change_operation {
@@ -46,6 +48,7 @@ enum sc_change_operation {
     SC_OPERATION_VACUUM,
     SC_OPERATION_GENERATE,
     SC_OPERATION_PROCEDURE,
+    SC_OPERATION_GRANT, /* also REVOKE, and a new owner */
 };
 
 struct sc_data_object {
@@ -58,6 +61,7 @@ struct sc_data_object {
     const struct sc_option *options; /* of a reader, such as `header`; none for Delta and Iceberg but their storage's */
     uint32_t n_options;
     bool is_temporary;
+    bool has_selector; /* as the last part of its name */
 };
 
 struct sc_object_change {

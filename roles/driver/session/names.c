@@ -1,3 +1,4 @@
+#include "access/rights.h"
 #include "roles/driver/catalog/path_options.h"
 #include "roles/common/plan/table_formats.h"
 #include "vended.h"
@@ -42,6 +43,7 @@ static uint32_t names_of(struct sc_ast_statement *s, struct sc_ast_name *ret[2])
     case SC_S_USE: return ret[0] = &s->use.name, 1;
     case SC_S_INSERT: return ret[0] = &s->insert.name, 1;
     case SC_S_TRUNCATE: return ret[0] = &s->truncate.name, 1;
+    case SC_S_GRANT: return ret[0] = &s->grant.name, 1;
     case SC_S_LOAD: return ret[0] = &s->load.name, 1;
     case SC_S_ALTER: return ret[0] = &s->alter.name, ret[1] = &s->alter.to, 2;
     case SC_S_ANALYZE: return ret[0] = &s->analyze.name, ret[1] = &s->analyze.schema, 2;
@@ -73,6 +75,7 @@ static struct sc_error *table_at_path(struct sc_run *x, struct sc_str format, st
     struct sc_arena *a = x->a;
     struct sc_table *t = SC_NEW(a, struct sc_table);
     SC_TRY_ALLOC(*ret = t);
+    SC_TRY(sc_run_check_server(x, SC_PRIVILEGE_USE_PATHS, "to name a path"));
     *t = (struct sc_table){.external = true, .schema = format, .name = path, .format = format, .n_options = 1};
     SC_TRY_ALLOC(t->options = SC_NEW(a, struct sc_option));
     *t->options = (struct sc_option){SC_STR("path"), path};
@@ -107,6 +110,8 @@ struct sc_error *sc_run_schema(struct sc_run *x, const struct sc_ast_name *n, st
     SC_TRY(check_catalog(x, n, 2));
     *ret = n->n ? n->parts[n->n - 1] : x->scope.schema;
     if (sc_str_ieqc(*ret, SC_GLOBAL_TEMP) || sc_str_ieqc(*ret, SC_INFORMATION_SCHEMA)) return NULL;
+    const struct sc_open_catalog own = {0};
+    SC_TRY(sc_run_check_namespace(x, &(struct sc_namespace){&own, {ret, 1}}));
     return sc_error_at(sc_txn_schema(&x->txn, *ret, &info), n->at);
 }
 

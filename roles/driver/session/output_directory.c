@@ -27,7 +27,7 @@ static struct sc_error *vacate(struct sc_run *x, void *arg) {
         return sc_ignore_not_found(e);
     if (r->removes) {
         SC_TRY(sc_table_formats_check_removal(x->a, storage, &(struct sc_doomed){&path, 1}));
-        sc_change_begin(x, SC_OPERATION_DROP, &(struct sc_data_object){SC_OBJECT_PATH});
+        SC_TRY(sc_change_begin(x, SC_OPERATION_DROP, &(struct sc_data_object){SC_OBJECT_PATH}));
         sc_change_locate(x, path);
         return sc_change_end(x, storage->remove(storage->self, path));
     }

@@ -1,5 +1,6 @@
-/* How a running statement records its effects (effects.h). Threading and memory are those of run.h. Nothing here fails:
- * without memory the record is marked incomplete. ../tables/objects.h has the same for tables and plans.
+/* How a running statement records its effects (effects.h). Threading and memory are those of run.h. Only the start of
+ * a change can fail: without memory the record is marked incomplete. ../tables/objects.h has the same for tables and
+ * plans.
  *
  * A change lasts from sc_change_begin to sc_change_end. A pair within another pair is a step of the outer change, so
  * the job of CREATE TABLE … AS SELECT is no change of its own. The functions for the current change do nothing outside
@@ -14,10 +15,12 @@
 /* Does anybody get the record? If not, work that only serves it can be left out. */
 bool sc_run_is_recorded(const struct sc_run *x);
 
-/* Objects are copied, and redacted then. */
-void sc_change_begin(struct sc_run *x, enum sc_change_operation operation, const struct sc_data_object *object);
+/* Objects are copied, and redacted then. Fails unless the user may make the change, which has then ended. */
+SC_NODISCARD struct sc_error *sc_change_begin(struct sc_run *x, enum sc_change_operation operation,
+                                              const struct sc_data_object *object);
 /* Returns e. Unless an outcome was noted, the change has committed if e is NULL. */
 struct sc_error *sc_change_end(struct sc_run *x, struct sc_error *e);
+bool sc_change_claims_name(const struct sc_run *x); /* the user will own the object, which did not exist */
 struct sc_object_change *sc_change_current(const struct sc_run *x); /* NULL: none; valid until the next change */
 /* Completes the object with what only a step knows. The first call counts, and a name is kept. */
 void sc_change_describe(struct sc_run *x, const struct sc_data_object *object);

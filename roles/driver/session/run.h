@@ -89,6 +89,7 @@ struct sc_run {
     struct sc_compile_env env;
     struct sc_reader_env reader;
     struct sc_scope scope;
+    const struct sc_rights *rights; /* access/rights.h; NULL: an administrator's */
     struct sc_txn txn; /* its lock ends with the statement at the latest */
     struct sc_str text;
     const struct sc_var *variable; /* that the query analysed last refers to */
@@ -126,7 +127,7 @@ struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s);
 
 /* ---- text.c ---- */
 /* Puts the values of ${variables} into a statement, as Spark does before it parses. Copies to the arena only what changes. */
-struct sc_error *sc_text_expand(const struct sc_conf *conf, struct sc_arena *a, struct sc_str *text);
+struct sc_error *sc_text_expand(const struct sc_session *s, struct sc_arena *a, struct sc_str *text);
 
 /* ---- result.c: a command's answer ---- */
 /* Names of the columns, at most 8 and a NULL; strings, or booleans when they begin with '?'. A column is

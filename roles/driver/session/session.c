@@ -1,5 +1,6 @@
 #include "session.h"
 
+#include "access/rights.h"
 #include "catalogs.h"
 #include "dispatcher.h"
 #include "recording.h"
@@ -56,8 +57,10 @@ const struct sc_conf *sc_session_conf(const struct sc_session *s) { return &s->c
 /* ---- running ---- */
 
 static struct sc_error *find(void *run, const struct sc_scope *scope, struct sc_name_parts name, const struct sc_table **ret) {
-    return sc_run_lookup(run, scope, name.v, name.n, ret);
+    return sc_run_lookup_unchecked(run, scope, name.v, name.n, ret);
 }
+
+static struct sc_error *admit(void *run, const struct sc_table *t, struct sc_fact *fact) { return sc_run_admit_table(run, t, fact); }
 
 struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct sc_arena *a, struct sc_str text,
                               struct sc_run *x) {
@@ -72,7 +75,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
                                     .schema = schema, .user = s->env.user, .warner = s->env.warner};
     x->reader = (struct sc_reader_env){.storage = storage, .files = s->env.files, .cancel = r->cancel, .time_zone = zone,
                                       .warner = s->env.warner};
-    x->scope = (struct sc_scope){.temporary = &s->temporary, .path_options = &s->path_options, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn, .find = find};
+    x->scope = (struct sc_scope){.temporary = &s->temporary, .path_options = &s->path_options, .schema = x->env.schema, .conf = &s->conf, .env = &x->reader, .txn = &x->txn, .find = find, .admit = admit};
     x->txn = (struct sc_txn){.catalog = s->env.catalog, .a = a,
                             .locker = {storage, r->cancel, s->env.warner, sc_conf_int(&s->conf, SC_K_LOCK_TIMEOUT)}};
     s->dispatcher->begin(x);
@@ -91,7 +94,8 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     x->env.params = s->next_params ? s->next_params : s->params;
     s->next_params = NULL;
     SC_TRY(sc_vars_of(a, s->scope, &x->env.vars));
-    return sc_cancel_check(r->cancel);
+    SC_TRY(sc_cancel_check(r->cancel));
+    return sc_run_load_rights(x);
 }
 
 void sc_run_end(struct sc_run *x, const struct sc_error *why) {
@@ -186,7 +190,7 @@ struct sc_error *sc_session_parse(struct sc_session *s, struct sc_arena *a, stru
     struct sc_error *e = sc_parse(a, &s->conf, text, from, ret, ret_end);
     struct sc_str own = sc_str_sub(text, from, *ret_end), expanded = own;
     size_t end;
-    struct sc_error *bad = sc_text_expand(&s->conf, a, &expanded);
+    struct sc_error *bad = sc_text_expand(s, a, &expanded);
     if (!bad && expanded.p == own.p) return e ? e : check_words(&s->conf, a, *ret);
     sc_error_free(e);
     SC_TRY(bad);

@@ -8,7 +8,9 @@
 #include "roles/driver/catalog/catalog.h"
 #include "roles/driver/app/runner.h"
 
-struct sc_effects; /* effects.h */
+struct sc_effects;     /* effects.h */
+struct sc_grants_file; /* access/grants.h */
+struct sc_users;       /* net/secure/users.h */
 
 /* What a session works with; all of it outlives the session. */
 struct sc_session_env {
@@ -19,6 +21,9 @@ struct sc_session_env {
     const struct sc_clock *clock;
     const struct sc_conf *conf;  /* below the session's own settings; may be NULL */
     struct sc_str user;
+    bool is_verified;              /* a server has authenticated `user`, so permissions apply; else it is an administrator */
+    struct sc_grants_file *grants; /* may be NULL unless the user is verified */
+    struct sc_users *users;        /* for their groups; may be NULL */
     const struct sc_warner *warner; /* may be NULL */
     struct sc_arena_bank *memory;   /* the driver's, for statements and their results; thread-safe; may be NULL */
     struct sc_connector_host *connectors; /* tables/hosted/host.h; may be NULL */
@@ -40,6 +45,11 @@ const struct sc_session_env *sc_session_env(const struct sc_session *s);
 /* Statements that begin from now on get the owner's properties. If it has a text, their jobs are also its own, except
  * those of SQL statements. It is borrowed until the next call, and may be NULL. */
 void sc_session_set_owner(struct sc_session *s, struct sc_job_owner *owner);
+
+/* PERMISSION_DENIED unless its user has this privilege on the server. `purpose` is as in sc_permit. Any thread. */
+struct sc_error *sc_session_check(const struct sc_session *s, enum sc_privilege privilege, const char *purpose);
+/* A number that changes whenever its user's rights, or a view or function that has an owner, may have. Any thread. */
+uint64_t sc_session_rights_version(const struct sc_session *s);
 
 /* For shells that read line by line: does the statement that begins at text[from] end in the text, which closes with a newline?
  * *ret_end: where it does, behind its semicolon. */

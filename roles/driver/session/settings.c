@@ -1,4 +1,5 @@
 /* SET and RESET. */
+#include "access/rights.h"
 #include "run.h"
 #include "roles/driver/app/redaction.h"
 #include "roles/common/conf/catalogs.h"
@@ -206,6 +207,7 @@ static struct sc_error *put(struct sc_run *x, struct sc_str name, struct sc_str 
     struct sc_str key = sc_conf_current_key(&x->s->conf, own_key(name));
     bool zone = sc_str_eqc(key, "spark.sql.session.timeZone");
     if (is_variable(x, name)) return SC_ERR(SET_OF_VARIABLE, {"variableName", SC_F(SC_STR_FMT, SC_STR_ARG(name))});
+    SC_TRY(sc_run_check_keys(x, SC_KEY_SETTING, &(struct sc_option){key, value}, 1));
     SC_TRY(sc_protections_check_setting(SC_PROTECTS_APPLICATION, key, value));
     if (!sc_conf_only_enables_built_in(key, value)) /* a client's builder sends these to a session that is already running */
         SC_TRY(check_changeable(key, rejects_core_keys(x)));

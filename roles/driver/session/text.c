@@ -1,4 +1,5 @@
 /* A statement's text before it is parsed: where it ends, and the variables in it. */
+#include "access/keys.h"
 #include "run.h"
 #include "roles/common/conf/system.h"
 #include "roles/driver/compiler/parser/lexer.h"
@@ -47,7 +48,8 @@ static struct sc_str variable(struct sc_str s) {
 }
 
 /* NULL: there is none of that name, or no such kind. */
-static struct sc_error *value_of(const struct sc_conf *conf, struct sc_arena *a, struct sc_str name, const char **ret) {
+static struct sc_error *value_of(const struct sc_session *s, struct sc_arena *a, struct sc_str name, const char **ret) {
+    const struct sc_conf *conf = &s->conf;
     size_t kind = 0;
     while (kind < name.n && is_word(name.p[kind])) kind++;
     kind = kind && kind + 1 < name.n && name.p[kind] == ':' ? kind : 0;
@@ -55,6 +57,9 @@ static struct sc_error *value_of(const struct sc_conf *conf, struct sc_arena *a,
     const char *key = sc_arena_strndup(a, name.p + (kind ? kind + 1 : 0), name.n - (kind ? kind + 1 : 0));
     SC_TRY_ALLOC(key);
     *ret = NULL;
+    const bool is_of_process = sc_str_eqc(prefix, "system") || sc_str_eqc(prefix, "env");
+    if (is_of_process || (sc_conf_get(conf->below, key) && sc_key_is_protected(SC_KEY_SETTING, sc_str_c(key))))
+        SC_TRY(sc_session_check(s, SC_PRIVILEGE_USE_PATHS, "to read the server's settings and environment"));
     if (sc_str_eqc(prefix, "system")) return sc_system_property(a, conf, key, ret);
     if (sc_str_eqc(prefix, "env")) *ret = getenv(key);
     else if (!kind || sc_str_eqc(prefix, "hivevar") || sc_str_eqc(prefix, "hiveconf") || sc_str_eqc(prefix, "spark") || sc_str_eqc(prefix, "sparkconf")) {
@@ -64,7 +69,7 @@ static struct sc_error *value_of(const struct sc_conf *conf, struct sc_arena *a,
     return NULL;
 }
 
-static struct sc_error *expand(const struct sc_conf *conf, struct sc_arena *a, struct sc_str s, const struct name *in, struct sc_buf *out) {
+static struct sc_error *expand(const struct sc_session *session, struct sc_arena *a, struct sc_str s, const struct name *in, struct sc_buf *out) {
     while (s.n && !out->failed) {
         const char *dollar = memchr(s.p, '$', s.n), *value = NULL;
         size_t before = dollar ? (size_t)(dollar - s.p) : s.n;
@@ -72,7 +77,7 @@ static struct sc_error *expand(const struct sc_conf *conf, struct sc_arena *a, s
         s = sc_str_sub(s, before, s.n);
         if (!s.n) break;
         const struct name n = {variable(s), in, in ? in->depth + 1 : 0};
-        if (n.text.p) SC_TRY(value_of(conf, a, n.text, &value));
+        if (n.text.p) SC_TRY(value_of(session, a, n.text, &value));
         if (!value) { /* stays as it is written */
             sc_put_u8(out, '$');
             s = sc_str_sub(s, 1, s.n);
@@ -81,16 +86,16 @@ static struct sc_error *expand(const struct sc_conf *conf, struct sc_arena *a, s
         for (const struct name *o = in; o; o = o->outer)
             if (sc_str_eq(o->text, n.text) || n.depth > DEPTH_MAX)
                 return SC_ERR(INVALID_ARGUMENT, {"what", SC_F("Cannot substitute the variable ${" SC_STR_FMT "}", SC_STR_ARG(n.text))}, {"reason", "its value refers to itself"});
-        SC_TRY(expand(conf, a, sc_str_c(value), &n, out));
+        SC_TRY(expand(session, a, sc_str_c(value), &n, out));
         s = sc_str_sub(s, n.text.n + 3, s.n);
     }
     return NULL;
 }
 
-struct sc_error *sc_text_expand(const struct sc_conf *conf, struct sc_arena *a, struct sc_str *text) {
-    if (!memmem(text->p, text->n, "${", 2) || !sc_conf_bool(conf, SC_K_VARIABLE_SUBSTITUTE)) return NULL;
+struct sc_error *sc_text_expand(const struct sc_session *s, struct sc_arena *a, struct sc_str *text) {
+    if (!memmem(text->p, text->n, "${", 2) || !sc_conf_bool(&s->conf, SC_K_VARIABLE_SUBSTITUTE)) return NULL;
     struct sc_buf out = {.limit = EXPANDED_MAX + text->n};
-    struct sc_error *e = expand(conf, a, *text, NULL, &out);
+    struct sc_error *e = expand(s, a, *text, NULL, &out);
     if (!e && out.failed) e = SC_ERR(INVALID_ARGUMENT, {"what", "Invalid statement"}, {"reason", "it is too long after variable substitution"});
     if (!e) *text = sc_arena_str(a, (struct sc_str){(char *)out.p, out.n});
     sc_buf_free(&out);

@@ -16,6 +16,7 @@
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/compiler/subplan.h"
 #include "roles/driver/query/query.h"
+#include "roles/driver/session/access/rights.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/generated.h"
 #include "roles/driver/tables/objects.h"
@@ -203,7 +204,8 @@ static struct sc_error *add_batch(struct sc_run *x, struct sc_stream_trigger *t,
     const bool is_of_files = sink.kind == SC_OBJECT_PATH && (sink.location || q->spec.table.n);
     if (sink.kind == SC_OBJECT_PATH && !is_of_files)
         sink = (struct sc_data_object){SC_OBJECT_OTHER, .format = sink.format ? sink.format : q->sink->description};
-    sc_change_begin(x, q->spec.mode == SC_OUTPUT_COMPLETE ? SC_OPERATION_OVERWRITE : SC_OPERATION_APPEND, &sink);
+    SC_TRY(
+        sc_change_begin(x, q->spec.mode == SC_OUTPUT_COMPLETE ? SC_OPERATION_OVERWRITE : SC_OPERATION_APPEND, &sink));
     struct sc_error *e = q->sink->add_batch(q->sink, x, t->batch_id, plan, &t->output_rows);
     if (e || t->output_rows == SC_SINK_SKIPPED)
         sc_change_note_outcome(x, e && !is_of_files ? SC_COMMIT_UNKNOWN : SC_NOT_COMMITTED);
@@ -236,11 +238,23 @@ static struct sc_error *write_to_sink(struct sc_run *x, struct sc_stream_trigger
     return sc_stateful_complete(q->stateful, x, plan);
 }
 
+/* A query ends with the first batch after its user has lost a privilege. */
+static struct sc_error *check_tables(struct sc_run *x, const struct sc_stream_query *q) {
+    const struct sc_table *target = NULL;
+    for (uint32_t i = 0; i < q->n_sources; i++)
+        if (q->sources[i].context.input->table)
+            SC_TRY(sc_run_check_table(x, SC_PRIVILEGE_SELECT, q->sources[i].context.input->table));
+    if (x->rights && q->spec.table.n)
+        SC_TRY(sc_run_lookup(x, &x->scope, q->spec.table.parts, q->spec.table.n, &target));
+    return target ? sc_run_check_table(x, SC_PRIVILEGE_MODIFY, target) : NULL;
+}
+
 static struct sc_error *run_batch(struct sc_run *x, struct sc_stream_trigger *t) {
     struct sc_stream_query *q = t->query;
     const struct sc_ast_query *query = sc_dataframe_query(x->a, q->spec.df);
     const struct sc_logical *plan = NULL;
     SC_TRY_ALLOC(query);
+    SC_TRY(check_tables(x, q));
     x->env.now_us = q->at.batch.timestamp_ms * 1000;
     for (uint32_t i = 0; i < q->n_sources; i++)
         SC_TRY(read_source(x, t, i));

@@ -1,6 +1,7 @@
 /* DataStreamReader: a DataFrame whose leaf is a streaming source. */
 #include "private.h"
 #include "roles/driver/compiler/subplan.h"
+#include "roles/driver/session/access/rights.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/session/statement.h"
 #include "roles/driver/tables/files/remote.h"
@@ -24,6 +25,7 @@ static const struct sc_provider unbound = {.scan = refuse_scan};
 
 static struct sc_error *choose_kind(struct sc_run *x, struct sc_stream_input *input) {
     const struct sc_stream_read *from = &input->read;
+    SC_TRY(sc_run_check_server(x, SC_PRIVILEGE_USE_PATHS, "for streams"));
     if (!input->read.table.n) {
         const struct sc_table given = {.format = from->format,
                                        .options = (struct sc_option *)(uintptr_t)from->options, /* not written */

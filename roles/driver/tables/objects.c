@@ -68,9 +68,13 @@ static void keep_storage_options(struct sc_run *x, struct sc_data_object *o) {
 
 static struct sc_data_object describe(struct sc_run *x, const struct sc_provider *provider, const struct sc_table *t,
                                       const char *name) {
-    struct sc_data_object o = {provider->object.kind,     name,
-                               text_of(x, t->format),     .options = t->options,
-                               .n_options = t->n_options, .is_temporary = t->temporary};
+    struct sc_data_object o = {provider->object.kind,
+                               name,
+                               text_of(x, t->format),
+                               .options = t->options,
+                               .n_options = t->n_options,
+                               .is_temporary = t->temporary,
+                               .has_selector = t->selector.n > 0};
     const bool has_path = provider->describe || provider->capabilities & SC_PROVIDER_DIRECTORY;
     const char *path = t->path.n ? text_of(x, t->path) : option_of(x, t, "path");
     if (has_path) {
@@ -117,9 +121,11 @@ void sc_change_describe_table(struct sc_run *x, const struct sc_table *t) {
     sc_change_describe(x, &object);
 }
 
-void sc_change_begin_table(struct sc_run *x, enum sc_change_operation operation, const struct sc_table *t) {
-    sc_change_begin(x, operation, &(struct sc_data_object){0});
-    sc_change_describe_table(x, t);
+struct sc_error *sc_change_begin_table(struct sc_run *x, enum sc_change_operation operation, const struct sc_table *t) {
+    const struct sc_data_object object = sc_object_of_table(x, t);
+    SC_TRY(sc_change_begin(x, operation, &object));
+    sc_change_describe(x, &object);
+    return NULL;
 }
 
 /* ---- reads ---- */

@@ -1,6 +1,7 @@
 /* ALTER, COMMENT ON and MSCK REPAIR: a table changes by a new description of it in the place of the old one. */
 #include "roles/common/plan/table_formats.h"
 #include "roles/driver/commands/shared.h"
+#include "roles/driver/session/access/changes.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/tables/objects.h"
@@ -24,6 +25,11 @@ static struct sc_error *cannot(const struct alter *c, const char *operation) {
 
 /* ---- names and properties ---- */
 
+static struct sc_error *take_name(struct sc_run *x, const char *name) {
+    sc_change_note_detail(x, sc_str_c(name));
+    return sc_run_check_new_name(x, name);
+}
+
 /* As in Spark, a name without a namespace stays in the table's, and one without a catalog in its catalog. */
 static struct sc_error *rename_in_catalog(struct alter *c) {
     const struct sc_ast_name *name = &c->s->to;
@@ -34,7 +40,7 @@ static struct sc_error *rename_in_catalog(struct alter *c) {
         const uint32_t first = sc_str_eq(name->parts[0], c->old->catalog);
         to.name = (struct sc_name_parts){name->parts + first, name->n - 1 - first};
     }
-    sc_change_note_detail(c->x, sc_str_c(sc_object_in(c->x, SC_OBJECT_TABLE, &to, name->parts[name->n - 1]).name));
+    SC_TRY(take_name(c->x, sc_object_in(c->x, SC_OBJECT_TABLE, &to, name->parts[name->n - 1]).name));
     return from.catalog->ops->rename_table(c->x, &from, c->old, &to, name);
 }
 
@@ -46,7 +52,7 @@ static struct sc_error *rename_table(struct alter *c) {
     if (to->n > 2 && !sc_str_ieqc(to->parts[0], SC_CATALOG_NAME)) return sc_error_at(SC_ERR(NAME_TOO_LONG, {"identifier", new}, {"limit", "2"}), to->at);
     if (to->n > 3) SC_TRY(sc_run_split(c->x, to, &(struct sc_str){0}, &c->t.name)); /* the error for it */
     c->t.name = to->parts[to->n - 1];
-    sc_change_note_detail(c->x, sc_str_c(sc_object_of_table(c->x, &c->t).name));
+    SC_TRY(take_name(c->x, sc_object_of_table(c->x, &c->t).name));
     if (!c->old->schema.n) {
         if (to->n > 1) return sc_error_at(SC_ERR(RENAME_VIEW_ACROSS, {"oldName", quoted(c->x->a, c->old->name)}, {"newName", new}), to->at);
         SC_TRY(sc_table_set_put(&c->x->s->temporary, &c->t, false, false));
@@ -99,7 +105,7 @@ static struct sc_error *alter_schema(struct sc_run *x, const struct sc_ast_alter
     struct sc_namespace ns;
     SC_TRY(sc_run_find_namespace(x, &s->name, &ns));
     const struct sc_data_object object = sc_object_in(x, SC_OBJECT_SCHEMA, &ns, SC_STR(""));
-    sc_change_begin(x, SC_OPERATION_ALTER, &object);
+    SC_TRY(sc_change_begin(x, SC_OPERATION_ALTER, &object));
     return sc_change_end(x, ns.catalog->ops->alter_namespace(x, &ns, s));
 }
 
@@ -155,6 +161,6 @@ struct sc_error *sc_run_alter(struct sc_run *x, const struct sc_ast_statement *s
     SC_TRY(sc_run_find_locked(x, &s->name, &c.old));
     SC_TRY(check_kind(&c));
     SC_TRY(sc_run_require_whole(x, c.old, "ALTER TABLE"));
-    sc_change_begin_table(x, s->action == SC_ALTER_RENAME ? SC_OPERATION_RENAME : SC_OPERATION_ALTER, c.old);
+    SC_TRY(sc_change_begin_table(x, s->action == SC_ALTER_RENAME ? SC_OPERATION_RENAME : SC_OPERATION_ALTER, c.old));
     return sc_change_end(x, alter_table(c, st));
 }

@@ -1,14 +1,46 @@
 /* CREATE of schemas, tables and views. */
 #include "known_views.h"
 #include "roles/common/formats/names.h"
+#include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/path.h"
 #include "roles/driver/compiler/logical.h"
 #include "roles/driver/compiler/python.h"
+#include "roles/driver/session/access/rights.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/files/files.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/tables/objects.h"
+
+static bool is_built_in_storage(struct sc_str format) {
+    return sc_format_find(format) || sc_is_table_format(format) || sc_str_ieqc(format, "hive");
+}
+
+/* A table that is like one of a database would be that table. A clone goes on reading its source's files. */
+struct sc_error *sc_run_check_create(struct sc_run *x, const struct sc_ast_create *c) {
+    const struct sc_table *like = NULL;
+    if (x->rights && c->like.n) SC_TRY(sc_run_find(x, &c->like, &like));
+    if (c->location.p || c->clone || (c->format.n && !is_built_in_storage(c->format)) || (like && !like->is_view && !is_built_in_storage(like->format)))
+        SC_TRY(sc_run_check_server(x, SC_PRIVILEGE_USE_PATHS, "to name a location or a data source, or to clone a table"));
+    SC_TRY(sc_run_check_keys(x, SC_KEY_OPTION, c->options, c->n_options));
+    return sc_run_check_keys(x, SC_KEY_PROPERTY, c->properties, c->n_properties);
+}
+
+static struct sc_error *unless_existing(const struct sc_ast_create *c, struct sc_error *e) {
+    if (!e || e->cls != SC_E_TABLE_EXISTS || !c->if_not_exists) return e;
+    sc_error_free(e);
+    return NULL;
+}
+
+/* A user who is to own the table must not get, or replace, one that another has created meanwhile. */
+static struct sc_error *create_in_catalog(struct sc_run *x, const struct sc_namespace *ns, const struct sc_ast_create *c) {
+    struct sc_ast_create *strict = x->rights && sc_change_claims_name(x) && !c->must_exist ? SC_NEW(x->a, struct sc_ast_create) : NULL;
+    if (strict) {
+        *strict = *c;
+        strict->or_replace = strict->redefines = strict->if_not_exists = false;
+    }
+    return ns->catalog->ops->create_table(x, ns, strict ? strict : c);
+}
 
 static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_create *c) {
     struct sc_namespace ns;
@@ -19,12 +51,12 @@ static struct sc_error *create_table(struct sc_run *x, const struct sc_ast_creat
     const struct sc_table *old = NULL;
     if (c->if_not_exists && sc_run_is_recorded(x)) /* catalogs do not tell that they had nothing to do */
         SC_TRY(ns.catalog->ops->find_table(x, &ns, name, &old));
-    sc_change_begin(x, c->or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, &object);
+    SC_TRY(sc_change_begin(x, c->or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, &object));
     if (old) {
         sc_change_describe_table(x, old);
         sc_change_note_outcome(x, SC_NOT_COMMITTED);
     }
-    return sc_change_end(x, ns.catalog->ops->create_table(x, &ns, c));
+    return sc_change_end(x, create_in_catalog(x, &ns, c));
 }
 
 /* ---- views ---- */
@@ -91,9 +123,10 @@ static struct sc_error *put_view(struct sc_run *x, const struct sc_ast_create *c
         SC_TRY(sc_run_namespace_of(x, t, &ns));
         SC_TRY(ns.catalog->ops->find_table(x, &ns, t->name, &old));
     }
-    sc_change_begin_table(x, c->or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, t);
+    SC_TRY(sc_change_begin_table(x, c->or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, t));
     if (old) sc_change_note_outcome(x, SC_NOT_COMMITTED);
     if (is_of_session) return sc_change_end(x, sc_table_set_put(&x->s->temporary, t, c->or_replace, c->if_not_exists));
+    if (x->rights && sc_change_claims_name(x)) return sc_change_end(x, sc_run_put_view(x, t, SC_IF_EXISTS_FAIL));
     return sc_change_end(x, sc_run_put_view(x, t, c->or_replace ? SC_IF_EXISTS_CHANGE : c->if_not_exists ? SC_IF_EXISTS_SKIP : SC_IF_EXISTS_FAIL));
 }
 
@@ -196,7 +229,7 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_ast_c
     if (c->location.p && !c->location.n) return SC_ERR(EMPTY_LOCATION, {"location", ""});
     SC_TRY(sc_storage_locate(x->a, x->reader.storage, &info.location));
     const struct sc_data_object object = sc_object_in(x, SC_OBJECT_SCHEMA, &ns, SC_STR(""));
-    sc_change_begin(x, SC_OPERATION_CREATE, &object);
+    SC_TRY(sc_change_begin(x, SC_OPERATION_CREATE, &object));
     sc_change_locate(x, info.location);
     struct sc_error *e = sc_change_end(x, ns.catalog->ops->create_namespace(x, &ns, &info));
     if (!e || e->cls != SC_E_SCHEMA_EXISTS || !c->if_not_exists) return e;
@@ -206,6 +239,7 @@ static struct sc_error *create_namespace(struct sc_run *x, const struct sc_ast_c
 
 struct sc_error *sc_run_create(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_create *c = &s->create;
-    if (s->kind == SC_S_CREATE_TABLE) return create_table(x, c);
-    return s->kind == SC_S_CREATE_VIEW ? create_view(x, c) : sc_error_at(create_namespace(x, c), c->name.at);
+    if (s->kind == SC_S_CREATE_SCHEMA) return sc_error_at(create_namespace(x, c), c->name.at);
+    struct sc_error *e = s->kind == SC_S_CREATE_TABLE ? create_table(x, c) : create_view(x, c);
+    return x->rights ? unless_existing(c, e) : e;
 }

@@ -28,10 +28,10 @@ static struct sc_error *drop_namespace(struct sc_run *x, const struct sc_ast_sta
     const struct sc_data_object object = sc_object_in(x, SC_OBJECT_SCHEMA, &ns, SC_STR(""));
     struct sc_data_object *contents = NULL;
     const uint32_t n_contents = s->drop.cascade && sc_run_is_recorded(x) ? list_contents(x, &ns, &contents) : 0;
-    sc_change_begin(x, SC_OPERATION_DROP, &object);
+    SC_TRY(sc_change_begin(x, SC_OPERATION_DROP, &object));
     struct sc_error *e = sc_change_end(x, ns.catalog->ops->drop_namespace(x, &ns, s->drop.cascade));
     for (uint32_t i = 0; !e && i < n_contents; i++) {
-        sc_change_begin(x, SC_OPERATION_DROP, &contents[i]);
+        SC_TRY(sc_change_begin(x, SC_OPERATION_DROP, &contents[i]));
         sc_error_free(sc_change_end(x, NULL));
     }
     if (!e || e->cls != SC_E_SCHEMA_NOT_FOUND || !s->drop.if_exists)
@@ -85,6 +85,6 @@ struct sc_error *sc_run_drop(struct sc_run *x, const struct sc_ast_statement *s)
                                   {"objectName", sc_table_name(x->a, t)},
                                   {"foundType", t->external ? "EXTERNAL" : "MANAGED"}, {"alternative", "DROP TABLE"}),
                            n->at);
-    sc_change_begin_table(x, SC_OPERATION_DROP, t);
+    SC_TRY(sc_change_begin_table(x, SC_OPERATION_DROP, t));
     return sc_change_end(x, drop_table(x, t, s->drop.purge));
 }

@@ -5,6 +5,7 @@
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/common/expr/function.h"
+#include "roles/driver/session/access/rights.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/session/languages/java.h"
 #include "roles/driver/session/variables.h"
@@ -156,14 +157,14 @@ static struct sc_error *java_routine(struct sc_run *x, const struct sc_ast_funct
 }
 
 /* Without a schema it is temporary. */
-static void begin_change(struct sc_run *x, enum sc_change_operation operation, struct sc_str schema, struct sc_str name) {
+static struct sc_error *begin_change(struct sc_run *x, enum sc_change_operation operation, struct sc_str schema, struct sc_str name) {
     const struct sc_str parts[] = {SC_STR(SC_CATALOG_NAME), schema, name};
     const struct sc_str whole = sc_name_join(x->a, schema.n ? (struct sc_name_parts){parts, 3} : (struct sc_name_parts){&name, 1}, false);
-    sc_change_begin(x, operation, &(struct sc_data_object){SC_OBJECT_FUNCTION, whole.p, .is_temporary = !schema.n});
+    return sc_change_begin(x, operation, &(struct sc_data_object){SC_OBJECT_FUNCTION, whole.p, .is_temporary = !schema.n});
 }
 
 static struct sc_error *store(struct sc_run *x, const struct sc_routine *r, bool or_replace) {
-    begin_change(x, or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, r->schema, r->name);
+    SC_TRY(begin_change(x, or_replace ? SC_OPERATION_REPLACE : SC_OPERATION_CREATE, r->schema, r->name));
     return sc_change_end(x, r->schema.n ? sc_txn_put(&x->txn, sc_entry_of_function(r)) : sc_function_set_put(&x->s->functions, r, or_replace));
 }
 
@@ -236,12 +237,12 @@ struct sc_error *sc_run_drop_function(struct sc_run *x, const struct sc_ast_stat
         SC_TRY(sc_txn_lock(&x->txn));
         SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &there));
         if (there) {
-            begin_change(x, SC_OPERATION_DROP, there->schema, there->name);
+            SC_TRY(begin_change(x, SC_OPERATION_DROP, there->schema, there->name));
             return sc_change_end(x, sc_txn_put(&x->txn, (struct sc_entry){SC_ENTRY_FUNCTION, there->schema, there->name}));
         }
     }
     if (gone) {
-        begin_change(x, SC_OPERATION_DROP, SC_STR(""), name);
+        SC_TRY(begin_change(x, SC_OPERATION_DROP, SC_STR(""), name));
         return sc_change_end(x, NULL);
     }
     return s->drop.if_exists ? NULL : not_found(schema, name, n->at);
@@ -268,5 +269,8 @@ struct sc_error *sc_run_routine_fact(struct sc_run *x, const struct sc_fact_requ
     bool is_elsewhere = what->n_parts > 1 && (sc_conf_is_named_catalog(&x->s->conf, first) || (sc_path_namespace(what->schema).n && !sc_names_session_catalog(first)));
     if (!own && !is_elsewhere) SC_TRY(sc_catalog_function(x->s->env.catalog, &x->r->hold, schema, name, &ret->routine));
     if (ret->routine) ret->kind = SC_FACT_ROUTINE;
-    return ret->routine && sc_routine_is_java(ret->routine) ? load_jars(x, ret) : NULL;
+    SC_TRY(sc_run_admit_routine(x, ret));
+    if (!ret->routine || !sc_routine_is_java(ret->routine)) return NULL;
+    SC_TRY(sc_run_check_server(x, SC_PRIVILEGE_RUN_CODE, "for Java functions"));
+    return load_jars(x, ret);
 }

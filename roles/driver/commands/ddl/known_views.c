@@ -147,7 +147,7 @@ static bool is_plain_session(const struct sc_run *x) {
 }
 
 static bool may_remember(const struct sc_run *x) {
-    return !sc_excludes(x->env.conf, SC_OPTIMIZE_REMEMBER_VIEWS) && is_plain_session(x);
+    return !x->rights && !sc_excludes(x->env.conf, SC_OPTIMIZE_REMEMBER_VIEWS) && is_plain_session(x);
 }
 
 /* ---- remembering ---- */

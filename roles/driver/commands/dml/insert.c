@@ -239,7 +239,7 @@ struct sc_error *sc_run_truncate(struct sc_run *x, const struct sc_ast_statement
     if (s->truncate.n_partition && !n) {
         return s->truncate.n_partition == t->n_partition ? sc_run_partition_error(x, SC_E_PARTITIONS_NOT_FOUND, t, s->truncate.partition, s->truncate.n_partition) : NULL;
     }
-    sc_change_begin_table(x, SC_OPERATION_TRUNCATE, t);
+    SC_TRY(sc_change_begin_table(x, SC_OPERATION_TRUNCATE, t));
     return sc_change_end(x, truncate(x, t, there, n));
 }
 

@@ -170,7 +170,7 @@ static struct sc_error *prepare(struct load *l, const struct sc_ast_load *s) {
 struct sc_error *sc_run_load(struct sc_run *x, const struct sc_ast_load *s) {
     struct load l = {.x = x};
     SC_TRY(prepare(&l, s));
-    sc_change_begin_table(x, s->overwrite ? SC_OPERATION_OVERWRITE : SC_OPERATION_APPEND, l.output.table);
+    SC_TRY(sc_change_begin_table(x, s->overwrite ? SC_OPERATION_OVERWRITE : SC_OPERATION_APPEND, l.output.table));
     struct sc_error *e = sc_run_write_begin(x, &l.output, &l.commit);
     if (!e)
         e = stage(&l);
@@ -180,7 +180,7 @@ struct sc_error *sc_run_load(struct sc_run *x, const struct sc_ast_load *s) {
     e = sc_change_end(x, e);
     sc_run_note_read(x, &l.source);
     if (!e && !s->local) {
-        sc_change_begin(x, SC_OPERATION_DROP, &l.source);
+        SC_TRY(sc_change_begin(x, SC_OPERATION_DROP, &l.source));
         remove_sources(&l);
         e = sc_change_end(x, NULL);
     }

@@ -16,6 +16,7 @@
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/logical.h"
 #include "roles/driver/compiler/parser/clauses.h"
+#include "roles/driver/session/access/rights.h"
 #include "roles/driver/session/analyze.h"
 #include "roles/driver/tables/files/relations.h"
 #include "roles/driver/tables/objects.h"
@@ -211,7 +212,7 @@ static struct sc_error *save_to_path(struct sc_run *x, enum sc_save_mode mode, c
         SC_TRY(is_plain_file(x, t.path, &is_file));
     if (!is_file)
         return write_directory(x, mode, &t, plan);
-    sc_change_begin_table(x, SC_OPERATION_OVERWRITE, &t);
+    SC_TRY(sc_change_begin_table(x, SC_OPERATION_OVERWRITE, &t));
     return sc_change_end(x, replace_file(x, &t, plan));
 }
 
@@ -438,6 +439,8 @@ static struct sc_error *save_as_table(struct sc_run *x, const struct sc_datafram
     parts[2] = c->name.parts[c->name.n - 1];
     if (mode == SC_SAVE_APPEND)
         SC_TRY(ns.catalog->ops->find_table(x, &ns, parts[2], &t));
+    if (t)
+        SC_TRY(sc_run_check_table(x, SC_PRIVILEGE_SELECT, t));
     if (t && !t->temporary && sc_table_format_of(x->s, t->format))
         return write_by_name(x, how, c, t);
     if (t && is_v2(t) && analyzes_inserts(x, t)) {
@@ -490,6 +493,9 @@ static struct sc_error *save_by_name(struct sc_run *x, const struct sc_dataframe
 static struct sc_error *save(struct sc_run *x, const struct sc_dataframe *df, const struct sc_save *how) {
     struct sc_ast_create c = how->target;
     SC_TRY_ALLOC(c.query = sc_dataframe_query(x->a, df));
+    if (how->method == SC_SAVE_TO_PATH)
+        SC_TRY(sc_run_check_server(x, SC_PRIVILEGE_USE_PATHS, "to write to a path or a data source"));
+    SC_TRY(sc_run_check_create(x, &c));
     if (!df->schema.n)
         return SC_ERR(EMPTY_SCHEMA_WRITTEN, {"format", c.format.n ? SC_F(SC_STR_FMT, SC_STR_ARG(c.format)) : "files"});
     if (how->method == SC_SAVE_WRITE_TO)

@@ -135,7 +135,7 @@ static struct sc_error *analyze(struct sc_run *x, const struct sc_ast_statement 
         if (wanted[i])
             next.columns[i].facts = t.columns[i].facts;
     }
-    sc_change_begin_table(x, SC_OPERATION_ANALYZE, &next);
+    SC_TRY(sc_change_begin_table(x, SC_OPERATION_ANALYZE, &next));
     SC_TRY(sc_change_end(x, sc_run_store(x, &next, true, false)));
     sc_txn_unlock(&x->txn);
     return NULL;
@@ -254,7 +254,7 @@ static struct sc_error *analyze_partitions(struct sc_run *x, const struct sc_ast
         t.statistics.parts[at] = facts[i];
         if (at == t.statistics.n_parts) t.statistics.n_parts++;
     }
-    sc_change_begin_table(x, SC_OPERATION_ANALYZE, &t);
+    SC_TRY(sc_change_begin_table(x, SC_OPERATION_ANALYZE, &t));
     return sc_change_end(x, sc_run_store(x, &t, true, false));
 }
 

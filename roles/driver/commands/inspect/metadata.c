@@ -42,7 +42,7 @@ static struct sc_error *schemas(struct sc_run *x, const struct sc_metadata_reque
     }
     SC_TRY(sc_run_namespace(x, &(struct sc_ast_name){0}, &ns));
     ns.name.n = 0;
-    SC_TRY(ns.catalog->ops->list_namespaces(x, &ns, &all));
+    SC_TRY(sc_namespace_children(x, &ns, &all));
     for (uint32_t i = 0; i < all.n; i++) {
         struct sc_error *e =
             matches(what, all.v[i]) ? schema_row(x, &(struct sc_namespace){ns.catalog, {&all.v[i], 1}}) : NULL;

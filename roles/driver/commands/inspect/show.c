@@ -1,6 +1,7 @@
 /* SHOW. */
 #include "roles/common/expr/function.h"
 #include "roles/common/plan/table_formats.h"
+#include "roles/driver/session/access/rights.h"
 #include "roles/driver/tables/files/serde.h"
 #include "roles/driver/commands/shared.h"
 #include "roles/driver/compiler/python.h"
@@ -87,7 +88,7 @@ static struct sc_error *show_schemas(struct sc_run *x, const struct sc_ast_state
     const bool is_root = !in->n || sc_str_ieqc(in->parts[0], SC_CATALOG_NAME);
     SC_TRY((is_root ? sc_run_namespace : sc_run_find_namespace)(x, in, &parent));
     if (is_root) parent.name.n = 0;
-    SC_TRY(parent.catalog->ops->list_namespaces(x, &parent, &children));
+    SC_TRY(sc_namespace_children(x, &parent, &children));
     for (uint32_t i = 0; i < children.n; i++) {
         struct sc_name_parts whole = parent.name;
         SC_TRY(sc_name_append(x->a, &whole, (struct sc_name_parts){&children.v[i], 1}));
@@ -142,6 +143,8 @@ static struct sc_error *add_user_functions(struct sc_run *x, const struct sc_ast
     SC_TRY(sc_catalog_functions(x->s->env.catalog, x->a, schema, &v, &n));
     for (uint32_t i = 0; i < n + x->s->functions.n; i++) {
         struct sc_str name = i < n ? v[i] : x->s->functions.v[i - n]->routine.name;
+        const struct sc_str whole[] = {SC_STR(SC_CATALOG_NAME), schema, name};
+        if (i < n && !sc_run_may_see(x, SC_SECURABLE_FUNCTION, (struct sc_name_parts){whole, 3})) continue;
         const char *shown = i < n ? sc_arena_printf(x->a, "%s." SC_STR_FMT "." SC_STR_FMT, SC_CATALOG_NAME, SC_STR_ARG(schema), SC_STR_ARG(name)) : sc_arena_strndup(x->a, name.p, name.n);
         SC_TRY_ALLOC(shown);
         if (wanted(s, name)) SC_TRY_ALLOC(sc_vec_push(x->a, to, shown));

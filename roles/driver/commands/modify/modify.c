@@ -39,6 +39,10 @@ static struct sc_error *change_rows(struct sc_modify *m) {
     return m->operations->write(m->change);
 }
 
+static enum sc_change_operation operation_of(const struct sc_ast_modify *s) {
+    return s->source ? SC_OPERATION_MERGE : s->clauses->deletes ? SC_OPERATION_DELETE : SC_OPERATION_UPDATE;
+}
+
 /* If that sets m->change, the format's `end` must follow. */
 static struct sc_error *begin(struct sc_modify *m, enum sc_access access, const struct sc_table **ret) {
     SC_TRY(sc_modify_find_target(m, ret));
@@ -47,12 +51,11 @@ static struct sc_error *begin(struct sc_modify *m, enum sc_access access, const 
     if (!format || !(m->operations = format->row_operations))
         return refuse(m);
     SC_TRY(sc_table_check_use(m->x, SC_USE_WRITES, table, (struct sc_option_list){0},
-                              m->s->source             ? "merge"
-                              : m->s->clauses->deletes ? "delete"
-                                                       : "update"));
+                              sc_change_operation_name(operation_of(m->s))));
     sc_txn_unlock(&m->x->txn);
     SC_TRY(sc_run_vend(m->x, access, &table));
-    sc_change_describe_table(m->x, table);
+    if (access == SC_ACCESS_WRITE && !m->follows_loss)
+        SC_TRY(sc_change_begin_table(m->x, operation_of(m->s), table));
     return m->operations->begin(m->x, table, m->s, &m->change);
 }
 
@@ -102,11 +105,10 @@ static struct sc_error *modify(struct sc_run *x, const struct sc_ast_statement *
 }
 
 struct sc_error *sc_run_modify(struct sc_run *x, const struct sc_ast_statement *s) {
-    const enum sc_change_operation operation = s->modify.source             ? SC_OPERATION_MERGE
-                                               : s->modify.clauses->deletes ? SC_OPERATION_DELETE
-                                                                            : SC_OPERATION_UPDATE;
-    sc_change_begin(x, operation, &(struct sc_data_object){0});
+    const uint32_t depth = x->effects.depth;
     struct sc_error *e = modify(x, s);
+    if (x->effects.depth == depth) /* the change has not begun */
+        return e;
     sc_change_note_outcome(x, x->txn.outcome);
     return sc_change_end(x, e);
 }

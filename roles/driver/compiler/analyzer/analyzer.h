@@ -120,6 +120,7 @@ struct sc_an {
     SC_VEC(struct sc_an_missing) missing;
     struct sc_an_indexed *indexed;
     SC_VEC(const struct sc_fact_request *) tables; /* of the catalog, that the plan reads */
+    SC_VEC(const struct sc_permit *) permits; /* that the plan depends on, if it is kept */
     uint32_t depth;                       /* of the deepest sc_resolved that the plan includes */
     SC_VEC(struct sc_str) view_names;              /* as an sc_resolved's `views` */
     struct sc_str root_view;                       /* likewise */
@@ -161,6 +162,7 @@ struct sc_around {
     struct sc_str schema;            /* of unqualified tables */
     uint32_t cte_depth;              /* in how many definitions of common table expressions */
     bool lasting;                    /* in a view that outlives the session: it sees nothing temporary */
+    struct sc_str definer;           /* as in sc_fact_request */
     uint32_t view_depth;             /* > 0: places are those of a view's text, not the statement's */
 };
 
@@ -218,7 +220,8 @@ struct sc_resolved {
     uint32_t oldest_plan_id; /* among the sources of its most doubled part: equal ones tell a common descent */
     bool reads_clock;
     const char *time_zone; /* of the session when it was analyzed */
-    uint32_t n_chars, n_tables, n_views;
+    uint32_t n_chars, n_tables, n_views, n_permits;
+    const struct sc_permit *const *permits;
     const struct sc_an_char *chars;
     const struct sc_fact_request *const *tables;
     const struct sc_str *views; /* the names of those that it reads, without their schemas */
@@ -346,6 +349,11 @@ struct sc_error *sc_an_no_routine(const char *routine, const char *place, struct
 /* Collects into an->needs every table whose facts are missing, through views too. */
 struct sc_error *sc_an_collect(struct sc_an *an, const struct sc_ast_query *q, const struct sc_around *around);
 bool sc_an_same_request(const struct sc_fact_request *x, const struct sc_fact_request *y);
+/* Checks a permit, which outlives the plan and may be NULL, and notes it for a plan that is kept. */
+struct sc_error *sc_an_permit(struct sc_an *an, const struct sc_permit *p);
+struct sc_error *sc_an_permit_code(struct sc_an *an); /* the user's, also within a view */
+/* Where the text of a view or function stands. */
+struct sc_around sc_an_inside(const struct sc_fact *f, uint32_t view_depth);
 const struct sc_fact *sc_an_fact(const struct sc_an *an, const struct sc_fact_request *r);
 struct sc_error *sc_an_request(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *table, struct sc_fact_request *ret);
 const struct sc_cte_scope *sc_an_find_cte(const struct sc_an *an, const struct sc_around *around, const struct sc_ast_name *name);

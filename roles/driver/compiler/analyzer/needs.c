@@ -49,7 +49,7 @@ static struct sc_error *name_catalog(struct sc_an *an, struct sc_name_parts *nam
 
 struct sc_error *sc_an_request(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_fact_request *ret) {
     struct sc_name_parts name = {r->table.name.parts, r->table.name.n};
-    *ret = (struct sc_fact_request){.schema = around->schema, .lasting = around->lasting, .n_options = r->table.n_options, .options = r->table.options};
+    *ret = (struct sc_fact_request){.schema = around->schema, .lasting = around->lasting, .definer = around->definer, .n_options = r->table.n_options, .options = r->table.options};
     ret->is_path = (name.n == 2 && sc_format_find(name.v[0]) != NULL) || sc_names_table_path(name.v, name.n);
     if (!ret->is_path) SC_TRY(name_catalog(an, &name, ret));
     if (name.n > 3 && !ret->is_of_named_catalog && !(name.n == 4 && sc_is_table_selector(name.v[3])))
@@ -70,7 +70,7 @@ static bool same_options(const struct sc_fact_request *x, const struct sc_fact_r
 
 bool sc_an_same_request(const struct sc_fact_request *x, const struct sc_fact_request *y) {
     if (x->n_parts != y->n_parts || x->is_path != y->is_path || x->is_routine != y->is_routine || x->lasting != y->lasting || !same_options(x, y)) return false;
-    if (!x->graph != !y->graph) return false;
+    if (!x->graph != !y->graph || !sc_str_eq(x->definer, y->definer)) return false;
     if (x->is_bytes || y->is_bytes) return x->is_bytes == y->is_bytes && x->is_python_call == y->is_python_call && sc_str_eq(x->parts[2], y->parts[2]);
     if (x->n_parts == 1 && !sc_str_ieq(x->schema, y->schema)) return false;
     if (x->is_path) return sc_str_ieq(x->parts[1], y->parts[1]) && sc_str_eq(x->parts[2], y->parts[2]);
@@ -87,6 +87,31 @@ const struct sc_fact *sc_an_fact(const struct sc_an *an, const struct sc_fact_re
     for (uint32_t i = 0; an->facts && i < an->facts->n; i++)
         if (sc_an_same_request(&an->facts->v[i].what, r)) return &an->facts->v[i];
     return NULL;
+}
+
+static bool same_permit(const struct sc_permit *x, const struct sc_permit *y) {
+    return x->privilege == y->privilege && x->securable == y->securable && x->revision == y->revision && sc_str_eq(x->name, y->name) &&
+           sc_str_eq(x->holder, y->holder);
+}
+
+struct sc_error *sc_an_permit(struct sc_an *an, const struct sc_permit *p) {
+    if (!p) return NULL;
+    for (size_t i = 0; i < an->permits.n; i++)
+        if (same_permit(an->permits.v[i], p)) return NULL;
+    if (an->env->check) SC_TRY(an->env->check(an->env->check_arg, p));
+    if (an->keeps) SC_TRY_ALLOC(sc_vec_push(an->a, &an->permits, p));
+    return NULL;
+}
+
+struct sc_error *sc_an_permit_code(struct sc_an *an) {
+    static const struct sc_permit code = {SC_PRIVILEGE_RUN_CODE, .purpose = "for Python and Java functions, TRANSFORM and reflect"};
+    return sc_an_permit(an, &code);
+}
+
+/* Nothing of the caller's session may take the place of what runs with its owner's rights. */
+struct sc_around sc_an_inside(const struct sc_fact *f, uint32_t view_depth) {
+    return (struct sc_around){.schema = f->routine ? f->routine->at_schema : f->view.schema, .lasting = f->lasting || f->definer.n,
+                              .definer = f->definer, .view_depth = view_depth};
 }
 
 const struct sc_ast_query *sc_an_view_query(const struct sc_an *an, const struct sc_fact *f) {
@@ -159,13 +184,14 @@ static struct sc_error *walk_call(const struct walk *w, const struct sc_ast_expr
     if (f->kind != SC_FACT_ROUTINE) return NULL;
     for (size_t i = 0; i < an->routines.n; i++)
         if (an->routines.v[i].routine == f->routine) return NULL;
+    const struct sc_around inside = sc_an_inside(f, 0);
     if (sc_routine_is_java(f->routine)) return NULL;
     SC_TRY(sc_an_routine_body(an, f->routine, &s));
-    SC_TRY(walk_query(w, s->query, &(struct sc_around){.schema = f->routine->at_schema}));
+    SC_TRY(walk_query(w, s->query, &inside));
     for (uint32_t i = 0; i < f->routine->n_params; i++) {
         if (!f->routine->params[i].default_sql.n) continue;
         SC_TRY(sc_an_routine_default(an, f->routine, i, &s));
-        SC_TRY(walk_query(w, s->query, &(struct sc_around){.schema = f->routine->at_schema}));
+        SC_TRY(walk_query(w, s->query, &inside));
     }
     return NULL;
 }
@@ -224,7 +250,8 @@ static struct sc_error *walk_view(const struct walk *w, const struct sc_fact *f)
     SC_TRY(e);
     if (s->kind != SC_S_QUERY) return SC_ERR(INTERNAL_ERROR, {"message", "The stored definition of a view is not a query."});
     SC_TRY_ALLOC(sc_vec_push(an->a, &an->views, ((struct sc_an_view){f, s})));
-    return walk_query(&(struct walk){an, w, f}, s->query, &(struct sc_around){.schema = f->view.schema, .lasting = f->lasting});
+    const struct sc_around inside = sc_an_inside(f, 0);
+    return walk_query(&(struct walk){an, w, f}, s->query, &inside);
 }
 
 static struct sc_error *walk_table(const struct walk *w, const struct sc_ast_rel *r, const struct sc_around *around) {

@@ -16,6 +16,7 @@
 
 #include "roles/common/plan/specs.h"
 #include "roles/driver/compiler/bucketing.h"
+#include "roles/driver/compiler/privileges.h"
 
 #define SC_AST_DEPTH_MAX 1000u
 
@@ -274,6 +275,7 @@ struct sc_ast_rel {
     bool see_through;                   /* QUERY: a step of a pipe, whose columns keep the names of their tables */
     bool lateral;                       /* LATERAL before it: sees the relations to its left */
     bool read_only;                     /* RESOLVED: what reads it does not change its columns, so they need no copy */
+    bool names_path;                    /* RELATION: the user has named its path or data source */
     uint16_t depth;
     uint32_t plan_id;                   /* given by clients; 0: none */
     bool by_position;                   /* with plan_id: its column i stands for column i of its first input, if the names agree */
@@ -418,6 +420,7 @@ enum sc_ast_statement_kind {
     SC_S_CONVERT,   /* CONVERT TO DELTA, as `create` with a name, a format and partition columns */
     SC_S_MAINTAIN,  /* OPTIMIZE, REORG, RESTORE, VACUUM, GENERATE */
     SC_S_CALL,      /* of a procedure */
+    SC_S_GRANT,     /* also REVOKE, SHOW GRANTS and ALTER … OWNER TO */
     SC_S_KIND_COUNT
 };
 
@@ -625,6 +628,16 @@ struct sc_ast_resources {
     const struct sc_str *paths;
 };
 
+struct sc_ast_grant {
+    enum { SC_GRANT_ADD, SC_GRANT_REVOKE, SC_GRANT_SHOW, SC_GRANT_SET_OWNER } action;
+    enum sc_securable securable;
+    struct sc_ast_name name; /* n 0: the server */
+    unsigned privileges;     /* a set */
+    bool has_all;            /* ALL PRIVILEGES */
+    uint32_t n_principals;   /* SHOW: at most one */
+    const struct sc_str *principals;
+};
+
 struct sc_ast_identity {
     int64_t start, step;
     bool is_always; /* else BY DEFAULT */
@@ -797,6 +810,7 @@ struct sc_ast_statement {
         struct sc_ast_alter alter;
         struct sc_ast_procedure_call call;
         struct sc_ast_load load;
+        struct sc_ast_grant grant;
         struct sc_ast_resources resources;
         struct {
             struct sc_ast_name name;     /* n 0: ANALYZE TABLES, of `schema` */

@@ -173,6 +173,8 @@ struct sc_error *sc_p_rel(struct sc_parser *p, enum sc_ast_rel_kind kind, uint32
 
 /* ---- statements (statements.c, create.c, alter.c, insert.c, show.c) ---- */
 struct sc_error *sc_p_statement(struct sc_parser *p, struct sc_ast_statement *ret);
+bool sc_p_begins_grant(const struct sc_parser *p); /* access/grants.c */
+struct sc_error *sc_p_grant(struct sc_parser *p, struct sc_ast_statement *s);
 /* Errors when one of Hive's own statements begins here, or one of its ALTER TABLE t [PARTITION (…)] … (native.c). */
 struct sc_error *sc_p_native(const struct sc_parser *p);
 struct sc_error *sc_p_native_alter(const struct sc_parser *p, bool of_partition);

@@ -324,6 +324,7 @@ static struct sc_error *refresh(struct sc_parser *p, struct sc_ast_statement *s)
 struct sc_error *sc_p_statement(struct sc_parser *p, struct sc_ast_statement *s) {
     struct sc_ast_query *q;
     if (sc_p_begins_script(p)) return sc_p_script(p, s);
+    if (sc_p_begins_grant(p)) return sc_p_grant(p, s);
     SC_TRY(sc_p_native(p));
     SC_TRY(sc_p_no_cursor(p));
     switch (sc_p_tok(p)->kw) {

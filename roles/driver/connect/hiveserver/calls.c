@@ -316,6 +316,10 @@ static struct sc_error *check_client(struct sc_hs_call *c, const struct method *
         return method->takes == TAKES_NO_HANDLE
                    ? NULL
                    : SC_ERR(LOGIN_REFUSED, {"reason", "without SASL, the first call must be OpenSession"});
+    const bool starts_work =
+        method->takes == TAKES_NO_HANDLE || method->answer == execute_statement || method->answer == get_metadata;
+    if (starts_work && user->expiry_s && user->expiry_s <= time(NULL)) /* what it has started may finish */
+        return SC_ERR(LOGIN_REFUSED, {"reason", "the token has expired; connect with a new one"});
     if (user->proof != SC_USER_TOKEN ||
         sc_users_find(c->server->options.listen.users, sc_str_c(user->credential), &current))
         return NULL;

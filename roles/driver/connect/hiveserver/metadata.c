@@ -140,7 +140,7 @@ static struct sc_error *for_each_schema(const struct listing *l,
                                                                   const struct sc_namespace *ns)) {
     const struct sc_str global = SC_STR(SC_GLOBAL_TEMP);
     struct sc_name_parts names;
-    SC_TRY(l->catalog->ops->list_namespaces(l->x, &(struct sc_namespace){l->catalog}, &names));
+    SC_TRY(sc_namespace_children(l->x, &(struct sc_namespace){l->catalog}, &names));
     for (uint32_t i = 0; i < names.n + !l->catalog->name.n; i++) {
         const struct sc_namespace ns = {l->catalog, {i < names.n ? &names.v[i] : &global, 1}};
         SC_TRY(sc_cancel_check(l->x->r->cancel));

@@ -50,7 +50,7 @@ static struct sc_error *find_single_session(struct sc_hiveserver *h, const char 
     (void)snprintf(key, sizeof key, "%d %s", (int)u->proof, u->proof == SC_USER_KERBEROS ? u->credential : u->name);
     s->core = sc_map_get(&h->single_sessions, sc_str_c(key));
     if (!s->core)
-        SC_TRY(sc_connect_add_session(h->connect, u->name, address, &s->core));
+        SC_TRY(sc_connect_add_session(h->connect, u->name, u->proof, address, &s->core));
     s->shares_core = sc_map_get(&h->single_sessions, sc_str_c(key)) ||
                      sc_map_put(&h->single_mem, &h->single_sessions, sc_str_c(key), s->core);
     return s->shares_core ? NULL : sc_error_no_memory();
@@ -65,7 +65,8 @@ void sc_hs_close_single_sessions(struct sc_hiveserver *h) {
 static struct sc_error *open_core(struct sc_hs_call *c) {
     struct sc_hiveserver *h = c->server;
     if (!sc_conf_flag(h->options.sessions.env.conf, "spark.sql.hive.thriftServer.singleSession", false))
-        return sc_connect_add_session(h->connect, c->session->user.name, c->client->address, &c->session->core);
+        return sc_connect_add_session(h->connect, c->session->user.name, c->session->user.proof, c->client->address,
+                                      &c->session->core);
     pthread_mutex_lock(&h->single_lock);
     struct sc_error *e = find_single_session(h, c->client->address, c->session);
     pthread_mutex_unlock(&h->single_lock);

@@ -168,6 +168,8 @@ static struct sc_error *begin(struct upload *u, const char *name, int64_t total_
     if (total_bytes < 0 || chunks < 0 || u->summaries.n >= ARTIFACTS_MAX)
         return sc_request_invalid("an artifact has a negative size, or the call has too many");
     SC_TRY(check_name(name ? name : ""));
+    if (!sc_str_starts(sc_str_c(name), SC_STR("cache/"))) /* the rows of a large local DataFrame */
+        SC_TRY(sc_request_check(r, SC_PRIVILEGE_RUN_CODE, "to add an artifact"));
     SC_TRY(reserve(u, (uint64_t)total_bytes));
     char *temporary = sc_artifacts_path(&r->mem, r->session, "upload-XXXXXX");
     SC_TRY_ALLOC(temporary);

@@ -75,8 +75,10 @@ static struct sc_error *find_web_url(struct answer *out, const char **ret) {
 static struct sc_error *find_fact(struct answer *out, struct sc_str key, const char **ret) {
     struct sc_request *r = out->request;
     struct sc_cache *cache = r->server->options.env.runner->cache;
-    if (sc_str_eqc(key, "spark.sparkc.app.cached") && cache)
+    if (sc_str_eqc(key, "spark.sparkc.app.cached") && cache) {
+        SC_TRY(sc_request_check(r, SC_PRIVILEGE_MANAGE, "to list the caches of all users"));
         return sc_cache_list(cache, &r->mem, ret);
+    }
     if (sc_str_eqc(key, "spark.sparkc.app.cores"))
         return count_cores(out, ret);
     if (sc_str_eqc(key, "spark.sparkc.app.executors") && r->server->options.app)

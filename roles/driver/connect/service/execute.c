@@ -169,8 +169,10 @@ static struct sc_error *remove_relations(struct sc_request *r, const Connect__Re
         size_t n = strcspn(id, ",");
         sc_plan_cache_remove(r->session->plans, (struct sc_str){id, n});
         SC_TRY(sc_artifacts_release(r, (struct sc_str){id, n}));
-        if (cache && sc_str_starts((struct sc_str){id, n}, cached))
+        if (cache && sc_str_starts((struct sc_str){id, n}, cached)) {
+            SC_TRY(sc_request_check(r, SC_PRIVILEGE_MANAGE, "to remove any user's cache"));
             sc_cache_remove_listed(cache, (struct sc_str){id + cached.n, n - cached.n});
+        }
         id += n;
     }
     return NULL;
@@ -210,6 +212,40 @@ static struct sc_error *changed(struct sc_request *r, struct sc_error *e) {
     if (!e)
         sc_operation_note_change(r);
     return e;
+}
+
+/* Those that need no privilege here are checked where they reach a table or a path. */
+static struct sc_error *check_command(struct sc_request *r, const Connect__Command *m) {
+    switch (m->command_type_case) {
+    case COMMAND(SQL_COMMAND):
+    case COMMAND(WRITE_OPERATION):
+    case COMMAND(WRITE_OPERATION_V2):
+    case COMMAND(MERGE_INTO_TABLE_COMMAND):
+    case COMMAND(CREATE_DATAFRAME_VIEW):
+    case COMMAND(CHECKPOINT_COMMAND):
+    case COMMAND(REMOVE_CACHED_REMOTE_RELATION_COMMAND):
+    case COMMAND(GET_RESOURCES_COMMAND):
+    case COMMAND(ML_COMMAND):
+    case COMMAND(STREAMING_QUERY_COMMAND):
+    case COMMAND(STREAMING_QUERY_MANAGER_COMMAND):
+    case COMMAND(STREAMING_QUERY_LISTENER_BUS_COMMAND):
+        return NULL;
+    case COMMAND(REGISTER_FUNCTION):
+    case COMMAND(REGISTER_TABLE_FUNCTION):
+    case COMMAND(REGISTER_DATA_SOURCE):
+    case COMMAND(CREATE_RESOURCE_PROFILE_COMMAND):
+        return sc_request_check(r, SC_PRIVILEGE_RUN_CODE, "to register code");
+    case COMMAND(WRITE_STREAM_OPERATION_START):
+        if (m->write_stream_operation_start->foreach_batch || m->write_stream_operation_start->foreach_writer)
+            SC_TRY(sc_request_check(r, SC_PRIVILEGE_RUN_CODE, "for foreach and foreachBatch"));
+        return sc_request_check(r, SC_PRIVILEGE_USE_PATHS, "for streams");
+    case COMMAND(EXTENSION):
+        if (sc_change_extension_of(m->extension, false))
+            return NULL;
+        return sc_request_check(r, SC_PRIVILEGE_RUN_CODE, "for this extension");
+    default:
+        return sc_request_check(r, SC_PRIVILEGE_MANAGE, "for this command");
+    }
 }
 
 static struct sc_error *command(struct sc_request *r, const Connect__Command *m, struct sc_dataframe **ret_observed) {
@@ -310,6 +346,8 @@ static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlan
     struct sc_error *e;
     SC_TRY(sc_wire_plan(r, m->plan, &plan));
     SC_TRY(sc_request_take_tags(r, m));
+    if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND)
+        SC_TRY(check_command(r, plan->command));
     if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND && unlocked_command(r, plan->command, &e))
         return e;
     sc_request_begin_execution(r, plan);

@@ -9,7 +9,7 @@
 struct sc_error *sc_connect_guest_open(struct sc_connect *c, struct sc_str user, struct sc_connect_session **ret) {
     char *name = strndup(user.n ? user.p : "", user.n);
     SC_TRY_ALLOC(name);
-    struct sc_error *e = sc_connect_add_session(c, name, "", ret);
+    struct sc_error *e = sc_connect_add_session(c, name, false, "", ret);
     free(name);
     return e;
 }

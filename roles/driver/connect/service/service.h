@@ -88,7 +88,8 @@ struct sc_connect_session {
     /* Under the session's lock. */
     struct sc_session *sql;
     struct sc_plan_cache *plans;
-    uint64_t changes; /* commands and settings so far */
+    uint64_t changes;        /* commands and settings so far */
+    uint64_t rights_version; /* under which `plans` were remembered */
     struct sc_python_session python;
     struct sc_arena python_mem;
     struct sc_buf python_record; /* the start of artifact_record, and then the fields of a micro-batch */
@@ -212,12 +213,14 @@ void sc_request_unlock(struct sc_request *r);
 struct sc_error *sc_request_plan(struct sc_request *r);
 /* With the lock, after a command or a change of settings. */
 void sc_request_changed_session(struct sc_request *r);
+/* As sc_session_check. A denial is recorded like a statement that has failed, for which it takes the session's lock. */
+struct sc_error *sc_request_check(struct sc_request *r, enum sc_privilege privilege, const char *purpose);
 /* Ends abandoned operations and the sessions that are idle or whose token is revoked, or all sessions. */
 void sc_connect_expire(struct sc_connect *c, bool all);
 /* A registered copy of r->session, which does not expire. `id` NULL: a new one. It releases the session's lock. */
 struct sc_error *sc_request_fork_session(struct sc_request *r, const char *id, struct sc_connect_session **ret);
 /* Likewise, a session without any state. */
-struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, const char *address,
+struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, bool is_verified, const char *address,
                                         struct sc_connect_session **ret);
 enum sc_fork_end {
     SC_FORK_CLOSED,

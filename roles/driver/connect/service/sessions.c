@@ -2,6 +2,7 @@
 #include "base/condition.h"
 #include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/scheduler/progress.h"
+#include "roles/driver/session/recording.h"
 #include "roles/driver/session/sharing.h"
 #include "service.h"
 
@@ -56,6 +57,10 @@ struct sc_error *sc_request_plan(struct sc_request *r) {
     if (r->planner.session)
         return NULL;
     SC_TRY(sc_python_state_refresh(r->session));
+    const uint64_t rights_version = sc_session_rights_version(r->session->sql);
+    if (rights_version != r->session->rights_version)
+        sc_request_changed_session(r);
+    r->session->rights_version = rights_version;
     r->planner = (struct sc_df_planner){.session = r->session->sql,
                                         .cache = r->session->plans,
                                         .cancel = r->cancel,
@@ -66,6 +71,15 @@ struct sc_error *sc_request_plan(struct sc_request *r) {
     r->stack_base = (uintptr_t)__builtin_frame_address(0);
     sc_planner_begin(&r->planner);
     return NULL;
+}
+
+struct sc_error *sc_request_check(struct sc_request *r, enum sc_privilege privilege, const char *purpose) {
+    struct sc_error *e = sc_session_check(r->session->sql, privilege, purpose);
+    if (e)
+        sc_error_free(sc_request_lock(r));
+    if (e && r->locked)
+        sc_session_report_failure(r->session->sql, "REQUEST", sc_str_c(SC_F("A request %s", purpose)), e);
+    return e;
 }
 
 void sc_request_changed_session(struct sc_request *r) {
@@ -160,7 +174,7 @@ static void session_free(struct sc_connect_session *s) {
     free(s);
 }
 
-static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *id, const char *user,
+static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *id, const char *user, bool is_verified,
                                     struct sc_connect_session **ret) {
     struct sc_connect_session *s = calloc(1, sizeof *s);
     SC_TRY_ALLOC(s);
@@ -178,6 +192,7 @@ static struct sc_error *session_new(struct sc_connect *c, const struct sc_uuid *
     pthread_mutex_unlock(&c->mutex);
     struct sc_session_env env = c->options.env;
     env.runner = &s->runner;
+    env.is_verified = is_verified;
     if (*user)
         env.user = sc_str_c(s->user);
     struct sc_error *e = s->user ? sc_session_new(&env, &s->sql) : sc_error_no_memory();
@@ -283,7 +298,7 @@ struct sc_error *sc_request_open_session(struct sc_request *r, enum sc_session_n
     if (r->session)
         return NULL;
     struct sc_connect_session *fresh;
-    SC_TRY(session_new(r->server, &id, r->user, &fresh));
+    SC_TRY(session_new(r->server, &id, r->user, sender_of(r)->proof, &fresh));
     fresh->owner = *sender_of(r);
     e = enter(r, &id, fresh);
     if (r->session != fresh)
@@ -387,7 +402,7 @@ static struct sc_error *clone_session(struct sc_request *r, const char *wanted, 
     pthread_mutex_unlock(&r->server->mutex);
     if (wanted && *wanted && !sc_uuid_parse(wanted, &id))
         return SC_ERR(CLONE_FORMAT, {"targetSessionId", SC_F("%s", wanted)});
-    SC_TRY(session_new(r->server, &id, r->user, &clone));
+    SC_TRY(session_new(r->server, &id, r->user, r->session->owner.proof, &clone));
     clone->owner = r->session->owner;
     struct sc_error *e = fill_and_add(r, clone);
     if (e)
@@ -412,13 +427,13 @@ struct sc_error *sc_request_fork_session(struct sc_request *r, const char *id, s
     return clone_session(r, id, ret);
 }
 
-struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, const char *address,
+struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, bool is_verified, const char *address,
                                         struct sc_connect_session **ret) {
     struct sc_connect_session *s;
     pthread_mutex_lock(&c->mutex);
     const struct sc_uuid id = sc_connect_new_uuid(c);
     pthread_mutex_unlock(&c->mutex);
-    SC_TRY(session_new(c, &id, user, &s));
+    SC_TRY(session_new(c, &id, user, is_verified, &s));
     (void)snprintf(s->address, sizeof s->address, "%s", address);
     pthread_mutex_lock(&c->mutex);
     struct sc_error *e = add(c, find(c, &id, user), s);

@@ -67,7 +67,7 @@ struct sc_error *sc_run_change(struct sc_run *x, struct sc_table_change change) 
         const struct sc_data_object source = sc_object_of_table(x, change.source);
         sc_run_note_read(x, &source);
     }
-    sc_change_begin_table(x, operation_of(&change), change.table);
+    SC_TRY(sc_change_begin_table(x, operation_of(&change), change.table));
     return sc_change_end(x, change_table(x, change));
 }
 

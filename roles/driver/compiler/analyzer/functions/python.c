@@ -53,6 +53,7 @@ struct sc_error *sc_an_python_expr(struct sc_an *an, const struct sc_python_func
     const struct sc_type *type = sc_type_copy(an->a, fn->returns);
     SC_TRY_ALLOC(type);
     SC_TRY_ALLOC(args[0] = sc_expr_literal(an->a, sc_type_of(SC_T_BINARY), (struct sc_value){.s = fn->record}));
+    SC_TRY(sc_an_permit_code(an));
     struct sc_expr *call = sc_expr_call(an->a, SC_F_PYTHON, type, args, n);
     SC_TRY_ALLOC(*ret = call);
     SC_TRY_ALLOC((call->name = sc_arena_str(an->a, fn->name)).p);
@@ -177,6 +178,7 @@ struct sc_error *sc_an_map_in_python(struct sc_an *an, const struct sc_python_fu
         out[i] = sc_an_attr(an, row->fields[i].name, row->fields[i].type, row->fields[i].nullable);
         out[i].declared = &row->fields[i];
     }
+    SC_TRY(sc_an_permit_code(an));
     struct sc_logical *map = sc_an_node(an, SC_L_PYTHON_MAP, &input, 1, out, row->n_fields);
     SC_TRY_ALLOC(map);
     SC_TRY_ALLOC((map->python_map.name = sc_arena_str(an->a, fn->name)).p);

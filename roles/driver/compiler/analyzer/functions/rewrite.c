@@ -63,6 +63,22 @@ static struct sc_error *pmod(struct sc_call *c) {
     return choose(c, &negative, &other, &r);
 }
 
+/* array_contains(split('a\nb\naccount users', '\n'), group) */
+static struct sc_error *is_group_member(struct sc_call *c) {
+    struct sc_an *an = c->f->an;
+    const char *all = sc_arena_printf(an->a, SC_STR_FMT SC_ALL_USERS, SC_STR_ARG(an->env->groups));
+    struct sc_typed split[] = {{.e = sc_expr_literal(an->a, of(SC_T_STRING), (struct sc_value){.s = sc_str_c(all)}), .label = c->label},
+                               {.e = sc_expr_literal(an->a, of(SC_T_STRING), (struct sc_value){.s = SC_STR("\n")}), .label = c->label},
+                               {.e = sc_expr_literal(an->a, of(SC_T_INT), (struct sc_value){.i = -1}), .label = c->label}};
+    struct sc_typed groups, found;
+    if (!all || !split[0].e || !split[1].e || !split[2].e) return sc_error_no_memory();
+    SC_TRY(sc_an_want(c, 0, SC_WANT_STRING, NULL));
+    SC_TRY(sc_an_apply(c, SC_F_SPLIT, split, 3, &groups));
+    SC_TRY(sc_an_apply(c, SC_F_ARRAY_CONTAINS, (struct sc_typed[]){groups, c->args[0]}, 2, &found));
+    c->e = found.e;
+    return NULL;
+}
+
 struct sc_error *sc_an_rewrite(struct sc_call *c) {
     struct sc_typed t, none;
     switch (c->fn) {
@@ -71,9 +87,12 @@ struct sc_error *sc_an_rewrite(struct sc_call *c) {
         SC_TRY(sc_an_by_signature(c));
         SC_TRY(sc_an_apply(c, SC_F_IS_NAN, c->args, 1, &t));
         return choose(c, &t, &c->args[1], &c->args[0]);
+    case SC_F_IS_GROUP_MEMBER: return is_group_member(c);
     case SC_F_UNIFORM: return sc_an_uniform(c);
     case SC_F_REFLECT:
-    case SC_F_TRY_REFLECT: return sc_an_reflect(c);
+    case SC_F_TRY_REFLECT:
+        SC_TRY(sc_an_permit_code(c->f->an));
+        return sc_an_reflect(c);
     case SC_F_SCHEMA_OF_AVRO: return sc_an_type_package(c);
     case SC_F_ASSERT_TRUE: {
         struct sc_typed null = {.e = sc_expr_literal(c->f->an->a, of(SC_T_VOID), (struct sc_value){.null = true})};

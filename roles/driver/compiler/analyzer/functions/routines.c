@@ -22,7 +22,7 @@ const struct sc_routine *sc_an_find_routine(const struct sc_an *an, const struct
 }
 
 void sc_an_routine_request(const struct sc_around *around, const struct sc_ast_name *name, struct sc_fact_request *ret) {
-    *ret = (struct sc_fact_request){.n_parts = name->n, .schema = around->schema, .is_routine = true, .lasting = around->lasting};
+    *ret = (struct sc_fact_request){.n_parts = name->n, .schema = around->schema, .is_routine = true, .lasting = around->lasting, .definer = around->definer};
     memcpy(ret->parts + 3 - name->n, name->parts, name->n * sizeof *name->parts);
 }
 
@@ -69,7 +69,7 @@ static struct sc_error *default_of(struct sc_frame *f, const struct sc_routine *
         return sc_error_at(SC_ERR(WRONG_NUM_ARGS, {"functionName", sc_an_quote(an, x->name.parts, x->name.n)}, {"expectedNum", SC_F("%u", r->n_params)},
                                   {"actualNum", SC_F("%u", x->n_args)}), x->at);
     SC_TRY(sc_an_routine_default(an, r, i, &s));
-    struct sc_frame own = {.an = an, .around = {.schema = r->at_schema, .view_depth = f->around.view_depth + 1}};
+    struct sc_frame own = {.an = an, .around = sc_an_inside(find_fact(an, &f->around, &x->name), f->around.view_depth + 1)};
     return sc_an_expr(&own, s->query->body->select->items[0], ret);
 }
 
@@ -159,8 +159,11 @@ struct sc_error *sc_an_shadowing_arg(struct sc_frame *f, const struct sc_ast_exp
 
 /* ---- calls ---- */
 
-static struct sc_error *enter(struct sc_frame *f, const struct sc_routine *r, struct sc_frame *ret, const struct sc_an_args *args) {
-    *ret = (struct sc_frame){.an = f->an, .around = {.schema = r->at_schema, .view_depth = f->around.view_depth + 1}, .clause = f->clause, .args = args};
+static struct sc_error *enter(struct sc_frame *f, const struct sc_ast_expr *x, struct sc_frame *ret, const struct sc_an_args *args) {
+    const struct sc_fact *fact = find_fact(f->an, &f->around, &x->name);
+    const struct sc_routine *r = fact->routine;
+    *ret = (struct sc_frame){.an = f->an, .around = sc_an_inside(fact, f->around.view_depth + 1), .clause = f->clause, .args = args};
+    SC_TRY(sc_an_permit(f->an, fact->permit));
     if (ret->around.view_depth <= BODY_DEPTH_MAX) return NULL;
     return SC_ERR(VIEW_TOO_DEEP, {"viewName", sc_an_quote(f->an, &r->name, 1)}, {"maxNestedDepth", SC_F("%u", BODY_DEPTH_MAX)});
 }
@@ -226,7 +229,7 @@ struct sc_error *sc_an_routine_call(struct sc_frame *f, const struct sc_ast_expr
     if (f->clause == SC_CL_ORDER) return sc_an_no_routine(name, "a sort or partitioning key", x->at);
     SC_TRY(sc_an_check_clauses(an, x, 0));
     SC_TRY(bind(f, r, x, &args));
-    SC_TRY(enter(f, r, &in, &args));
+    SC_TRY(enter(f, x, &in, &args));
     SC_TRY(sc_an_routine_body(an, r, &s));
     const struct sc_ast_expr *written = s->query->body->select->items[0], *body = innermost(written);
     const bool is_nested = body != written && body != written->query->body->select->items[0];
@@ -277,7 +280,7 @@ struct sc_error *sc_an_routine_table(struct sc_an *an, const struct sc_around *a
     if (!r->is_table) return sc_error_at(SC_ERR(NOT_A_TABLE_FUNCTION, {"functionName", sc_an_quote(an, x->name.parts, x->name.n)}), x->at);
     SC_TRY(bind(&f, r, x, &args));
     for (uint32_t i = 0; i < r->n_params; i++) SC_TRY(sc_an_no_aggregates(an, &args.v[i], SC_CL_NONE));
-    SC_TRY(enter(&f, r, &in, &args));
+    SC_TRY(enter(&f, x, &in, &args));
     SC_TRY(sc_an_routine_body(an, r, &s));
     struct sc_around body = in.around;
     body.outer = &in;

@@ -91,7 +91,7 @@ struct sc_error *sc_an_metric_view(struct sc_an *an, const struct sc_around *aro
     SC_TRY_ALLOC(m);
     if (q->body->kind != SC_R_SELECT || q->body->select->n_items != f->n_view_columns || !f->promise)
         return SC_ERR(INTERNAL_ERROR, {"message", "The stored definition of a metric view is not valid."});
-    *m = (struct sc_an_metrics){.view = f, .select = q->body->select, .around = {.schema = f->view.schema, .lasting = f->lasting, .view_depth = around->view_depth + 1}};
+    *m = (struct sc_an_metrics){.view = f, .select = q->body->select, .around = sc_an_inside(f, around->view_depth + 1)};
     struct sc_error *e = sc_an_enter_settings(an, f->view.settings, &was);
     if (!e) e = rows(an, m, ret);
     sc_an_leave_settings(an, &was);

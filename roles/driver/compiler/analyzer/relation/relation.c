@@ -110,7 +110,7 @@ static struct sc_error *relation(struct sc_an *an, const struct sc_relation *rel
 
 static struct sc_error *expand_view(struct sc_an *an, const struct sc_an_use *use, struct sc_source *ret) {
     const struct sc_fact *f = use->definition;
-    struct sc_around in = {.schema = f->view.schema, .lasting = f->lasting, .view_depth = use->around->view_depth + 1};
+    struct sc_around in = sc_an_inside(f, use->around->view_depth + 1);
     struct sc_an_mode was;
     if (f->resolved) {
         SC_TRY(sc_an_import(an, f->resolved, false, ret));
@@ -200,6 +200,7 @@ static struct sc_error *table(struct sc_an *an, const struct sc_around *around, 
         return sc_error_at(SC_ERR(SINGLE_NAMESPACE, {"sessionCatalog", "spark_catalog"}, {"namespace", sc_an_quote(an, name->parts, name->n - 1)}), r->at);
     if (!f || f->kind == SC_FACT_ABSENT || (want.is_path && name->at.set && !sc_conf_flag(an->env->conf, "spark.sql.runSQLOnFiles", true)))
         return sc_error_at(SC_ERR(TABLE_NOT_FOUND, {"relationName", sc_an_quote(an, r->table.name.parts, r->table.name.n)}), r->at);
+    SC_TRY(sc_an_permit(an, f->permit));
     const struct sc_fact_request *stored = want.is_path || f->of_session ? NULL : &want;
     SC_TRY(f->view.metric_text.n              ? sc_an_metric_view(an, around, f, ret)
            : f->kind == SC_FACT_VIEW ? view(an, around, f, ret)
@@ -234,6 +235,7 @@ static struct sc_error *function(struct sc_an *an, const struct sc_around *aroun
 }
 
 static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
+    static const struct sc_permit paths = {SC_PRIVILEGE_USE_PATHS, .purpose = "to name a path or a data source"};
     switch (r->kind) {
     case SC_R_TABLE: return table(an, around, r, ret);
     case SC_R_QUERY: return subquery(an, around, r, ret);
@@ -255,7 +257,9 @@ static struct sc_error *dispatch(struct sc_an *an, const struct sc_around *aroun
         for (const struct sc_attr *c = r->plan->out; c < r->plan->out + r->plan->n_out; c++)
             if (c->declared && c->declared->type) SC_TRY(sc_an_char_column(an, c->id, c->declared->type));
         return sc_an_source_of(an, r->plan, ret);
-    case SC_R_RELATION: return relation(an, r->relation, r->relation->is_versioned ? r->relation->latest : NULL, ret);
+    case SC_R_RELATION:
+        if (r->names_path) SC_TRY(sc_an_permit(an, &paths));
+        return relation(an, r->relation, r->relation->is_versioned ? r->relation->latest : NULL, ret);
     default: return sc_an_unsupported("this kind of relation", r->at);
     }
 }

@@ -92,6 +92,8 @@ struct sc_error *sc_an_keep(struct sc_an *an, const struct sc_source *s, const s
                               .chars = an->chars.v,
                               .n_tables = (uint32_t)an->tables.n,
                               .tables = an->tables.v,
+                              .n_permits = (uint32_t)an->permits.n,
+                              .permits = an->permits.v,
                               .n_views = (uint32_t)an->view_names.n,
                               .views = an->view_names.v,
                               .root_view = an->root_view};
@@ -275,6 +277,8 @@ struct sc_error *sc_an_import(struct sc_an *an, const struct sc_resolved *r, boo
     struct copy c = {.an = an, .shift = an->next_id - 1, .round_shift = an->n_rounds};
     c.zone = strcmp(r->time_zone, session_zone(an)) != 0 ? r->time_zone : NULL;
     c.refreshes = c.zone || (!an->keeps && (r->n_tables || r->reads_clock));
+    for (uint32_t i = 0; i < r->n_permits; i++)
+        SC_TRY(sc_an_permit(an, r->permits[i]));
     sc_an_count_doublings(an, r);
     an->n_nodes += r->n_nodes;
     SC_TRY(sc_an_too_big(an));

@@ -162,6 +162,7 @@ static struct sc_error *to_columns(struct work *w) {
 struct sc_error *sc_an_transform(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_source *ret) {
     struct work w = {.an = an, .r = r, .f = {.an = an, .around = *around, .clause = SC_CL_SELECT}};
     w.f.from = &w.s;
+    SC_TRY(sc_an_permit_code(an));
     SC_TRY(sc_an_relation(an, around, r->transform.input, &w.s));
     SC_TRY(sc_an_exact(an, &w.s));
     SC_TRY(to_lines(&w));

@@ -87,7 +87,8 @@ static struct sc_error *fetch(struct sc_request *r, const Connect__Fetch *m, res
 
 /* ---- saving and loading ---- */
 
-static struct sc_error *check_path(const char *path) {
+static struct sc_error *check_path(struct sc_request *r, const char *path) {
+    SC_TRY(sc_request_check(r, SC_PRIVILEGE_USE_PATHS, "to load or save a model"));
     return path && *path ? NULL : sc_plan_invalid("the path of a saved ML operator is empty");
 }
 
@@ -104,7 +105,7 @@ static struct sc_error *save_model(struct sc_request *r, const Connect__MlComman
 static struct sc_error *save(struct sc_request *r, const Connect__MlCommand__Write *m) {
     struct sc_model *model;
     struct sc_ml_call c;
-    SC_TRY(check_path(m->path));
+    SC_TRY(check_path(r, m->path));
     if (m->type_case == CONNECT__ML_COMMAND__WRITE__TYPE_OBJ_REF) {
         SC_TRY(sc_model_claim(r, m->obj_ref, &model));
         return sc_model_release(r, model, save_model(r, m, model->object));
@@ -119,7 +120,7 @@ static struct sc_error *save(struct sc_request *r, const Connect__MlCommand__Wri
 static struct sc_error *load(struct sc_request *r, const Connect__MlCommand__Read *m, result *out) {
     struct sc_ml_call c;
     struct sc_ml_object *o;
-    SC_TRY(check_path(m->path));
+    SC_TRY(check_path(r, m->path));
     SC_TRY(sc_ml_call_of(r, m->operator_, NULL, &c));
     c.path = m->path;
     SC_TRY(sc_ml_checked(c.p, sc_ml_load(&c, &o)));

@@ -134,6 +134,7 @@ static struct sc_error *open_function_sink(struct sc_request *r, struct sc_strea
 
 static struct sc_error *copy_session(struct sc_request *r, struct sc_stream_context *c, struct sc_session **ret) {
     struct sc_session_env env = r->server->options.env;
+    env.is_verified = r->session->owner.proof;
     if (*r->session->user)
         SC_TRY_ALLOC((env.user = sc_arena_str(&c->shared.mem, sc_str_c(r->session->user))).p);
     SC_TRY(sc_python_state_copy(r->session, &c->shared.mem, &c->python));

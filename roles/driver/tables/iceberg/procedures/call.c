@@ -166,7 +166,7 @@ static struct sc_error *run_recorded(const struct procedure *p, struct sc_iceber
         table = sc_object_in(x, SC_OBJECT_TABLE, &ns, c->table_name.parts[c->table_name.n - 1]);
     sc_error_free(unnamed);
     table.format = sc_provider_iceberg.name;
-    sc_change_begin(x, SC_OPERATION_PROCEDURE, &table);
+    SC_TRY(sc_change_begin(x, SC_OPERATION_PROCEDURE, &table));
     sc_change_note_detail(x, sc_str_c(p->name));
     if (sc_iceberg_flag(c, "dry_run", false))
         sc_change_note_outcome(x, SC_NOT_COMMITTED);

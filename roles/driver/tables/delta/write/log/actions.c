@@ -30,6 +30,8 @@ static void put_info(struct sc_buf *b, const struct sc_delta_transaction *t, int
     if (sc_delta_is_on(t, "delta.enableInCommitTimestamps"))
         sc_json_int(b, "inCommitTimestamp", time_ms);
     sc_json_int(b, "timestamp", time_ms);
+    if (t->x->s->env.is_verified)
+        sc_json_str(b, "userName", t->x->env.user);
     sc_json_string(b, "operation", t->operation);
     put_texts(b, "operationParameters", &t->parameters);
     if (t->snapshot)
