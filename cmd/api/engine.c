@@ -160,6 +160,7 @@ static struct sc_error *start(struct sc_engine *e, const struct sc_conf *conf,
                                .warner = warner,
                                .arg = e,
                                .uses_python = options->uses_python,
+                               .is_shared = options->is_shared,
                                .cancel = options->cancel};
     e->started = sc_now(sc_system_clock());
     e->slots = sc_engine_local_slots(master, &failures);

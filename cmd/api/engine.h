@@ -15,7 +15,7 @@ struct sc_engine_options { /* what they point to is borrowed until sc_engine_sto
     const struct sc_bus *bus; /* these three may be NULL */
     const struct sc_warner *warner;
     const struct sc_cancel *cancel; /* of the start */
-    bool uses_python;
+    bool uses_python, is_shared;
     const struct sc_storage *local_files; /* NULL: the machine's */
 };
 struct sc_error *sc_engine_start(const struct sc_conf *conf, const struct sc_engine_options *options,

@@ -81,7 +81,7 @@ struct sc_error *sc_client_start_engine(struct sc_client *c, const char *default
     SC_TRY(sc_local_cluster_configure(&c->conf));
     SC_TRY(sc_trial_configure(&c->conf));
     const struct sc_engine_options options = {name ? name : default_name, &c->bus, sc_warnings_sink(c->warnings),
-                                              sc_interrupt_token(), c->uses_python};
+                                              sc_interrupt_token(), c->uses_python, c->is_shared};
     SC_TRY(sc_engine_start(&c->conf, &options, &c->engine));
     SC_TRY(publish_app_id(c));
     SC_TRY(sc_catalog_new(&c->catalog));

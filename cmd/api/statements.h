@@ -16,6 +16,7 @@ struct sc_client {
     bool keeps_warnings;     /* set before sc_client_start: they wait for sc_warnings_next instead of going to stderr */
     bool prefers_metastore;  /* set before sc_client_start: see metastore.h */
     bool uses_python;        /* set before sc_client_start: executors need room for Python workers */
+    bool is_shared;          /* set before sc_client_start: it serves many users */
     struct sc_warnings *warnings;
     struct sc_engine *engine;
     struct sc_connector_host *connectors;

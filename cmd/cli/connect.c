@@ -104,6 +104,7 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
 
 static struct sc_error *start(struct server *s) {
     SC_TRY(sc_systemd_open(&s->systemd));
+    s->client.is_shared = true;
     SC_TRY(sc_client_start_engine(&s->client, "Spark Connect server", &s->options.env));
     SC_TRY(sc_scratch_make(&s->mem, sc_engine_local_dir(s->client.engine), &s->scratch));
     SC_TRY(sc_server_share(s->options.listen.users, &s->options.env));

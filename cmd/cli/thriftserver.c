@@ -102,6 +102,7 @@ static void announce(const struct server *s) {
 static struct sc_error *start(struct server *s) {
     struct sc_connect_options *sessions = &s->options.sessions;
     SC_TRY(sc_systemd_open(&s->systemd));
+    s->client.is_shared = true;
     SC_TRY(sc_client_start_engine(&s->client, "Thrift JDBC/ODBC Server", &sessions->env));
     sc_hiveserver_warn_ignored(sessions->env.warner, &s->own);
     SC_TRY(sc_scratch_make(&s->own.mem, sc_engine_local_dir(s->client.engine), &s->scratch));

@@ -374,7 +374,7 @@ struct sc_error *sc_executor_new(const struct sc_executor_options *o, struct sc_
     SC_TRY_ALLOC(x);
     x->o = *o;
     x->queue_end = &x->queue;
-    x->threads = calloc((size_t)2 * o->slots + SC_EXPRESS_TASKS, sizeof *x->threads);
+    x->threads = calloc((size_t)3 * o->slots + (size_t)2 * SC_EXPRESS_TASKS, sizeof *x->threads);
     struct sc_error *e = x->threads ? sc_shard_store_new(o->memory, o->local_dirs, &x->shards) : sc_error_no_memory();
     if (!e && o->memory) e = sc_state_registry_new(o->memory, o->local_dirs, &x->states);
     if (!e) e = new_artifact_store(x);

@@ -105,9 +105,9 @@ struct sc_executor {
     pthread_cond_t answered;   /* a barrier's call, or a suspended task */
     struct task *queue, **queue_end, *running, *done;
     uint32_t n_threads, n_idle, n_running, n_queued;
-    uint32_t n_express, n_suspended; /* of those that run */
-    pthread_t *threads;        /* 2 * o.slots + SC_EXPRESS_TASKS of them at most */
-    bool had_express;          /* only then are there more threads than slots */
+    uint32_t n_express;              /* of those that run */
+    pthread_t *threads;        /* 3 * o.slots + 2 * SC_EXPRESS_TASKS of them at most */
+    uint32_t n_beyond;         /* express tasks that wait or run: there are threads for them beyond the slots */
     struct sc_post report;     /* posted while `flushing` */
     bool stopping, flushing;   /* flushing: a call that reports `done` is on its way */
 };

@@ -10,6 +10,7 @@ static void finish(struct sc_executor *x, struct task *t) {
     *at = t->next;
     x->n_running--;
     x->n_express -= t->express;
+    x->n_beyond -= t->express;
     t->next = x->done;
     x->done = t;
     /* When the loop is gone, nobody waits for the report: sc_executor_free frees the task. */
@@ -53,8 +54,8 @@ void sc_executor_enqueue(struct sc_executor *x, struct task *t) {
     *at = t;
     if (!t->next) x->queue_end = &t->next;
     x->n_queued++;
-    x->had_express |= t->express;
-    uint32_t most = x->o.slots + (x->had_express ? SC_EXPRESS_TASKS + SC_MIN(x->n_suspended, x->o.slots) : 0);
+    x->n_beyond += t->express;
+    uint32_t most = x->o.slots + SC_MIN(x->n_beyond, 2 * (x->o.slots + SC_EXPRESS_TASKS));
     if (x->n_queued > x->n_idle && x->n_threads < most && pthread_create(&x->threads[x->n_threads], NULL, slot, x) == 0) x->n_threads++;
     bool served = x->n_threads > 0;
     pthread_cond_signal(&x->wake);

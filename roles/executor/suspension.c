@@ -98,12 +98,10 @@ bool sc_executor_suspend(struct task *t, const struct sc_lost *lost, const struc
     pthread_mutex_lock(&x->lock);
     s->report = &report;
     s->phase = sc_loop_post(x->o.loop, send_reports, x) ? SC_SUSPENSION_WANTED : SC_SUSPENSION_NONE;
-    x->n_suspended++;
     while ((s->phase == SC_SUSPENSION_WANTED || s->phase == SC_SUSPENSION_SENT) && !sc_cancelled(&t->cancel) &&
            sc_now(clock) < deadline)
         SC_WAIT(NETWORK, sc_cond_wait_for(&x->answered, &x->lock, WAIT_MS));
     const bool is_resumed = s->phase == SC_SUSPENSION_RESUMED;
-    x->n_suspended--;
     s->phase = SC_SUSPENSION_NONE;
     s->report = NULL;
     pthread_mutex_unlock(&x->lock);

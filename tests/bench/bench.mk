@@ -114,6 +114,8 @@ ifneq ($(filter streaming graph connectors,$(SUITE)),)
 BENCH_NEEDS = $(BUILD)/spark-venv/ready
 else ifneq ($(filter jvm thriftserver,$(SUITE)),)
 BENCH_NEEDS = $(BUILD)/spark-venv/ready $(BUILD)/tpch-$(SCALE)/ready
+else ifeq ($(SUITE),sharing)
+BENCH_NEEDS = $(BUILD)/spark-venv/ready
 else ifeq ($(SUITE),jdbc) # it needs the packages that `make interop ONLY=jdbc` installs
 BENCH_NEEDS = $(BUILD)/spark-venv/ready $(CONNECTORX_VENV)/ready $(BUILD)/tpch-$(SCALE)/ready
 else
@@ -121,11 +123,13 @@ BENCH_NEEDS = $(BENCH_VENV)/ready $(if $(filter python programs ml,$(SUITE)),,$(
 endif
 
 .PHONY: bench bench-small
-bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|analyst|events|clicks|payments|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|thriftserver|python|programs|jvm|connectors|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS= BRANCHES= ONLY=rdds
+bench: all $(BENCH_NEEDS) ## against other engines; SUITE=tpch|shuffled|analyst|events|clicks|payments|tpcds|h2o|clickbench|sort|csv|json|parquet|etl|connect|thriftserver|sharing|python|programs|jvm|connectors|s3|lakehouse|orc|jdbc|streaming|ml|graph SCALE= RUNS= ROUNDS= ENGINES=sparkc,duckdb or cluster,sparkc EXECUTORS=2 EXECUTOR_MEMORY=1g QUERIES=1,6 MEMORY=512m ROWS= BRANCHES= ONLY=rdds
 ifeq ($(SUITE),connect)
 	$(BENCH_VENV)/bin/python tests/bench/bench_connect.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES)
 else ifeq ($(SUITE),thriftserver)
 	SC_BUILD=$(abspath $(BUILD)) SC_TEST_WAIT=900 $(BUILD)/spark-venv/bin/python tests/bench/bench_thriftserver.py $(BUILD)/tpch-$(SCALE) $(RUNS) $(ONLY)
+else ifeq ($(SUITE),sharing)
+	SC_BUILD=$(abspath $(BUILD)) SC_TEST_WAIT=900 $(BUILD)/spark-venv/bin/python tests/bench/bench_sharing.py $(RUNS) $(ONLY)
 else ifeq ($(SUITE),s3)
 	SC_BUILD=$(BUILD) $(BENCH_VENV)/bin/python tests/bench/bench_s3.py $(BIN) $(BUILD)/tpch-$(SCALE) $(RUNS) $(ENGINES) '$(QUERIES)'
 else ifeq ($(SUITE),lakehouse)

@@ -123,7 +123,7 @@ def over_thrift(source, builds, spellings, port, password="any"):
 
 
 def compare_thrift(source, builds, conf, spellings, only_spark=None, home=spark_thrift_server.HOME):
-    password = token(WORK / "users", "ada")
+    password = token(WORK / "users", "ada", groups="sparkc-admins")
     with thrift_server("binary", conf | {"spark.sparkc.usersFile": WORK / "users"}) as server:
         ours, our_catalog = over_thrift(source, builds, spellings, server.port, password)
     with spark_thrift_server.started("binary", conf | (only_spark or {}), home) as port:

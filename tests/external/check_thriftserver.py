@@ -16,6 +16,7 @@ import kdc
 import spark_thrift_server as spark
 import storage_cases as cases
 from hiveserver import TRANSPORTS, V10, request
+from pyhive import hive
 from thrift_server import certificate, thrift_server, token
 
 WORK = Path(cases.STATE.name)
@@ -105,6 +106,43 @@ def tokens_and_tls(_):
             assert done.returncode and refusal in done.stderr, done
 
 
+def through_pyhive(server, name, password, statement):
+    with hive.connect("localhost", server.port, username=name, password=password, auth="CUSTOM") as connection:
+        cursor = connection.cursor()
+        try:
+            cursor.execute(statement)
+            return str(cursor.fetchall())
+        except hive.OperationalError as error:
+            return str(error)
+
+
+def through_jdbc(server, name, password, statement):
+    done = run_beeline(server.url, "-n", name, "-p", password, "--outputformat=csv2", "-e", statement)
+    return done.stderr if done.returncode else done.stdout
+
+
+def permissions(_):
+    steps = [
+        ("owner", "CREATE TABLE pay AS SELECT 4711 AS x", "PERMISSION_DENIED"),
+        ("admin", "GRANT CREATE TABLE ON SCHEMA default TO owner", ""),
+        ("owner", "CREATE TABLE pay AS SELECT 4711 AS x", ""),
+        ("reader", "SELECT * FROM pay", "PERMISSION_DENIED"),
+        ("owner", "GRANT SELECT ON pay TO readers", ""),
+        ("reader", "SELECT * FROM pay", "4711"),
+        ("reader", "DROP TABLE pay", "PERMISSION_DENIED"),
+        ("owner", "REVOKE SELECT ON pay FROM readers", ""),
+        ("reader", "SELECT * FROM pay", "PERMISSION_DENIED"),
+        ("admin", "SELECT * FROM pay", "4711"),
+    ]
+    groups = {"admin": "sparkc-admins", "owner": "", "reader": "readers"}
+    tokens = {name: token(WORK / "team", name, groups=groups[name]) for name in groups}
+    for client in through_pyhive, through_jdbc:
+        with thrift_server("binary", {"spark.sparkc.usersFile": WORK / "team"}) as server:
+            for name, statement, expected in steps:
+                answer = client(server, name, tokens[name], statement)
+                assert expected in answer and (expected or "Error" not in answer), (client, name, statement, answer)
+
+
 def post(server, realm, *arguments):
     """The status of an OpenSession by curl."""
     command = [
@@ -170,4 +208,4 @@ def kerberos(_):
 
 
 with STACK:
-    sys.exit(cases.run(cases.Store("", {}, None), [scenarios, beeline, jdbc, tokens_and_tls, kerberos]))
+    sys.exit(cases.run(cases.Store("", {}, None), [scenarios, beeline, jdbc, tokens_and_tls, permissions, kerberos]))

@@ -33,6 +33,7 @@ struct sc_app_options { /* borrowed until sc_app_stop has returned */
     uint64_t executor_memory_bytes; /* that executor's limit, for events */
 
     uint32_t max_failures; /* of one task; 0: spark.task.maxFailures */
+    bool is_shared;        /* by the users of a server */
     bool fails_fast;       /* an exception of a user's function ends the job at once */
 
     /* A cluster: its URL (roles/driver/cluster/managers.def), and for the standalone one the cluster's key. */

@@ -87,6 +87,8 @@ void sc_app_label_job(struct sc_app *a, struct wait *w) {
     if (!w->labels.pool)
         w->labels.pool = sc_conf_str(w->conf, SC_K_SCHEDULER_POOL);
     sc_app_check_pool(a, w->labels.pool);
+    if (a->fair.is_by_user)
+        w->labels.pool = owner ? sc_arena_str(&w->mem, owner->properties.user).p : NULL;
     if (!a->announcements.is_observed)
         return;
     w->labels.hidden = copy_label(w, sc_string_pattern(w->conf));

@@ -17,6 +17,7 @@ struct sc_job_properties {
     const char *json; /* an object with all that the program has set, for Python functions */
     const char *const *tags;
     uint32_t n_tags;
+    struct sc_str user;
 };
 
 /* A statement, or a DataFrame action that consists of several. Its jobs are one SQL execution. */

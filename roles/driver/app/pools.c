@@ -150,6 +150,8 @@ struct sc_error *sc_app_read_pools(struct sc_app *a) {
     if (!a->fair.is_on) {
         if (sc_conf_str(a->o.conf, SC_K_SCHEDULER_ALLOCATION_FILE))
             sc_warn(a->o.warner, "spark.scheduler.allocation.file has no effect without spark.scheduler.mode=FAIR.");
+        a->fair.is_on = a->fair.is_by_user =
+            a->o.is_shared && !sc_conf_explicit(a->o.conf, sc_conf_info(SC_K_SCHEDULER_MODE)->key);
         return NULL;
     }
     /* A query that is planned for one executor is one task, which would hold all slots to its end. */
@@ -169,7 +171,7 @@ void sc_app_check_pool(struct sc_app *a, const char *name) {
     const bool is_new = a->unknown_pools.n < WARNINGS_MAX && !sc_map_get(&a->unknown_pools, sc_str_c(name)) &&
                         sc_map_put(&a->unknown_pools_mem, &a->unknown_pools, sc_str_c(name), a);
     pthread_mutex_unlock(&a->shared_lock);
-    if (is_new && a->fair.is_on)
+    if (is_new && a->fair.is_on && !a->fair.is_by_user)
         sc_warn(a->o.warner,
                 "The pool \"%s\" is not in spark.scheduler.allocation.file. It gets weight 1, minShare 0 and FIFO.",
                 name);

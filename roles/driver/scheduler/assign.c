@@ -8,10 +8,14 @@ enum { DELAYED_MAX = 512 }; /* tasks that one round passes over for want of a lo
 enum { LAUNCH_BYTES = 8 << 20 }; /* of splits, after which another message begins */
 enum { INLINE_ALL = 64 << 20, INLINE_MIN = 4 << 10, INLINE_MAX = 1 << 20 }; /* bytes of results that come with statuses: of a job, of a task */
 
+static bool takes_turns(const struct sc_sched *s) {
+    return s->limits.fair.is_on && (!s->limits.fair.is_by_user || s->is_contended);
+}
+
 /* How many tasks of a stage a slot may have at a time. Short ones queue up there, or it would wait for a message after each: as many
  * as take QUEUE_MS, but of what is left at most half is shared out, so that all slots end together. */
 static uint32_t depth(const struct sc_sched *s, const struct job *j, const struct stage *st) {
-    if (s->limits.fair.is_on) return 1; /* a queue would keep the slot from other jobs */
+    if (takes_turns(s)) return 1; /* a queue would keep the slot from other jobs */
     if (s->forbids_queues) return 1; /* an executor would run them in slots that are taken or reserved */
     if (sc_sched_is_awaited(j, st)) return 1; /* the task before it may be waiting for it */
     if (st->plan->gang || st->dataset || !st->n_ran) return 1; /* splits of a dataset may carry its rows */
@@ -147,7 +151,7 @@ static bool describe(const struct sc_sched *s, struct sc_arena *a, struct job *j
     d->stage_attempt = st->attempt;
     d->task = index;
     d->attempt = t->attempt;
-    d->width = SC_MAX(t->slots / st->cpus, 1u);
+    d->width = SC_MAX((st->plan->gang && j->allowance ? s->execs.v[t->executor].slots : t->slots) / st->cpus, 1u);
     d->express = !t->slots;
     d->skew_input = t->piece.input;
     d->map_from = t->piece.map_from;
@@ -217,7 +221,7 @@ static bool place_task(struct sc_sched *s, sc_ms now, struct round *to, struct j
     uint32_t x = to->is_reserved ? SC_NO_EXECUTOR : choose(s, st, t, j->is_small && !st->n_on ? 1 : each);
     bool express = x == SC_NO_EXECUTOR;
     if (express && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_lender(s, j, st, t);
-    if (x == SC_NO_EXECUTOR && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_express(s, j, t);
+    if (x == SC_NO_EXECUTOR && !sc_sched_needs_free_slots(st)) x = sc_sched_choose_express(s, j, st, t);
     if (x == SC_NO_EXECUTOR) return false;
     if (start_attempt(s, now, to, j, st, index, x, express)) return true;
     to->starved = j;
@@ -376,7 +380,7 @@ static void assign_fairly(struct sc_sched *s, sc_ms now, struct round *round) {
     sc_sched_count_usage(s);
     for (struct job *j; (j = sc_sched_next_in_line(s, room));) {
         round->quota = 1;
-        for (uint32_t i = 0; i < j->n_stages && round->quota && (room || j->is_small); i++)
+        for (uint32_t i = 0; i < j->n_stages && round->quota && (room || sc_sched_may_overtake(j)); i++)
             if (j->stages[i].state == STAGE_RUNNING) room &= fill(s, now, round, j, &j->stages[i]);
         j->is_satisfied = round->quota;
         if (!j->is_satisfied) sc_sched_charge(s, j);
@@ -409,7 +413,8 @@ void sc_sched_assign(struct sc_sched *s, sc_ms now) {
     s->now = now;
     watch_stages(s, now);
     if (!s->counts.executors) return; /* waits for resources: shown as pending, can be cancelled */
-    (s->limits.fair.is_on ? assign_fairly : assign_in_order)(s, now, &round);
+    sc_sched_set_allowances(s);
+    (takes_turns(s) ? assign_fairly : assign_in_order)(s, now, &round);
     send_launches(s, &round);
     if (round.repeating)
         sc_sched_end(s, now, round.repeating, SC_ERR(JDBC_COMMIT_UNKNOWN, {"message", "its executor or its input was lost"}));

@@ -43,7 +43,7 @@ struct sc_error *sc_sched_join_pool(struct sc_sched *s, struct job *j) {
         p = p->next;
     SC_TRY_ALLOC(j->pool = p ? p : add_pool(s, name));
     j->pool->n_jobs++;
-    j->labels.pool = j->pool->name;
+    j->labels.pool = s->limits.fair.is_by_user ? NULL : j->pool->name;
     return NULL;
 }
 
@@ -97,7 +97,7 @@ struct job *sc_sched_next_in_line(struct sc_sched *s, bool has_room) {
         p->candidate = NULL;
     for (struct job *j = s->jobs; j; j = j->next) {
         struct pool *p = j->pool;
-        if (j->is_satisfied || !(has_room || j->is_small))
+        if (j->is_satisfied || !(has_room || sc_sched_may_overtake(j)))
             continue;
         if (!p->candidate || (p->is_fair && uses_less(j->usage, 1, p->candidate->usage, 1)))
             p->candidate = j;

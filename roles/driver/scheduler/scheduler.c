@@ -184,7 +184,7 @@ struct sc_error *sc_sched_submit(struct sc_sched *s, sc_ms now, const struct sc_
     *at = j;
     s->counts.jobs++;
     *ret_job = j->id;
-    j->is_small = sc_sched_is_small(q);
+    sc_sched_estimate(j, q);
     j->n_planned = j->adaptive ? SC_MIN(q->n_stages, max_stages) : 0;
     sc_sched_emit_job_start(s, now, j);
     sc_sched_assign(s, now);

@@ -54,6 +54,7 @@ struct sc_fair_pool {
 
 struct sc_fair_limits { /* spark.scheduler.* */
     bool is_on;
+    bool is_by_user; /* with is_on: the pools are a server's users, and jobs may overtake (express.c) */
     const struct sc_fair_pool *pools; /* borrowed; any other has weight 1 and no minimum share, and is not fair */
     uint32_t n_pools;
 };

@@ -242,7 +242,9 @@ struct job {
     bool has_news;     /* a stage has finished since the last planning */
     uint32_t furthest; /* most tasks that were done at once when output was lost */
     uint32_t progress; /* rises with that, and when a task finishes for the first time */
-    bool is_small;     /* its tasks need not wait for a slot */
+    bool is_small;     /* it runs one task without waiting for a slot */
+    uint32_t allowance; /* in this round, it may start tasks beyond the slots while it runs fewer than so many */
+    double work;       /* estimated, in rows */
     bool ended;        /* done was called; waits for release */
     bool given;        /* rows of the result were handed out: they must stay true */
     struct sc_job_result result;
@@ -325,6 +327,7 @@ struct sc_sched {
     SC_VEC(uint64_t) has_room; /* a bit for each executor: it is available and has a free slot */
     uint32_t n_expected;       /* sc_sched_expect */
     bool forbids_queues;       /* some job has a stage that needs free slots */
+    bool is_contended; /* by several jobs of a server */
     bool may_have_stalled;     /* false: no executor is stalled */
     struct affinity *affinities; /* NULL until the first streaming task has succeeded */
     uint64_t affinity_writes;
@@ -554,8 +557,10 @@ const struct sc_plan *sc_sched_find_scan(const struct sc_plan *p);
 void sc_sched_send_plan(struct sc_sched *s, const struct job *j, struct stage *st, uint32_t exec);
 
 /* express.c */
-bool sc_sched_is_small(const struct sc_query *q);
+void sc_sched_estimate(struct job *j, const struct sc_query *q); /* sets is_small and work */
+void sc_sched_set_allowances(struct sc_sched *s);
+bool sc_sched_may_overtake(const struct job *j);
 /* For a task that has found no free slot: the executor that may run it beyond its slots, or SC_NO_EXECUTOR. */
-uint32_t sc_sched_choose_express(const struct sc_sched *s, const struct job *j, const struct task *t);
+uint32_t sc_sched_choose_express(const struct sc_sched *s, const struct job *j, const struct stage *st, const struct task *t);
 
 #endif

@@ -82,6 +82,7 @@ struct sc_error *sc_run_begin(struct sc_session *s, struct sc_result *r, struct 
     x->own = (struct sc_job_owner){.text = text, .started = r->start ? r->start : sc_now(s->env.clock)};
     if (s->owner) x->own.properties = s->owner->properties;
     x->owner = s->owner && s->owner->text.n ? s->owner : &x->own;
+    x->own.properties.user = x->owner->properties.user = s->env.user;
     x->env.python = s->python;
     x->env.local_properties = x->own.properties.json;
     x->env.files = s->resources.paths[SC_RESOURCE_FILE].v;
