@@ -26,6 +26,7 @@ def source_code():
     """The product's code without comments, the tables of settings and the documentation tables."""
     skipped = {generate.KEYS, generate.SPARK_KEYS, generate.UNREGISTERED_KEYS, generate.USAGES, generate.ERRORS}
     skipped |= {generate.UNSUPPORTED_KEYS, generate.PROTECTIONS, *generate.MANAGER_KEYS}
+    skipped.add("roles/driver/session/access/keys.def")  # who may set them
     for directory in "cmd", "include", "metrics", "net", "roles":
         for path in sorted((ROOT / directory).rglob("*")):
             if path.suffix in (".c", ".h", ".def", ".inc") and str(path.relative_to(ROOT)) not in skipped:

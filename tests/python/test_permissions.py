@@ -1,5 +1,6 @@
 """Owners and grants on a shared server: boss administers it, olga owns a schema, rita reads, and nina is new."""
 
+import contextlib
 import json
 import shutil
 import subprocess
@@ -9,6 +10,8 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from delta.connect import DeltaTable
+from pyspark.errors import PySparkException
 from pyspark.sql.connect import functions as F
 from pyspark.sql.types import LongType
 from server import ROOT, SPARKC, options
@@ -269,6 +272,42 @@ def test_an_owner_needs_no_paths_for_a_table_format(u, kind):
     assert u.olga.column(f"SELECT pay FROM {t}") == [0, 11, 20, 51]
     u.olga.run(f"INSERT OVERWRITE {t} VALUES (1, 'a', 1, ''); TRUNCATE TABLE {t}; DROP TABLE {t}")
     u.boss.sql("REVOKE ALL PRIVILEGES ON CATALOG lake FROM olga")
+
+
+def test_the_api_of_delta(u):
+    u.olga.run("CREATE TABLE d USING delta AS SELECT * FROM pay; GRANT SELECT ON d TO rita")
+    location = u.olga.column("DESCRIBE DETAIL d", 4)[0]
+
+    def changes(spark):
+        t = DeltaTable.forName(spark, "d")
+        return [
+            lambda: t.delete("id = 1"),
+            lambda: t.update("id = 2", {"pay": "0"}),
+            lambda: t.merge(spark.range(3, 4).toDF("n"), "id = n").whenMatchedDelete().execute(),
+            lambda: t.optimize().executeCompaction().collect(),
+            lambda: t.vacuum(),
+            lambda: t.restoreToVersion(2),
+        ]
+
+    for change in changes(u.rita.spark):
+        with denial("M"):
+            change()
+    assert DeltaTable.forName(u.rita.spark, "d").history().count() == 1
+    with denial("USE PATHS"):
+        DeltaTable.forPath(u.rita.spark, location).toDF().collect()
+    for change in changes(u.olga.spark):
+        change()
+    assert u.rita.column("SELECT pay FROM d") == [0, 30]
+
+
+def test_a_name_does_not_stand_for_the_table_that_had_it(u, tmp_path):
+    u.boss.run(f"CREATE TABLE d USING delta LOCATION '{tmp_path}' AS SELECT 1 AS id; GRANT SELECT ON d TO olga")
+    u.olga.spark.table("d").createTempView("old")
+    u.boss.sql("ALTER TABLE d RENAME TO e")
+    u.olga.sql("CREATE TABLE d USING delta AS SELECT 2 AS id")
+    with contextlib.suppress(PySparkException):
+        u.olga.sql("DELETE FROM old")
+    assert u.boss.sql("FROM e") == [(1,)]
 
 
 def test_an_owner_needs_no_paths_for_files(u):

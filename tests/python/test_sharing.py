@@ -23,29 +23,36 @@ def running_tasks(server):
 
 @pytest.mark.parametrize("master", ["local[2]", "local-cluster[2,1,512]"])
 def test_short_queries_and_other_users_overtake(master):
-    with thrift_server("binary", {"spark.master": master}) as server:
-        with server.session("ada") as ada, server.session("bo") as bo, server.session("cy") as cy:
-            for _ in range(4):
-                ada.start(ENDLESS)
-            until("the long queries", lambda: running_tasks(server))
-            assert ada.sql(SHORT) == bo.sql(SHORT) == [(1000, ROWS)]
-            if master == "local[2]":
-                assert bo.sql(ALIKE) == [(1,)]
-            before = running_tasks(server)
-            bo.start(ENDLESS)
-            until("the other user's long query", lambda: running_tasks(server) > before)
-            assert cy.sql(SHORT) == [(1000, ROWS)]
-            until("only the long queries", lambda: "sparkc_driver_active_jobs 5" in server.page("/metrics"))
+    with (
+        thrift_server("binary", {"spark.master": master}) as server,
+        server.session("ada") as ada,
+        server.session("bo") as bo,
+        server.session("cy") as cy,
+    ):
+        for _ in range(4):
+            ada.start(ENDLESS)
+        until("the long queries", lambda: running_tasks(server))
+        assert ada.sql(SHORT) == bo.sql(SHORT) == [(1000, ROWS)]
+        if master == "local[2]":
+            assert bo.sql(ALIKE) == [(1,)]
+        before = running_tasks(server)
+        bo.start(ENDLESS)
+        until("the other user's long query", lambda: running_tasks(server) > before)
+        assert cy.sql(SHORT) == [(1000, ROWS)]
+        until("only the long queries", lambda: "sparkc_driver_active_jobs 5" in server.page("/metrics"))
 
 
 def test_a_configured_mode_acts():
-    with thrift_server("binary", {"spark.scheduler.mode": "FIFO"}) as server:
-        with server.session("ada") as ada, server.session("bo") as bo:
-            long = ada.start(ENDLESS)
-            until("the long query", lambda: running_tasks(server))
-            short = bo.start(SHORT)
-            until("both jobs", lambda: "sparkc_driver_active_jobs 2" in server.page("/metrics"))
-            assert running_tasks(server) == 1
-            ada.call("CancelOperation", long)
-            bo.wait(short)
-            assert bo.drain(short) == [(1000, ROWS)]
+    with (
+        thrift_server("binary", {"spark.scheduler.mode": "FIFO"}) as server,
+        server.session("ada") as ada,
+        server.session("bo") as bo,
+    ):
+        long = ada.start(ENDLESS)
+        until("the long query", lambda: running_tasks(server))
+        short = bo.start(SHORT)
+        until("both jobs", lambda: "sparkc_driver_active_jobs 2" in server.page("/metrics"))
+        assert running_tasks(server) == 1
+        ada.call("CancelOperation", long)
+        bo.wait(short)
+        assert bo.drain(short) == [(1000, ROWS)]

@@ -109,7 +109,8 @@ static void driver_start(void *arg, struct sim_node *n) {
                                 .limits = {.max_failures = 4, .max_stage_attempts = 4, .max_partition_bytes = (uint64_t)128 << 20, .coalesce_bytes = (uint64_t)64 << 20}};
     o.limits.exclusion = (struct sc_exclusion_limits){d->excludes ? 300000 : 0, 2, 2};
     o.limits.speculation = (struct sc_speculation_limits){d->speculates, 3, 0.9, 100, 0};
-    o.limits.fair.is_on = d->is_fair;
+    o.limits.fair.is_on = d->is_fair || d->is_by_user;
+    o.limits.fair.is_by_user = d->is_by_user;
     o.limits.merge = (struct sc_merge_limits){d->merges ? UINT64_MAX : 0, 1};
     d->bus = (struct sc_bus){1, {{event_check, &d->events}}};
     o.bus = &d->bus;

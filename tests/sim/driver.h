@@ -24,7 +24,7 @@ struct cluster_driver {
     uint32_t number, starts, cores_max, executor_cores;
     bool connecting, leaving;
     bool excludes, speculates; /* with the default settings */
-    bool is_fair;
+    bool is_fair, is_by_user;
     bool merges; /* all map outputs that it can */
     struct sc_bus bus;
     struct event_check events;

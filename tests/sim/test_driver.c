@@ -814,7 +814,7 @@ static struct world *set(uint64_t seed, bool excludes, bool speculates) {
     cluster_begin(&w->c, w->s, WORKERS, CORES, 16 * GB);
     for (uint32_t i = 0; i < DRIVERS; i++) {
         w->drivers[i] = (struct cluster_driver){.number = i, .cores_max = WORKERS * CORES / DRIVERS, .executor_cores = (uint32_t)sc_rand_below(sim_rand(w->s), 3),
-                                                .excludes = excludes, .speculates = speculates, .is_fair = seed % 7 == 0, .merges = seed % 8 < 3, .start = on_start, .gone = on_gone, .done = on_done, .removed = on_removed};
+                                                .excludes = excludes, .speculates = speculates, .is_fair = seed % 7 == 0, .is_by_user = seed % 7 == 1, .merges = seed % 8 < 3, .start = on_start, .gone = on_gone, .done = on_done, .removed = on_removed};
         cluster_driver_begin(&w->drivers[i], &w->c);
     }
     return w;

@@ -3,6 +3,7 @@
 import contextlib
 
 import pytest
+from harness import usual_master
 from hiveserver import Failed
 from pyspark.errors import PySparkException
 from pyspark.sql.connect.session import SparkSession
@@ -78,6 +79,6 @@ def settings_in(directory):
 @contextlib.contextmanager
 def team_in(directory, more=None):
     tokens = {name: token(directory / "users", name, groups=groups) for name, groups in GROUPS.items()}
-    settings = settings_in(directory) | (more or {})
+    settings = settings_in(directory) | {"spark.master": usual_master()} | (more or {})
     with thrift_server("binary", settings) as thrift, connect_server(*options(settings)) as connect:
         yield Team(directory, tokens, thrift, connect)

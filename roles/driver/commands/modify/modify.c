@@ -55,7 +55,7 @@ static struct sc_error *begin(struct sc_modify *m, enum sc_access access, const 
     sc_txn_unlock(&m->x->txn);
     SC_TRY(sc_run_vend(m->x, access, &table));
     if (access == SC_ACCESS_WRITE && !m->follows_loss)
-        SC_TRY(sc_change_begin_table(m->x, operation_of(m->s), table));
+        SC_TRY(sc_change_begin_table(m->x, operation_of(m->s), m->known_as));
     return m->operations->begin(m->x, table, m->s, &m->change);
 }
 

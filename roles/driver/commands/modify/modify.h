@@ -42,6 +42,7 @@ struct sc_modify {
     bool follows_loss; /* an earlier attempt has lost its stored rows */
     const char *name;
     const struct sc_logical *target; /* SELECT * of it */
+    const struct sc_table *known_as; /* what permissions and events call it */
     const struct sc_row_operations *operations;
     struct sc_row_change *change;
     struct sc_modify_branch branches[SC_MATCH_KINDS];

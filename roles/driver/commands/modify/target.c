@@ -2,6 +2,7 @@
 #include "base/names/name.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/plan/table_formats.h"
+#include "roles/driver/tables/objects.h"
 
 /* Is each column that of the child with the same position and name? */
 static bool changes_no_column(const struct sc_logical *n) {
@@ -14,10 +15,12 @@ static bool changes_no_column(const struct sc_logical *n) {
 }
 
 /* NULL unless the plan is the newest version of a table with a log. */
-static const struct sc_fact_request *table_behind(const struct sc_logical *plan) {
+static const struct sc_relation *table_behind(const struct sc_logical *plan) {
     while (plan->op == SC_L_PROJECT && changes_no_column(plan))
         plan = plan->children[0];
-    return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned ? plan->relation.rel->latest : NULL;
+    return plan->op == SC_L_RELATION && plan->relation.rel->is_versioned && plan->relation.rel->latest
+               ? plan->relation.rel
+               : NULL;
 }
 
 /* The provider of the first table that the plan reads; NULL unless that has a log. */
@@ -35,6 +38,19 @@ static struct sc_error *table_of(struct sc_arena *a, const struct sc_fact_reques
     for (uint32_t i = 0; i < path->n_options; i++)
         SC_TRY(sc_options_append(a, &t->options, &t->n_options, path->options[i].key, path->options[i].value));
     return sc_options_append(a, &t->options, &t->n_options, SC_STR("path"), t->name);
+}
+
+/* A DataFrame leads to a path. The name by which it was read counts only while it stands for that path. */
+static const struct sc_table *by_name(const struct sc_modify *m, struct sc_str name, const struct sc_table *by_path) {
+    struct sc_name_parts parts;
+    const struct sc_table *t = NULL;
+    struct sc_error *e = sc_name_split(m->a, name, &parts);
+    if (!e && parts.n)
+        e = sc_run_find(m->x, &(struct sc_ast_name){(uint32_t)parts.n, .parts = parts.v}, &t);
+    const char *location = e || !t || t->is_view ? NULL : sc_object_of_table(m->x, t).location;
+    const char *path = sc_object_of_table(m->x, by_path).location;
+    sc_error_free(e);
+    return location && path && !strcmp(location, path) ? t : by_path;
 }
 
 static struct sc_error *find_named(const struct sc_modify *m, struct sc_ast_name name, const struct sc_table **ret) {
@@ -62,8 +78,12 @@ struct sc_error *sc_modify_find_target(struct sc_modify *m, const struct sc_tabl
     if (m->s->target->kind == SC_R_TABLE)
         SC_TRY(find_named(m, m->s->target->table.name, ret));
     SC_TRY(sc_select_from(m->x, *m->s->target, (struct sc_ast_select){0}, &m->target));
-    if ((!*ret || ((*ret)->is_view && (*ret)->temporary)) && table_behind(m->target))
-        SC_TRY(table_of(m->a, table_behind(m->target), ret));
+    m->known_as = *ret;
+    const struct sc_relation *behind = table_behind(m->target);
+    if ((!*ret || ((*ret)->is_view && (*ret)->temporary)) && behind) {
+        SC_TRY(table_of(m->a, behind->latest, ret));
+        m->known_as = by_name(m, behind->name, *ret);
+    }
     if (!*ret || ((*ret)->is_view && format_behind(m->target)))
         return refuse_view(m, *ret);
     SC_TRY_ALLOC(m->name = sc_table_name(m->a, *ret));

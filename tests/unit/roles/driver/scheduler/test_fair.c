@@ -85,15 +85,19 @@ static void make_query(struct world *w) {
     w->query = (struct sc_query){1, &w->stage, schema};
 }
 
-static struct world *start(bool is_fair, uint32_t slots) {
+static struct world *start_with(struct sc_fair_limits fair, uint32_t slots) {
     struct world *w = calloc(1, sizeof *w);
-    const struct sc_sched_limits limits = {1, 4, 4, SPLIT_BYTES, 1, .fair = {is_fair, pools, SC_COUNTOF(pools)}};
+    const struct sc_sched_limits limits = {1, 4, 4, SPLIT_BYTES, 1, .fair = fair};
     assert_non_null(w);
     make_query(w);
     assert_true(sc_bus_subscribe(&w->bus, on_event, w));
     assert_null(sc_sched_new(&limits, &(struct sc_sched_actions){on_send, on_done, on_forget, w}, &w->bus, &w->sched));
     assert_null(sc_sched_executor_up(w->sched, 0, &(struct sc_sched_executor){0, slots, "h", "s", "h", 1}));
     return w;
+}
+
+static struct world *start(bool is_fair, uint32_t slots) {
+    return start_with((struct sc_fair_limits){is_fair, .pools = pools, SC_COUNTOF(pools)}, slots);
 }
 
 static uint32_t submit(struct world *w, const char *pool) {
@@ -229,6 +233,22 @@ static void short_tasks_do_not_queue_ahead_of_other_pools(void **state) {
     finish(w, 2);
 }
 
+static void users_start_at_once_and_then_share_the_slots(void **state) {
+    (void)state;
+    struct world *w = start_with((struct sc_fair_limits){true, .is_by_user = true}, 12);
+    const uint32_t first = submit(w, "ada");
+    const uint32_t second = submit(w, "ada");
+    const uint32_t other = submit(w, "bo");
+    assert_int_equal(slots_of(w, first), 12);
+    assert_int_equal(slots_of(w, other), 6);
+    settle(w);
+    assert_int_equal(slots_of(w, first), 6);
+    assert_int_equal(slots_of(w, second), 0);
+    assert_int_equal(slots_of(w, other), 6);
+    assert_string_equal(w->pool[other], "");
+    finish(w, 3);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fifo_ignores_pools),
@@ -238,6 +258,7 @@ int main(void) {
         cmocka_unit_test(unknown_pools_have_weight_one_and_are_fifo),
         cmocka_unit_test(more_pools_than_slots_take_turns),
         cmocka_unit_test(short_tasks_do_not_queue_ahead_of_other_pools),
+        cmocka_unit_test(users_start_at_once_and_then_share_the_slots),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
