@@ -147,17 +147,25 @@ def test_a_view_can_filter_by_group(u):
         "WHERE id IN (SELECT id FROM odd)",
         "WHERE NOT EXISTS (SELECT * FROM odd WHERE id + 1 = p.id)",
         "JOIN odd USING (id)",
+        "JOIN (SELECT id AS other FROM odd) ON id = other",
+        ", (SELECT id AS other FROM odd) WHERE id BETWEEN other AND other",
         "QUALIFY count(*) OVER (PARTITION BY who) > 1",
         "EXCEPT SELECT * FROM pay WHERE id = 2",
+        "INTERSECT SELECT * FROM pay WHERE id <> 2",
+        "LEFT JOIN (SELECT id AS other FROM odd) ON id = other WHERE other IS NOT NULL OR pay = 0",
+        "ORDER BY id % 2 DESC LIMIT 2",
         "GROUP BY id, who, pay HAVING max(id) <> 2",
     ],
 )
 def test_an_error_does_not_reveal_the_rows_that_a_view_hides(u, hidden):
-    u.olga.run(f"""CREATE TABLE odd AS SELECT * FROM VALUES (1), (3) AS v(id);
+    u.olga.run(f"""CREATE TABLE odd AS SELECT int(id) FROM range(1, 20000, 2);
                    CREATE VIEW shown AS SELECT * FROM pay p {hidden}; GRANT SELECT ON shown TO rita""")
-    trap = "if(pay = 20, int(concat('secret ', who)), 1)"
+    trap = "if(who = 'olga', int(concat('secret ', who)), 1)"
+    other = "other" if "other" in hidden else "id"
     for query in (
         f"count(*) FROM shown WHERE {trap} = 1",
+        f"count(*) FROM shown WHERE {trap} = sign({other})",
+        f"count(*) FROM shown, range(1, 2) r, range(1) q WHERE {trap} = r.id",
         f"count(*) FROM shown JOIN range(1, 2) r ON {trap} = r.id",
         f"count(*) FROM shown WHERE {trap} IN (SELECT id FROM range(2))",
         f"sum({trap}) FROM shown",

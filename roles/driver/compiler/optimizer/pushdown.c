@@ -197,8 +197,9 @@ static struct sc_exprs *place(struct sc_opt *o, const struct sc_logical *n, cons
     /* Of an inner join ON and WHERE are one: keys and what is safe go to the join, the rest is checked after it. Keys
      * are computed first, so one that can fail would overtake the rest. It does only to avoid a nested loop, and if
      * they test other columns. */
-    const bool waits =
-        !sc_expr_is_safe(e) && (p->has_key ? !sc_ids_empty(&p->guarded) : sc_ids_meet(&refs, &p->guarded));
+    const bool waits = !sc_expr_is_safe(e) && (sc_opt_hides_rows(o) ? p->on.n || p->above.n
+                                               : p->has_key         ? !sc_ids_empty(&p->guarded)
+                                                                    : sc_ids_meet(&refs, &p->guarded));
     const bool is_key = sc_equi_of(o, e, &p->ids[0], &p->ids[1]).left && !waits;
     /* ReorderJoins places it. */
     const bool is_lower_key = left != right && n->children[right]->op == SC_L_JOIN && sc_opt_may_be_key(e);
