@@ -30,8 +30,10 @@ ALIASES = dict(re.findall(r'^SC_\w+\("(.*?)", (\w+)', (TABLES / "aliases.def").r
 KINDS = {name: kind for _, _, name, kind, _ in FUNCTIONS} | {"try_sum": "AGG", "try_avg": "AGG"}
 KINDS |= {alias: kind for alias, key in ALIASES.items() for _, own, _, kind, _ in FUNCTIONS if own == key}
 
-# Their values do not follow from the rows, are opaque, or need packages that PySpark lacks.
-NOT_COMPARED = re.compile(r"^SELECT|^input_file|^uniform|avro|protobuf|sealed|point|hll|theta|kll|tuple_|accumulate")
+# Their values do not follow from the rows, are opaque, or need what PySpark lacks.
+NOT_COMPARED = re.compile(
+    r"^SELECT|^input_file|^uniform|^is_account|avro|protobuf|sealed|point|hll|theta|kll|tuple_|accumulate"
+)
 # `n` is the size of their result, so no column with large values may replace it.
 SIZED_BY_N = re.compile(r"\b(array_insert|array_repeat|repeat|sequence|space)\(")
 USES_ZONE = re.compile(r"\b(ts|ntz|moment)\b|timestamp|unixtime", re.I)
