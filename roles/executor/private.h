@@ -58,6 +58,7 @@ struct task {
     struct sc_executor *x;
     uint32_t job, wire, stage_attempt, index, attempt, width, first_stage, inline_bytes, size_entries;
     bool express;          /* it does not wait for a slot */
+    atomic_int yields;     /* as in sc_task_spec */
     struct plan *plan;
     uint32_t n_splits, n_partitions, n_places;
     struct sc_split *splits;

@@ -3,6 +3,8 @@
 #include "private.h"
 #include "roles/common/proto/messages.h"
 
+#define YIELDS 256u /* of each thread, for one express task */
+
 /* Moves a task from those that run to those that are done, and has the loop report them. Under x->lock. */
 static void finish(struct sc_executor *x, struct task *t) {
     struct task **at = &x->running;
@@ -47,8 +49,16 @@ static void *slot(void *arg) {
     return NULL;
 }
 
+/* A short query passes from thread to thread, and would wait for the end of a time slice each time. The yields are
+ * counted since they favor all other processes too. Under x->lock. */
+static void ask_to_yield(const struct sc_executor *x, const struct task *express) {
+    for (struct task *t = x->running; t; t = t->next)
+        if (t->job != express->job) atomic_store_explicit(&t->yields, (int)(YIELDS * t->width), memory_order_relaxed);
+}
+
 void sc_executor_enqueue(struct sc_executor *x, struct task *t) {
     pthread_mutex_lock(&x->lock);
+    if (t->express) ask_to_yield(x, t);
     struct task **at = t->express ? &x->queue : x->queue_end;
     t->next = *at;
     *at = t;

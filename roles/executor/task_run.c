@@ -118,7 +118,7 @@ static struct sc_error *run_plan(struct task *t, const struct sc_stage *st, stru
         .python = t->x->python, .stage_number = t->status.stage, .attempt = t->status.attempt,
         .shards = t->x->shards, .states = t->x->states, .index = t->index, .metrics = metrics, .n_metrics = n_metrics,
         .barrier = &t->barrier, .counters = &counters, .may_have_committed = &may_have_committed, .warner = &warnings.sink,
-        .watch = &watch, .reads = t->reads, .n_reads = t->n_reads};
+        .watch = &watch, .yields = &t->yields, .reads = t->reads, .n_reads = t->n_reads};
     const struct task_view view = {&spec, source, map};
     sc_executor_show_task(t, &view);
     sc_task_warnings_begin(&warnings);

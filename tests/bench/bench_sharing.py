@@ -20,6 +20,7 @@ from thrift_server import thrift_server
 
 CLIENTS = 100
 REST_S = 30
+PAUSE_S = 0.15  # long queries still yield their cores to a query that follows another sooner
 TABLE = "CREATE TABLE {} AS SELECT id % 100 AS k, hash(id) AS v, md5(string(id)) AS s FROM range({})"
 SMALL = ["SELECT count(*) FROM range(1000)", *(f"SELECT k, sum(v) FROM {t} GROUP BY k" for t in ("small", "large"))]
 LOAD = [
@@ -38,9 +39,10 @@ def team_with_tables(settings=None):
         yield team
 
 
-def milliseconds(session, query, runs):
+def milliseconds(session, query, runs, pause_s=0):
     times = []
     for _ in range(runs):
+        time.sleep(pause_s)
         start = time.perf_counter()
         session.sql(query)
         times.append(1000 * (time.perf_counter() - start))
@@ -54,12 +56,14 @@ def waiting(runs):
             team.user("nina", "thrift") as nina,
             team.user("rita", "thrift") as rita,
         ):
-            idle = [milliseconds(rita.session, query, runs) for query in SMALL]
+            cases = [(query, runs, pause_s) for query in SMALL for pause_s in (0, PAUSE_S)]
+            idle = [milliseconds(rita.session, *case) for case in cases]
             for _ in range(4):
                 nina.session.start(ENDLESS)
-            for query, alone in zip(SMALL, idle, strict=True):
-                beside = milliseconds(rita.session, query, runs)
-                print(f"{master}, {query}: {alone:.1f} ms alone, {beside / alone:.1f} times that beside four long ones")
+            for case, alone in zip(cases, idle, strict=True):
+                ratio = milliseconds(rita.session, *case) / alone
+                name = f"{master}, {case[0]}{', after a pause' if case[2] else ''}"
+                print(f"{name}: {alone:.1f} ms alone, {ratio:.1f} times that beside four long ones")
 
 
 def checks(runs):

@@ -5,6 +5,7 @@
  * pipeline to feed it. Helpers are started when there is work for two, and a thread without work waits for the next change.
  * The first error cancels everything; the caller's thread is one of the workers and joins the others before it returns. */
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <time.h>
 
@@ -18,6 +19,7 @@
 
 #define VALUE_SHARE 4u /* of memory that what is computed for one row may take */
 #define LOOKAHEAD 64u /* pipelines; a union may have thousands */
+#define YIELD_NS 200000u /* between two yields; the kernel's time slices take several milliseconds */
 #define WAIT_MS 20 /* how soon an idle thread sees a cancelled token */
 
 struct thread {
@@ -65,7 +67,7 @@ struct chain {
     void *source, *sink, **ops;
     bool metered;
     bool is_cut_short; /* as in sc_op_metrics; written with the lock */
-    uint64_t clock_ns, settled_ns;
+    uint64_t clock_ns, settled_ns, yielded_ns;
     _Atomic double position;       /* the share of the current morsel that is done */
     uint32_t python;               /* sc_pipe_find_python */
     uint64_t python_in, python_out; /* its rows before the current morsel */
@@ -85,6 +87,14 @@ static uint64_t now_ns(void) {
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
+static void give_way(struct chain *c) {
+    atomic_int *left = c->run->x.spec->yields;
+    if (!left || atomic_load_explicit(left, memory_order_relaxed) <= 0) return;
+    atomic_fetch_sub_explicit(left, 1, memory_order_relaxed);
+    sched_yield();
+    c->yielded_ns = c->clock_ns = now_ns();
+}
+
 /* Charges the time since the last call to part i, and the batch that it gave. */
 static void charge(struct chain *c, uint32_t i, const struct sc_batch *b) {
     if (!c->metered) return;
@@ -95,6 +105,7 @@ static void charge(struct chain *c, uint32_t i, const struct sc_batch *b) {
         c->settled_ns = now;
         sc_thread_settle();
     }
+    if (now - c->yielded_ns >= YIELD_NS) give_way(c);
     if (!b) return;
     grow(&c->figures[i].rows, sc_batch_count(b));
     grow(&c->figures[i].batches, 1);
@@ -352,7 +363,7 @@ static struct sc_error *join_pipe(struct run *r, struct sc_pipe *p, uint32_t thr
         return sc_error_no_memory();
     }
     for (uint32_t i = 0; i <= p->n_ops; i++) c.parts[i].rows = SC_BATCH_ROWS_MAX;
-    if (c.metered) c.settled_ns = c.clock_ns = now_ns();
+    if (c.metered) c.yielded_ns = c.settled_ns = c.clock_ns = now_ns();
     struct sc_error *e = chain_open(&c);
     enum sc_flow flow = SC_NEED_INPUT;
     for (uint64_t m; !e && flow != SC_DONE && take_morsel(&c, &m);) {

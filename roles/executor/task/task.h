@@ -84,6 +84,7 @@ struct sc_task_spec {
     atomic_bool *may_have_committed;   /* set before a database can keep rows of this attempt; may be NULL */
     const struct sc_warner *warner;    /* the driver shows them if the task succeeds; may be NULL */
     struct sc_task_watch *watch;       /* may be NULL; requires `metrics` */
+    atomic_int *yields;                /* how often its threads have yet to offer their cores to others; may be NULL; requires `metrics` */
     const struct sc_expected_read *reads; /* only for its progress */
     uint32_t n_reads;
 };
