@@ -24,6 +24,8 @@ from thrift_server import thrift_server, token
 
 each_protocol = pytest.mark.parametrize("protocol", ["thrift", "connect"])
 ROWS = "VALUES (1, 'rita', 10), (2, 'olga', 20), (3, 'rita', 30) AS v(id, who, pay)"
+ODD = "CREATE TABLE odd AS SELECT int(id) FROM range(1, 20000, 2)"
+TRAP = "if(who = 'olga', int(concat('secret ', who)), 1)"  # it fails on the row that views hide, and shows its value
 
 
 @pytest.fixture(scope="module")
@@ -158,21 +160,46 @@ def test_a_view_can_filter_by_group(u):
     ],
 )
 def test_an_error_does_not_reveal_the_rows_that_a_view_hides(u, hidden):
-    u.olga.run(f"""CREATE TABLE odd AS SELECT int(id) FROM range(1, 20000, 2);
-                   CREATE VIEW shown AS SELECT * FROM pay p {hidden}; GRANT SELECT ON shown TO rita""")
-    trap = "if(who = 'olga', int(concat('secret ', who)), 1)"
+    u.olga.run(f"""{ODD}; CREATE VIEW shown AS SELECT * FROM pay p {hidden}; GRANT SELECT ON shown TO rita""")
     other = "other" if "other" in hidden else "id"
     for query in (
-        f"count(*) FROM shown WHERE {trap} = 1",
-        f"count(*) FROM shown WHERE {trap} = sign({other})",
-        f"count(*) FROM shown, range(1, 2) r, range(1) q WHERE {trap} = r.id",
-        f"count(*) FROM shown JOIN range(1, 2) r ON {trap} = r.id",
-        f"count(*) FROM shown WHERE {trap} IN (SELECT id FROM range(2))",
-        f"sum({trap}) FROM shown",
-        f"count(*) FROM shown GROUP BY {trap}",
-        f"count(*) FROM (SELECT * FROM shown ORDER BY {trap} LIMIT 2)",
+        f"count(*) FROM shown WHERE {TRAP} = 1",
+        f"count(*) FROM shown WHERE {TRAP} = sign({other})",
+        f"count(*) FROM shown, range(1, 2) r, range(1) q WHERE {TRAP} = r.id",
+        f"count(*) FROM shown JOIN range(1, 2) r ON {TRAP} = r.id",
+        f"count(*) FROM shown WHERE {TRAP} IN (SELECT id FROM range(2))",
+        f"count(*) FROM shown WHERE EXISTS (SELECT * FROM range(2) r WHERE r.id = {TRAP})",
+        f"(SELECT count(*) FROM shown WHERE {TRAP} = r.id) FROM range(1, 2) r",
+        f"sum({TRAP}) FROM shown",
+        f"count(*) FROM shown GROUP BY {TRAP}",
+        f"count(*) FROM (SELECT * FROM shown ORDER BY {TRAP} LIMIT 2)",
     ):
         assert u.rita.sql(f"SELECT {query}") == [(2,)], query
+
+
+def test_a_column_of_a_view_is_not_computed_for_the_rows_that_it_hides(u):
+    u.olga.run(f"""{ODD}; CREATE VIEW shown AS SELECT {TRAP} AS n, odd.id FROM pay JOIN odd ON pay.id = odd.id;
+                   GRANT SELECT ON shown TO rita""")
+    for condition in (
+        "n = id",
+        "n IN (SELECT 1 UNION SELECT 2) AND id = 1",
+        "(n = id AND id > 0) OR (n = id AND id < 0)",
+    ):
+        assert u.rita.sql(f"SELECT count(*) FROM shown WHERE {condition}") == [(1,)], condition
+
+
+def test_an_error_does_not_reveal_the_rows_that_a_function_hides(u):
+    u.olga.run("""CREATE FUNCTION of(k BIGINT) RETURNS TABLE RETURN SELECT who, pay FROM pay WHERE id = k;
+                  GRANT EXECUTE ON FUNCTION of TO rita""")
+    for source in "of(1) f, range(1, 2) r", "range(1, 4, 2) r, LATERAL of(r.id) f":
+        assert u.rita.sql(f"SELECT * FROM {source} WHERE {TRAP} = r.id") in ([("rita", 10, 1)], [(1, "rita", 10)])
+    assert u.rita.column("SELECT (SELECT sum(pay) FROM of(r.id)) FROM range(1, 4, 2) r") == [10, 30]
+
+
+def test_a_condition_that_cannot_fail_reaches_the_table_below_a_view(u):
+    u.olga.run("CREATE VIEW shown AS SELECT * FROM pay WHERE who <> 'olga'; GRANT SELECT ON shown TO rita")
+    query = "EXPLAIN SELECT pay FROM shown WHERE id = 3 OR pay > 50"
+    assert u.rita.sql(query) == u.olga.sql(query)
 
 
 @each_protocol

@@ -315,6 +315,7 @@ static void put_members(struct scope *s) {
     case SC_L_STATEFUL:
         put_address(b, n->stateful.op);
         break;
+    case SC_L_BARRIER:
     case SC_L_PIN:
     case SC_L_POSITION:
     case SC_L_PYTHON_EVAL:

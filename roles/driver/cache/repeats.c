@@ -57,7 +57,8 @@ static struct sc_error *find_costly(const struct sc_expr *e, void *is_costly, co
 
 static struct sc_error *set_costly(struct search *s, struct repeat *r) {
     struct sc_logical n = *r->first;
-    bool is_streaming = n.op == SC_L_FILTER || n.op == SC_L_PROJECT || n.op == SC_L_UNION || n.op == SC_L_HINT;
+    bool is_streaming =
+        n.op == SC_L_FILTER || n.op == SC_L_PROJECT || n.op == SC_L_UNION || sc_logical_is(&n, SC_L_ANNOTATES);
     r->is_costly = n.op == SC_L_RELATION ? !sc_opt_is_cheap_scan(n.relation.rel) : n.n_children && !is_streaming;
     for (uint32_t i = 0; i < n.n_children && !r->is_costly; i++) {
         const struct repeat *child = child_repeat(s, &n, i);
@@ -85,7 +86,7 @@ static struct sc_error *note_subplan(const struct sc_logical *n, const struct sc
 
 /* A join must find its hint, so it is what lies below a hint that can be shared. */
 static bool shows_hint(const struct sc_logical *n) {
-    while (n->op == SC_L_PROJECT || n->op == SC_L_FILTER)
+    while (n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_BARRIER)
         n = n->children[0];
     return n->op == SC_L_HINT;
 }

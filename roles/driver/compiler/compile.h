@@ -63,7 +63,6 @@ struct sc_compile_env {
     /* Decides on what the plan needs, from a snapshot of the grants. NULL: everything is permitted. */
     struct sc_error *(*check)(const void *arg, const struct sc_permit *p);
     const void *check_arg;
-    const bool *reads_as_other; /* `check` sets it when the plan reads with another user's rights; may be NULL */
     uint64_t *fired;   /* gets a bit for each row of optimizer/rules.def that changes a plan; may be NULL */
     uint32_t used_ids; /* attribute IDs up to this one are those of an SC_R_PLAN */
 };

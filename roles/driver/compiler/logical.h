@@ -42,6 +42,7 @@ enum sc_logical_trait {
     SC_L_COPIES_ROWS = 8,       /* stores or repeats rows: unused columns are cut off below it */
     SC_L_NONDETERMINISTIC = 16, /* may return other rows when it runs again, whatever its expressions are */
     SC_L_KEEPS_LAYOUT = 32,     /* what it makes of a partition is that partition, in an order that follows from its input's */
+    SC_L_ANNOTATES = 64,        /* only tells the planner something: its rows are its child's, in the same layout */
 };
 
 struct sc_logical_info { /* a row of logical_ops.def */

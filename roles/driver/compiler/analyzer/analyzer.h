@@ -354,6 +354,8 @@ struct sc_error *sc_an_permit(struct sc_an *an, const struct sc_permit *p);
 struct sc_error *sc_an_permit_code(struct sc_an *an); /* the user's, also within a view */
 /* Where the text of a view or function stands. */
 struct sc_around sc_an_inside(const struct sc_fact *f, uint32_t view_depth);
+/* Puts SC_L_BARRIER above the plan of a definition, if that reads with another user's rights. */
+struct sc_error *sc_an_put_barrier(struct sc_an *an, const struct sc_around *inside, const struct sc_logical **plan);
 const struct sc_fact *sc_an_fact(const struct sc_an *an, const struct sc_fact_request *r);
 struct sc_error *sc_an_request(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *table, struct sc_fact_request *ret);
 const struct sc_cte_scope *sc_an_find_cte(const struct sc_an *an, const struct sc_around *around, const struct sc_ast_name *name);

@@ -114,6 +114,12 @@ struct sc_around sc_an_inside(const struct sc_fact *f, uint32_t view_depth) {
                               .definer = f->definer, .view_depth = view_depth};
 }
 
+struct sc_error *sc_an_put_barrier(struct sc_an *an, const struct sc_around *inside, const struct sc_logical **plan) {
+    if (!inside->definer.n || sc_str_eq(inside->definer, an->env->user)) return NULL;
+    SC_TRY_ALLOC(*plan = sc_an_node(an, SC_L_BARRIER, plan, 1, (*plan)->out, (*plan)->n_out));
+    return NULL;
+}
+
 const struct sc_ast_query *sc_an_view_query(const struct sc_an *an, const struct sc_fact *f) {
     for (size_t i = 0; i < an->views.n; i++)
         if (an->views.v[i].fact == f) return an->views.v[i].statement->query;

@@ -76,8 +76,6 @@ struct sc_error *sc_opt_refs(struct sc_opt *o, const struct sc_expr *e, struct s
 bool sc_opt_has_subquery(const struct sc_expr *e);
 /* May be run on rows where the query would not have run it: sc_expr_is_safe, and subqueries that cannot fail by row. */
 bool sc_opt_is_movable(const struct sc_expr *e);
-/* May a view hide rows from the user? Then nothing that can fail may see a row that a join would drop, since the error reveals it. */
-static inline bool sc_opt_hides_rows(const struct sc_opt *o) { return o->env && o->env->reads_as_other && *o->env->reads_as_other; }
 static inline bool sc_opt_can_fail(const struct sc_expr *e) { return !sc_expr_is_safe(e); }
 /* Splits nested ANDs, or ORs; appends to `to`. */
 SC_NODISCARD bool sc_opt_split(struct sc_arena *a, const struct sc_expr *e, struct sc_exprs *to);

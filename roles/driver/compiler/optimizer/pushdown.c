@@ -66,6 +66,18 @@ static bool is_by_partition(struct sc_opt *o, const struct sc_logical *n, const 
     return sc_opt_is_movable(e) && !sc_opt_has_subquery(e) && sc_reads_only(o, e, &keys);
 }
 
+/* Below a barrier a column may stand for an expression that can fail, and the keys of joins are computed for all rows.
+ */
+static bool makes_no_key(const struct sc_expr *e, void *unused) {
+    (void)unused;
+    return e->kind != SC_X_SUBQUERY && e->kind != SC_X_OUTER && !sc_opt_may_be_key(e);
+}
+
+const struct sc_logical *sc_opt_remove_barrier(struct sc_opt *o, const struct sc_logical *n) {
+    (void)o;
+    return n->children[0];
+}
+
 /* What e is for the input of n; NULL: it stays above. */
 static const struct sc_expr *below(struct sc_opt *o, const struct sc_logical *n, const struct sc_exprs *above,
                                    const struct sc_expr *e) {
@@ -74,6 +86,8 @@ static const struct sc_expr *below(struct sc_opt *o, const struct sc_logical *n,
     if (n->op == SC_L_SORT || n->op == SC_L_WINDOW)
         return (n->op == SC_L_SORT ? may_overtake(above, e) : is_by_partition(o, n, e)) ? e : NULL;
     if (n->op == SC_L_POSITION && (sc_opt_has_subquery(e) || is_correlated(o, e))) /* its join would lose the order */
+        return NULL;
+    if (n->op == SC_L_BARRIER && !(sc_expr_is_safe(e) && sc_expr_walk(e, makes_no_key, NULL)))
         return NULL;
     const bool keeps_rows = n->op == SC_L_WATERMARK || n->op == SC_L_POSITION;
     const struct sc_ids input = sc_output_ids(o, n->children[0]);
@@ -197,9 +211,8 @@ static struct sc_exprs *place(struct sc_opt *o, const struct sc_logical *n, cons
     /* Of an inner join ON and WHERE are one: keys and what is safe go to the join, the rest is checked after it. Keys
      * are computed first, so one that can fail would overtake the rest. It does only to avoid a nested loop, and if
      * they test other columns. */
-    const bool waits = !sc_expr_is_safe(e) && (sc_opt_hides_rows(o) ? p->on.n || p->above.n
-                                               : p->has_key         ? !sc_ids_empty(&p->guarded)
-                                                                    : sc_ids_meet(&refs, &p->guarded));
+    const bool waits =
+        !sc_expr_is_safe(e) && (p->has_key ? !sc_ids_empty(&p->guarded) : sc_ids_meet(&refs, &p->guarded));
     const bool is_key = sc_equi_of(o, e, &p->ids[0], &p->ids[1]).left && !waits;
     /* ReorderJoins places it. */
     const bool is_lower_key = left != right && n->children[right]->op == SC_L_JOIN && sc_opt_may_be_key(e);

@@ -500,6 +500,7 @@ static struct sc_error *lower_node(struct sc_planner *p, const struct sc_logical
         SC_TRY(append_position(p, n, ret));
         return is_pinned ? NULL : sc_forced_positions(p, ret);
     case SC_L_HINT: return sc_physical_hint(p, n, ret);
+    case SC_L_BARRIER: return sc_physical_lower(p, n->children[0], ret);
     }
     return leaf(p, n, rows, ret);
 }

@@ -321,7 +321,7 @@ static struct sc_error *carry(struct sc_pinner *p, const struct sc_logical *n, c
  */
 static struct sc_error *across_lookups(struct sc_pinner *p, const struct sc_logical *n, struct sc_keys *position,
                                        struct sc_pinned *ret) {
-    int side = n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_HINT ? 0 : -1;
+    int side = n->op == SC_L_PROJECT || n->op == SC_L_FILTER || sc_logical_is(n, SC_L_ANNOTATES) ? 0 : -1;
     ret->plan = NULL;
     if (sc_has_order(n))
         return number(p, n, position, ret);

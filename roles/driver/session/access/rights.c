@@ -8,7 +8,6 @@ struct sc_rights {
     const struct sc_grants *grants;
     struct sc_arena *a;
     struct sc_str groups; /* of the session's user */
-    bool *reads_as_other; /* as in sc_compile_env */
 };
 
 /* Somebody whose privileges are asked for. */
@@ -157,7 +156,6 @@ static struct sc_error *check(const void *rights, const struct sc_permit *p) {
     struct holder h = {r->env->user, r->groups};
     const bool is_definer = p->holder.n && !sc_str_eq(p->holder, h.name);
     struct sc_permit lacking;
-    *r->reads_as_other |= is_definer;
     if (is_definer)
         SC_TRY(find_groups(r, h.name = p->holder, &h.groups));
     if (!(is_definer && is_administrator(r, h)) && find_lacking(r, h, p, &lacking))
@@ -287,7 +285,6 @@ struct sc_error *sc_run_load_rights(struct sc_run *x) {
     struct sc_rights *r = SC_NEW(x->a, struct sc_rights);
     SC_TRY_ALLOC(r);
     *r = (struct sc_rights){env, .a = x->a};
-    SC_TRY_ALLOC(x->env.reads_as_other = r->reads_as_other = SC_NEW(x->a, bool));
     SC_TRY(sc_users_groups(env->users, x->a, env->user, &r->groups));
     x->env.groups = r->groups;
     SC_TRY(sc_grants_read(env->grants, &x->r->hold, &r->grants));

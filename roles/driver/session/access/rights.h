@@ -40,7 +40,7 @@ struct sc_error *sc_run_check_namespace(const struct sc_run *x, const struct sc_
 struct sc_error *sc_run_admit_table(const struct sc_run *x, const struct sc_table *t, struct sc_fact *fact);
 struct sc_error *sc_run_admit_routine(const struct sc_run *x, struct sc_fact *fact);
 
-/* For listings. False also if memory is exhausted. `name` begins with the catalog. */
+/* For listings. False also when it runs out of memory. `name` begins with the catalog. */
 bool sc_run_may_see(const struct sc_run *x, enum sc_securable securable, struct sc_name_parts name);
 
 /* The owner that the grants file has; *ret stays as it is if it has none. */

@@ -59,7 +59,7 @@ static bool follow(struct order_walk *w, size_t level, uint32_t id) {
 /* Can the optimizer move a projection down through it? */
 static bool is_permeable(const struct sc_logical *n) {
     return n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_UNION || n->op == SC_L_LIMIT ||
-           n->op == SC_L_REPARTITION || n->op == SC_L_HINT;
+           n->op == SC_L_REPARTITION || sc_logical_is(n, SC_L_ANNOTATES);
 }
 
 static bool is_plain(const struct sc_expr *e) {

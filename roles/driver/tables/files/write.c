@@ -243,7 +243,7 @@ static struct sc_error *schema_of(struct sc_run *x, const struct sc_logical *pla
 
 /* Only then is it known beforehand that the files are few and small. */
 static bool has_few_rows(const struct sc_logical *plan) {
-    while (plan->op == SC_L_PROJECT || plan->op == SC_L_FILTER || plan->op == SC_L_SORT || plan->op == SC_L_REPARTITION || plan->op == SC_L_HINT)
+    while (plan->op == SC_L_PROJECT || plan->op == SC_L_FILTER || plan->op == SC_L_SORT || plan->op == SC_L_REPARTITION || sc_logical_is(plan, SC_L_ANNOTATES))
         plan = plan->children[0];
     return plan->op == SC_L_VALUES && plan->values.n_rows <= DIRECT_ROWS_MAX;
 }

@@ -289,6 +289,7 @@ struct sc_error *sc_an_routine_table(struct sc_an *an, const struct sc_around *a
     if (!e) e = sc_an_query(an, &body, s->query, ret);
     if (!e) e = sc_an_exact(an, ret);
     if (!e) e = declared_columns(&in, r, ret);
+    if (!e) e = sc_an_put_barrier(an, &body, &ret->plan);
     sc_an_leave_settings(an, &was);
     if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, s->text.p, s->text.n);
     if (e) return e;

@@ -53,6 +53,7 @@ static struct sc_error *rows(struct sc_an *an, struct sc_an_metrics *m, struct s
     const struct sc_logical *below;
     SC_TRY(sc_an_relation(an, &m->around, m->select->from, &m->base));
     SC_TRY(filtered(an, m, &below));
+    SC_TRY(sc_an_put_barrier(an, &m->around, &below));
     uint32_t own = below->n_out, n = m->view->n_view_columns;
     const struct sc_expr **exprs = SC_NEW_N(an->a, const struct sc_expr *, (size_t)own + n);
     struct sc_attr *out = SC_NEW_N(an->a, struct sc_attr, (size_t)own + n);

@@ -124,6 +124,7 @@ static struct sc_error *expand_view(struct sc_an *an, const struct sc_an_use *us
     if (e && !e->fixed && !e->query) e->query = sc_arena_strndup(&e->mem, f->view.text.p, f->view.text.n); /* places are in it */
     if (e) return e;
     SC_TRY(sc_an_exact(an, ret));
+    SC_TRY(sc_an_put_barrier(an, &in, &ret->plan));
     if (f->promise) return sc_an_promise(an, f, ret);
     return f->view_columns ? rename_columns(ret, f->view_columns, f->n_view_columns, (struct sc_error_place){0}) : NULL;
 }

@@ -52,8 +52,7 @@ static void take_apart(struct sc_join_graph *g, const struct sc_logical *n, size
 /* A condition that can fail stays above the filters of its inputs. */
 static void take_input(struct sc_join_graph *g, const struct sc_logical *join, int side, size_t reserve,
                        struct sc_exprs *preds) {
-    if (join->join.condition && !sc_expr_is_safe(join->join.condition) &&
-        (sc_opt_hides_rows(g->o) || has_filtering_join(join->children[side])))
+    if (join->join.condition && !sc_expr_is_safe(join->join.condition) && has_filtering_join(join->children[side]))
         add_rel(g, join->children[side]);
     else
         take_apart(g, join->children[side], reserve, preds);
@@ -178,7 +177,7 @@ static const struct sc_logical *order(struct sc_join_graph *g, const struct sc_l
         sc_exprs_add_all(o, sc_expr_is_safe(n->filter.preds[i]) ? &preds : &unsafe, &own);
     }
     take_apart(g, top, 0, &preds);
-    if (unsafe.n && !sc_opt_hides_rows(o))
+    if (unsafe.n)
         take_unsafe_keys(g, top, &unsafe, &preds);
     for (size_t i = 0; i < preds.n; i++)
         add_pred(g, preds.v[i]);

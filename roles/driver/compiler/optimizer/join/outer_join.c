@@ -87,7 +87,7 @@ static const struct sc_logical *visit_join(struct sc_opt *o, const struct sc_log
 }
 
 static struct sc_ids required_below(struct sc_opt *o, const struct sc_logical *n, const struct sc_ids *required) {
-    const bool passes = n->op == SC_L_FILTER || n->op == SC_L_SORT || n->op == SC_L_HINT;
+    const bool passes = n->op == SC_L_FILTER || n->op == SC_L_SORT || sc_logical_is(n, SC_L_ANNOTATES);
     const uint32_t n_usable = n->op == SC_L_PROJECT ? n->n_out : n->op == SC_L_AGGREGATE ? n->exprs.n_groups : 0;
     struct sc_ids below = passes ? sc_ids_copy(o, required) : (struct sc_ids){0};
     for (uint32_t i = 0; n->op == SC_L_FILTER && i < n->filter.n_preds; i++) {

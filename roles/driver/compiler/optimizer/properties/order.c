@@ -29,7 +29,7 @@ bool sc_states_order(const struct sc_logical *n) {
 }
 
 bool sc_has_order(const struct sc_logical *n) {
-    while (n->op == SC_L_PROJECT || n->op == SC_L_FILTER || n->op == SC_L_HINT || n->op == SC_L_EXPAND)
+    while (n->op == SC_L_PROJECT || n->op == SC_L_FILTER || sc_logical_is(n, SC_L_ANNOTATES) || n->op == SC_L_EXPAND)
         n = n->children[0];
     switch (n->op) {
     case SC_L_RELATION:

@@ -130,7 +130,8 @@ static const struct sc_logical *through(struct sc_opt *o, const struct sc_logica
     } else if (n->op == SC_L_PROJECT) {
         t = (struct translation){n->exprs.exprs, n->out, n->n_out};
     } else {
-        const bool keeps = n->op == SC_L_SORT || n->op == SC_L_FILTER || n->op == SC_L_GENERATE || n->op == SC_L_HINT;
+        const bool keeps =
+            n->op == SC_L_SORT || n->op == SC_L_FILTER || n->op == SC_L_GENERATE || sc_logical_is(n, SC_L_ANNOTATES);
         return keeps || (is_single(by) && sc_logical_keeps_layout(n)) ? by : NULL;
     }
     by = sc_make_with_exprs(o, by, translate_key, &t);

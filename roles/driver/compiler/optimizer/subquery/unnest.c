@@ -442,12 +442,24 @@ static struct sc_unnested pull_generate(const struct sc_unnest *u, const struct 
     return r;
 }
 
+/* Its conditions may hide rows, so they stay below it and join the domain there. */
+static struct sc_unnested pull_barrier(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
+    const struct sc_unnested input = pull(u, n->children[0], (struct place){0});
+    at = below(u, at, input.preds.v, input.preds.n);
+    struct sc_unnested r = domain(u, &at.need);
+    struct sc_exprs ties = {0};
+    add_inside(u->o, &r, &input.preds, &ties);
+    r.plan = sc_make_filter_all(u->o, sc_make_join(u->o, SC_JOIN_INNER, r.plan, input.plan, NULL), &ties);
+    r.plan = sc_make_with_children(u->o, n, &r.plan);
+    return r;
+}
+
 static struct sc_unnested pull(const struct sc_unnest *u, const struct sc_logical *n, struct place at) {
     static struct sc_unnested (*const by_operator[])(const struct sc_unnest *, const struct sc_logical *,
                                                      struct place) = {
         [SC_L_FILTER] = pull_filter, [SC_L_PROJECT] = pull_project,   [SC_L_AGGREGATE] = pull_aggregate,
         [SC_L_LIMIT] = pull_limit,   [SC_L_WINDOW] = pull_window,     [SC_L_JOIN] = pull_join,
-        [SC_L_UNION] = pull_union,   [SC_L_GENERATE] = pull_generate,
+        [SC_L_UNION] = pull_union,   [SC_L_GENERATE] = pull_generate, [SC_L_BARRIER] = pull_barrier,
     };
     if (!is_correlated(u, n) || u->o->error)
         return with_domain(u, n, &at.need);
