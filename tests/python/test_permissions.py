@@ -26,6 +26,7 @@ each_protocol = pytest.mark.parametrize("protocol", ["thrift", "connect"])
 ROWS = "VALUES (1, 'rita', 10), (2, 'olga', 20), (3, 'rita', 30) AS v(id, who, pay)"
 ODD = "CREATE TABLE odd AS SELECT int(id) FROM range(1, 20000, 2)"
 TRAP = "if(who = 'olga', int(concat('secret ', who)), 1)"  # it fails on the row that views hide, and shows its value
+HUGE = "crc32(space(if(who = 'olga', 2000000000, 9)))"  # it runs out of memory there
 
 
 @pytest.fixture(scope="module")
@@ -151,6 +152,7 @@ def test_a_view_can_filter_by_group(u):
         "JOIN odd USING (id)",
         "JOIN (SELECT id AS other FROM odd) ON id = other",
         ", (SELECT id AS other FROM odd) WHERE id BETWEEN other AND other",
+        "JOIN (SELECT id AS other FROM odd UNION SELECT 2) ON id = other AND pay <> other + 18",
         "QUALIFY count(*) OVER (PARTITION BY who) > 1",
         "EXCEPT SELECT * FROM pay WHERE id = 2",
         "INTERSECT SELECT * FROM pay WHERE id <> 2",
@@ -165,6 +167,11 @@ def test_an_error_does_not_reveal_the_rows_that_a_view_hides(u, hidden):
     for query in (
         f"count(*) FROM shown WHERE {TRAP} = 1",
         f"count(*) FROM shown WHERE {TRAP} = sign({other})",
+        f"count(*) FROM shown WHERE {HUGE} <> 0",
+        f"count(*) FROM shown WHERE {HUGE} <> {other}",
+        f"count(*) FROM shown, range(1) r WHERE sign({HUGE}) - 1 = r.id",
+        f"count({HUGE}) FROM shown",
+        f"count(*) FROM shown GROUP BY {HUGE}",
         f"count(*) FROM shown, range(1, 2) r, range(1) q WHERE {TRAP} = r.id",
         f"count(*) FROM shown JOIN range(1, 2) r ON {TRAP} = r.id",
         f"count(*) FROM shown WHERE {TRAP} IN (SELECT id FROM range(2))",

@@ -66,16 +66,23 @@ static bool is_by_partition(struct sc_opt *o, const struct sc_logical *n, const 
     return sc_opt_is_movable(e) && !sc_opt_has_subquery(e) && sc_reads_only(o, e, &keys);
 }
 
-/* Below a barrier a column may stand for an expression that can fail, and the keys of joins are computed for all rows.
- */
-static bool makes_no_key(const struct sc_expr *e, void *unused) {
+/* A function that makes strings or arrays can fail too, by running out of memory. And below a barrier a column may
+ * stand for an expression that can fail, which must not become a join's key. */
+static bool may_pass_barrier(const struct sc_expr *e, void *unused) {
     (void)unused;
-    return e->kind != SC_X_SUBQUERY && e->kind != SC_X_OUTER && !sc_opt_may_be_key(e);
+    const bool allocates = e->n_args && !sc_expr_is_call(e, SC_F_FIELD) &&
+                           (e->phys == SC_P_STR || e->phys == SC_P_LIST || e->phys == SC_P_STRUCT);
+    return !allocates && e->kind != SC_X_OUTER && !sc_opt_may_be_key(e);
 }
 
-const struct sc_logical *sc_opt_remove_barrier(struct sc_opt *o, const struct sc_logical *n) {
-    (void)o;
-    return n->children[0];
+/* One below a filter stays, so that no scan or join takes that filter's conditions. */
+const struct sc_logical *sc_opt_remove_barriers(struct sc_opt *o, const struct sc_logical *n) {
+    const struct sc_logical **inputs = NULL;
+    for (uint32_t i = 0; n->op != SC_L_FILTER && i < n->n_children && !inputs; i++)
+        inputs = n->children[i]->op == SC_L_BARRIER ? SC_MAKE_N(o, const struct sc_logical *, n->n_children) : NULL;
+    for (uint32_t i = 0; inputs && i < n->n_children; i++)
+        inputs[i] = n->children[i]->op == SC_L_BARRIER ? n->children[i]->children[0] : n->children[i];
+    return inputs ? sc_make_with_children(o, n, inputs) : n;
 }
 
 /* What e is for the input of n; NULL: it stays above. */
@@ -87,7 +94,7 @@ static const struct sc_expr *below(struct sc_opt *o, const struct sc_logical *n,
         return (n->op == SC_L_SORT ? may_overtake(above, e) : is_by_partition(o, n, e)) ? e : NULL;
     if (n->op == SC_L_POSITION && (sc_opt_has_subquery(e) || is_correlated(o, e))) /* its join would lose the order */
         return NULL;
-    if (n->op == SC_L_BARRIER && !(sc_expr_is_safe(e) && sc_expr_walk(e, makes_no_key, NULL)))
+    if (n->op == SC_L_BARRIER && !(sc_expr_is_safe(e) && sc_expr_walk(e, may_pass_barrier, NULL)))
         return NULL;
     const bool keeps_rows = n->op == SC_L_WATERMARK || n->op == SC_L_POSITION;
     const struct sc_ids input = sc_output_ids(o, n->children[0]);

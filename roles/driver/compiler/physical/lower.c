@@ -269,7 +269,8 @@ static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n,
     struct sc_exprs in_scan = {0}, rest = {0};
     const struct sc_expr **bound;
     SC_TRY(sc_physical_bind_all(p, n->filter.preds, n->filter.n_preds, f, &bound));
-    bool scan_takes = f->root->op == SC_OP_SCAN && !f->root->scan.n_filters && sc_optimizes(p->excluded, SC_OPTIMIZE_SCAN_FILTERS);
+    const bool may_sink = sc_logical_below_projections(n->children[0])->op != SC_L_BARRIER;
+    bool scan_takes = may_sink && f->root->op == SC_OP_SCAN && !f->root->scan.n_filters && sc_optimizes(p->excluded, SC_OPTIMIZE_SCAN_FILTERS);
     for (uint32_t i = 0; i < n->filter.n_preds; i++) {
         const struct sc_expr *e = bound[i];
         scan_takes &= sc_expr_is_deterministic(e);
@@ -279,7 +280,7 @@ static struct sc_error *filter(struct sc_planner *p, const struct sc_logical *n,
         f->root->scan.filters = in_scan.v;
         f->root->scan.n_filters = (uint32_t)in_scan.n;
     }
-    SC_TRY(into_join(p, f->root, &rest));
+    if (may_sink) SC_TRY(into_join(p, f->root, &rest));
     if (rest.n < n->filter.n_preds) {
         f->bytes *= rows / SC_MAX(f->rows, 1);
         f->root->est_rows = f->rows = rows;
