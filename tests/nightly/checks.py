@@ -11,7 +11,7 @@ PARTS = {
     "jvm": ["datasets", "rdds", "state", "ml", "oldest", "libraries", "applications"],
     "delta_beside": ["local", "local-delayed", "s3", "s3-delayed"],
     "connectors": ["interfaces", "faults", "mongodb", "cassandra", "postgresql"],
-    "thriftserver": ["scenarios", "beeline", "jdbc", "tokens_and_tls", "kerberos"],
+    "thriftserver": ["scenarios", "beeline", "jdbc", "tokens_and_tls", "permissions", "kerberos"],
     "projects": sorted(path.stem for path in ROOT.glob("tests/external/projects/not_passed_by_spark/*.txt")),
     "pyspark35": ["doctests", "sql", "ml", "programs"],
 }
