@@ -3,11 +3,13 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "base/heap.h"
 #include "cmd/api/application.h"
 #include "cmd/api/scratch.h"
 #include "cmd/api/server.h"
 #include "cmd/api/statements.h"
 #include "cmd/cmd.h"
+#include "roles/common/conf/machine.h"
 #include "roles/common/conf/security/protections.h"
 #include "cmd/interrupt.h"
 #include "cmd/jvm/connectors.h"
@@ -104,13 +106,15 @@ static struct sc_error *configure(struct server *s, const struct options *o) {
 
 static struct sc_error *start(struct server *s) {
     SC_TRY(sc_systemd_open(&s->systemd));
+    s->options.serves_one_program = getenv("SPARKC_SERVES_ITS_PARENT") != NULL;
+    if (!s->options.serves_one_program)
+        sc_heap_share(sc_machine_cores(NULL));
     s->client.is_shared = true;
     SC_TRY(sc_client_start_engine(&s->client, "Spark Connect server", &s->options.env));
     SC_TRY(sc_scratch_make(&s->mem, sc_engine_local_dir(s->client.engine), &s->scratch));
     SC_TRY(sc_server_share(s->options.listen.users, &s->options.env));
     s->options.scratch_dir = s->scratch.path;
     s->options.app = sc_engine_app(s->client.engine);
-    s->options.serves_one_program = getenv("SPARKC_SERVES_ITS_PARENT") != NULL;
     SC_TRY(sc_connect_start(&s->options, &s->connect));
     if (s->options.serves_one_program)
         sc_connectors_offer_server(s->client.connectors, s->connect);

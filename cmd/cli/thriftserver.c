@@ -1,4 +1,5 @@
 /* sparkc thriftserver: what Spark's start-thriftserver.sh starts, in the foreground. */
+#include "base/heap.h"
 #include "cmd/api/application.h"
 #include "cmd/api/hadoop.h"
 #include "cmd/api/scratch.h"
@@ -10,6 +11,7 @@
 #include "net/loop/listeners.h"
 #include "net/sasl/kerberos.h"
 #include "roles/common/conf/kerberos.h"
+#include "roles/common/conf/machine.h"
 #include "roles/driver/connect/hiveserver/hiveserver.h"
 
 struct options {
@@ -102,6 +104,7 @@ static void announce(const struct server *s) {
 static struct sc_error *start(struct server *s) {
     struct sc_connect_options *sessions = &s->options.sessions;
     SC_TRY(sc_systemd_open(&s->systemd));
+    sc_heap_share(sc_machine_cores(NULL));
     s->client.is_shared = true;
     SC_TRY(sc_client_start_engine(&s->client, "Thrift JDBC/ODBC Server", &sessions->env));
     sc_hiveserver_warn_ignored(sessions->env.warner, &s->own);

@@ -1,6 +1,5 @@
-#include <malloc.h>
-
 #include "base/condition.h"
+#include "base/heap.h"
 #include "private.h"
 
 #define EXPIRY_TICKS 5
@@ -40,7 +39,7 @@ static void *reap(void *server) {
             sc_hs_expire(h, users_version);
         sc_hs_unlock(h);
         if (tick % TRIM_TICKS == 0) /* the heap of each thread keeps what its largest page took */
-            malloc_trim(0);
+            sc_heap_trim();
     }
     return NULL;
 }

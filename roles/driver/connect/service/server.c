@@ -1,9 +1,9 @@
 /* The server's life, and the way of a call to its handler. */
 #include <errno.h>
-#include <malloc.h>
 #include <sys/random.h>
 
 #include "base/condition.h"
+#include "base/heap.h"
 #include "base/protobuf.h"
 #include "service.h"
 
@@ -188,7 +188,7 @@ static void *reap(void *arg) {
         sc_connect_expire(c, false);
         /* Calls move between threads, and a cached object pins the free memory below it in its thread's heap. */
         if (round % (TRIM_INTERVAL_MS / REAP_INTERVAL_MS) == 0)
-            malloc_trim(0);
+            sc_heap_trim();
         pthread_mutex_lock(&c->mutex);
     }
     pthread_mutex_unlock(&c->mutex);
