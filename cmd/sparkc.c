@@ -51,7 +51,7 @@ static int dispatch(const char *name, int argc, char **argv) {
 
 /* The subcommand that a link with the name of one of Spark's scripts stands for; NULL for any other name. */
 static char *linked_command(const char *program) {
-    static char links[][2][16] = {{"spark-submit", "submit"}, {"spark-sql", "sql"}, {"pyspark", "shell"}, {SC_SCALA_SHELL, "shell"}};
+    static char links[][2][16] = {{"spark-submit", "submit"}, {"spark-sql", "sql"}, {"spark-pipelines", "pipelines"}, {"pyspark", "shell"}, {SC_SCALA_SHELL, "shell"}};
     const char *slash = strrchr(program, '/');
     for (size_t i = 0; i < SC_COUNTOF(links); i++)
         if (!strcmp(slash ? slash + 1 : program, links[i][0])) return links[i][1];

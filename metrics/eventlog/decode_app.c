@@ -254,6 +254,7 @@ static const struct kind {
     {SC_LOG_CONNECT_PACKAGE "SparkListenerConnectSessionClosed", decode_session_closed},
     {SC_LOG_THRIFT_SESSION "Created", decode_thrift_session_created},
     {SC_LOG_THRIFT_SESSION "Closed", decode_thrift_session_closed},
+    {"sparkc.Flow", sc_log_decode_flow},
     {"sparkc.TaskProgress", sc_log_decode_task_progress},
     {"sparkc.JobProgress", sc_log_decode_job_progress},
     {"sparkc.QueryProgress", sc_log_decode_sql_progress},

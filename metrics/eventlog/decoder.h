@@ -73,6 +73,7 @@ void sc_log_decode_sql_plan(struct sc_log_decoder *d, json_t *json);
 void sc_log_decode_sql_metrics(struct sc_log_decoder *d, json_t *json);
 void sc_log_decode_sql_end(struct sc_log_decoder *d, json_t *json);
 void sc_log_decode_statement(struct sc_log_decoder *d, json_t *json);
+void sc_log_decode_flow(struct sc_log_decoder *d, json_t *json);
 void sc_log_decode_stream_started(struct sc_log_decoder *d, json_t *json);
 void sc_log_decode_stream_progress(struct sc_log_decoder *d, json_t *json);
 void sc_log_decode_stream_terminated(struct sc_log_decoder *d, json_t *json);

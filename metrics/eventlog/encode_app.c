@@ -266,6 +266,9 @@ struct sc_error *sc_log_encode(struct sc_log_encoder *encoder, const struct sc_e
     case SC_EV_STREAM_TERMINATED:
         sc_log_encode_stream(encoder, event);
         break;
+    case SC_EV_FLOW:
+        sc_log_encode_flow(out, event, unix_ms);
+        break;
     case SC_EV_SESSION_STARTED:
     case SC_EV_SESSION_CLOSED:
         if (event->session_info)

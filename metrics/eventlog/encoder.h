@@ -38,6 +38,7 @@ static inline size_t sc_log_encoder_backlog(const struct sc_log_encoder *encoder
 void sc_log_encode_scheduling(struct sc_log_encoder *encoder, const struct sc_event *event, sc_ms now);
 void sc_log_encode_sql(struct sc_log_encoder *encoder, const struct sc_event *event);
 void sc_log_encode_stream(struct sc_log_encoder *encoder, const struct sc_event *event);
+void sc_log_encode_flow(struct sc_buf *out, const struct sc_event *event, uint64_t unix_ms);
 /* Adds the task's metrics to `total`, those of its stage. */
 void sc_log_put_task(struct sc_buf *out, const struct sc_event *event, int64_t epoch_ms, struct sc_task_metrics *total);
 void sc_log_put_progress(struct sc_buf *out, const struct sc_event *event, uint64_t unix_ms); /* of a task or job */

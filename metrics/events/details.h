@@ -126,6 +126,30 @@ struct sc_dataset_info {
     uint32_t n_blocks;
 };
 
+enum sc_flow_state {
+    SC_FLOW_QUEUED,
+    SC_FLOW_RUNNING,
+    SC_FLOW_COMPLETED,
+    SC_FLOW_UNCHANGED, /* a materialized view that was up to date */
+    SC_FLOW_FAILED,
+    SC_FLOW_SKIPPED, /* a flow that it depends on has failed */
+    SC_FLOW_EXCLUDED,
+    SC_FLOW_STATE_COUNT
+};
+
+static inline const char *sc_flow_state_name(enum sc_flow_state state) {
+    return (const char *const[]){"QUEUED", "RUNNING", "COMPLETED", "UNCHANGED", "FAILED", "SKIPPED", "EXCLUDED"}[state];
+}
+
+struct sc_flow_info { /* of a pipeline */
+    const char *run_id;
+    uint32_t number;                  /* in the run; above those of its inputs */
+    const char *name, *target, *kind; /* the last: "streaming table" */
+    enum sc_flow_state state;
+    const uint32_t *inputs; /* the flows that write what it reads */
+    uint32_t n_inputs;
+};
+
 struct sc_streaming_info {
     const char *id, *run_id, *name;
     /* The rest: of STREAM_PROGRESS. */

@@ -49,6 +49,7 @@ struct sc_event {
     const struct sc_progress_info *progress;
     bool is_milestone; /* of progress: one of a few, ever rarer, that are worth storing */
     const struct sc_statement_info *statement;
+    const struct sc_flow_info *flow;
 };
 
 #define SC_BUS_MAX 16u

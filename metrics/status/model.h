@@ -172,6 +172,16 @@ struct sc_status_stream {
     struct sc_status_batch batches[SC_STREAM_MAX_BATCHES]; /* a ring: the n-th is at n % SC_STREAM_MAX_BATCHES */
 };
 
+struct sc_status_flow {
+    struct sc_status_entry entry; /* key: sc_status_text_key of its run id, plus its number */
+    struct sc_status_run run;
+    enum sc_flow_state state;
+    char *run_id, *name, *target, *kind;
+    uint32_t number, n_inputs, *inputs;
+    uint64_t rows;
+    sc_ms queued;
+};
+
 struct sc_status_session {
     struct sc_status_entry entry; /* key: sc_status_text_key of its id */
     struct sc_status_run run;
@@ -185,7 +195,7 @@ struct sc_status_properties {
 };
 
 struct sc_status {
-    struct sc_collection jobs, stages, tasks, shares, executions, executors, datasets, streams, sessions;
+    struct sc_collection jobs, stages, tasks, shares, executions, executors, datasets, streams, flows, sessions;
     struct sc_app_summary app; /* without its times */
     struct sc_status_run run;
     sc_ms last_event;

@@ -95,6 +95,10 @@ void sc_status_stream_progress(struct sc_status *s, const struct sc_event *e);
 void sc_status_stream_terminated(struct sc_status *s, const struct sc_event *e);
 void sc_status_delete_stream(struct sc_status *s, void *record);
 
+/* pipelines.c */
+void sc_status_flow(struct sc_status *s, const struct sc_event *e);
+void sc_status_delete_flow(struct sc_status *s, void *record);
+
 /* sessions.c */
 void sc_status_session_started(struct sc_status *s, const struct sc_event *e);
 void sc_status_session_closed(struct sc_status *s, const struct sc_event *e);

@@ -1,7 +1,7 @@
 #include "private.h"
 
 /* Far beyond any real application: they bound what a log without end events can take. */
-enum { MAX_ACTIVE = 20000, MAX_ACTIVE_TASKS = 200000 };
+enum { MAX_ACTIVE = 20000, MAX_ACTIVE_TASKS = 200000, MAX_FINISHED_FLOWS = 10000 };
 enum { MAX_FINISHED_STREAMS = 100, MAX_ACTIVE_STREAMS = 1000, MAX_FINISHED_SESSIONS = 200, MIN_SHARES = 10000 };
 #define MAX_TEXT_BYTES ((size_t)32 << 20) /* of each kind of record */
 #define MAX_TIME_MS ((sc_ms)1 << 46)      /* the year 4199; sums of times cannot overflow */
@@ -18,6 +18,7 @@ static const struct kind {
     {offsetof(struct sc_status, datasets), sc_status_delete_dataset},
     {offsetof(struct sc_status, executors), sc_status_delete_executor},
     {offsetof(struct sc_status, streams), sc_status_delete_stream},
+    {offsetof(struct sc_status, flows), sc_status_delete_flow},
     {offsetof(struct sc_status, sessions), sc_status_delete_session},
 };
 
@@ -40,6 +41,7 @@ struct sc_error *sc_status_new(const struct sc_status_limits *limits, struct sc_
     s->executors = limited_to(MAX_ACTIVE, limits->dead_executors);
     s->datasets = limited_to(MAX_ACTIVE, 0);
     s->streams = limited_to(MAX_ACTIVE_STREAMS, MAX_FINISHED_STREAMS);
+    s->flows = limited_to(MAX_ACTIVE, MAX_FINISHED_FLOWS);
     s->sessions = limited_to(MAX_ACTIVE, limits->sessions ? limits->sessions : MAX_FINISHED_SESSIONS);
     sc_run_begin(&s->run, SC_TIME_UNKNOWN);
     *ret = s;
@@ -99,6 +101,7 @@ static void app_end(struct sc_status *s, const struct sc_event *e) {
         sc_status_close_stage(s, sc_collection_first(&s->stages), SC_RUN_UNKNOWN, e->at);
     end_all(&s->executions, offsetof(struct sc_status_execution, run), SC_RUN_UNKNOWN, e->at);
     end_all(&s->streams, offsetof(struct sc_status_stream, run), SC_RUN_UNKNOWN, e->at);
+    end_all(&s->flows, offsetof(struct sc_status_flow, run), SC_RUN_UNKNOWN, e->at);
     end_all(&s->sessions, offsetof(struct sc_status_session, run), SC_RUN_SUCCEEDED, e->at);
 }
 
@@ -131,6 +134,7 @@ static void (*const handlers[SC_EV_COUNT])(struct sc_status *s, const struct sc_
     [SC_EV_TASK_PROGRESS] = sc_status_task_progress,
     [SC_EV_JOB_PROGRESS] = sc_status_job_progress,
     [SC_EV_SQL_PROGRESS] = sc_status_sql_progress,
+    [SC_EV_FLOW] = sc_status_flow,
     [SC_EV_STATEMENT] = sc_status_statement,
 };
 

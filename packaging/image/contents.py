@@ -148,7 +148,7 @@ def fill_sparkc(root: Path, binary: Path, library: Path, license_file: Path) -> 
     for path, source in ("usr/bin/sparkc", binary), ("usr/lib/libsparkc.so.0", library):
         output("strip", "--strip-debug", "-o", place(root, path), source)  # flame graphs need the symbol table
     shutil.copy(license_file, place(root, "usr/share/doc/sparkc/copyright"))
-    for name in ("spark-submit", "spark-sql", "pyspark"):
+    for name in ("spark-submit", "spark-sql", "spark-pipelines", "pyspark"):
         place(root, f"usr/bin/{name}").symlink_to("sparkc")
 
 

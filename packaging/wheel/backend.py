@@ -69,7 +69,13 @@ GCC_VERSIONS = {
     39: {"GLIBCXX": (3, 4, 33), "CXXABI": (1, 3, 15), "GCC": (14, 0, 0)},
 }
 # PySpark installs scripts of these names into bin. There, each package would overwrite or remove the other's.
-SPARK_SCRIPTS = {"spark-submit": "submit", "spark-sql": "sql", "pyspark": "shell", "spark-shell": "shell --scala"}
+SPARK_SCRIPTS = {
+    "spark-pipelines": "pipelines",
+    "spark-submit": "submit",
+    "spark-sql": "sql",
+    "pyspark": "shell",
+    "spark-shell": "shell --scala",
+}
 SPARK_SCRIPT = """#!/bin/sh
 sparkc=$(dirname "$(readlink -f "$0")")/../../../bin/sparkc
 [ "$*" != --version ] || exec "$sparkc" --version

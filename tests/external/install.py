@@ -77,6 +77,7 @@ INSTALLERS = {
     ],
     "pyspark35": [check_versions.python_with_spark_3],
     "s3": [servers.minio_program],
+    "pipelines": [servers.delta_class_path, servers.delta_pyspark, servers.iceberg_class_path, servers.iceberg_pyspark],
     "settings": [servers.delta_class_path, servers.delta_pyspark],
     "streaming_examples": [kafka_broker.broker_jars],
     "streaming_import": [servers.iceberg_class_path, servers.iceberg_pyspark],

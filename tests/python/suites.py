@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the tests that come inside the pyspark package against sparkc, and prints how many pass.
 
-A NAME is a suite (doctests, parity, pandas, core, ml, examples), one of its modules (doctests:column, parity:group,
-parity:arrow.arrow, pandas:frame, core:rdd, ml:feature, examples:kmeans), or quick. Without names, all suites run. The
+A NAME is a suite (doctests, parity, pandas, core, ml, pipelines, examples), one of its modules (doctests:column,
+parity:group, parity:arrow.arrow, pandas:frame, core:rdd, ml:feature, examples:kmeans), or quick. Without names, all suites run. The
 examples are those of pyspark.ml; one passes if `sparkc submit` runs it to its end.
 
 Tests in spark-failures.txt do not count: Spark fails them too when they are run this way. Neither do those in
@@ -80,6 +80,8 @@ def modules():
     for path in sorted((UNPACKED / ML_TESTS.replace(".", "/")).glob("test_parity_*.py")):
         if "torch" not in path.stem:  # they require PyTorch
             found["ml:" + path.stem.removeprefix("test_parity_")] = ("unittest", f"{ML_TESTS}.{path.stem}")
+    for path in sorted(UNPACKED.glob("pyspark/pipelines/tests/test_*.py")):
+        found["pipelines:" + path.stem.removeprefix("test_")] = ("unittest", f"pyspark.pipelines.tests.{path.stem}")
     found["ml:cache"] = ("unittest", f"{ML_TESTS}.test_connect_cache")
     found |= {"examples:" + p.stem.removesuffix("_example"): ("example", p.stem) for p in sorted(EXAMPLES.glob("*.py"))}
     return found | {f"pandas:{m}": ("doctest", f"pyspark.pandas.{m}") for m in PANDAS_MODULES}

@@ -466,7 +466,10 @@ def test_templates_give_no_blockers(sandbox):
 
 
 def test_pipelines_and_databricks(sandbox):
-    sandbox.write("a.py", "from pyspark import pipelines as dp\n@dp.table\ndef t(): pass\n")
+    sandbox.write(
+        "a.py", "from pyspark import pipelines as dp\n@dp.table(format='hudi')\n@dp.expect('a', 'b')\ndef t(): pass"
+    )
+    sandbox.write("a.sql", "CREATE STREAMING TABLE t;\nCREATE MATERIALIZED VIEW v AS SELECT no_such(a) FROM t")
     sandbox.write("b.py", "import dlt\n\n@dlt.expect_or_drop('a', 'b')\n@dlt.table\ndef t(): pass\n")
     sandbox.write("c.py", "import dlt\n@dlt.resource\ndef t(): yield 1\ndlt.pipeline('p').run(t)\n")
     sandbox.write("d.py", "def f(self, dbutils):\n    dbutils.fs.ls('/')\n    self.dbutils.secrets.get('a', 'b')\n")
@@ -477,12 +480,13 @@ def test_pipelines_and_databricks(sandbox):
         "h.py", SESSION, "spark.conf.set('spark.jars', f'{d}/kafka-clients-3.7.0.jar,spark-sql-kafka-0-10.jar')"
     )
     assert brief(check(sandbox)) == [
-        "a.py 1 blocker pipelines",
+        "a.py 2 blocker source",
+        "a.py 3 blocker pipelines",
+        "a.sql 2 blocker function",
         "b.py 3 blocker pipelines",
         "d.py 2 warning databricks",
         "e.py 2 warning databricks",
         "f.sql 2 blocker pipelines",
-        "g.sh 1 blocker pipelines",
         "g.sh 2 warning submit",
     ]
 

@@ -232,6 +232,7 @@ STATEMENTS = {
         "VACUUM '/x'": PATHS,
     },
     "CALL": {"CALL lake.system.expire_snapshots('open.i')": PATHS},
+    "DEFINE": {},  # no session runs them
     "GRANT": {
         "SHOW GRANTS ON SERVER": None,
         "GRANT MODIFY ON open.f TO rita": OWNER,
@@ -393,6 +394,7 @@ def test_writers_artifacts_and_the_catalog(rita, tmp_path):
 def test_every_command(rita):
     needs = dict.fromkeys(["register_function", "register_table_function", "register_data_source"], CODE)
     needs |= {"create_resource_profile_command": CODE, "extension": CODE, "write_stream_operation_start": PATHS}
+    needs["pipeline_command"] = PATHS
     free = """sql_command write_operation write_operation_v2 merge_into_table_command create_dataframe_view ml_command
               checkpoint_command remove_cached_remote_relation_command get_resources_command streaming_query_command
               streaming_query_manager_command streaming_query_listener_bus_command""".split()

@@ -471,10 +471,9 @@ def test_errors_in_running_name_their_origin(spark):
 
 
 def test_later_features_are_named(client):
-    for command in ("execute_external_command", "pipeline_command"):
-        stream = client.execute(plan={"command": {command: {}}})[1]
-        assert condition(lambda s=stream: s) == "UNSUPPORTED_FEATURE"
-        assert command in stream.details()
+    stream = client.execute(plan={"command": {"execute_external_command": {}}})[1]
+    assert condition(lambda: stream) == "UNSUPPORTED_FEATURE"
+    assert "execute_external_command" in stream.details()
 
 
 def field(number, value):

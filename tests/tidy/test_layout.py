@@ -44,6 +44,7 @@ DRIVER_ORDER = [
     ["planner", "trial"],
     ["graph", "ml"],
     ["dispatch"],
+    ["pipelines"],
     ["check", "connect"],
 ]
 ORDERS = {"roles/common/": COMMON_ORDER, "roles/driver/": DRIVER_ORDER}

@@ -53,7 +53,7 @@ def installed_files_work(tmp):
     version = (ROOT / "VERSION").read_text().strip()
     assert re.fullmatch(r"[0-9a-f]{12}(-modified)?|unknown", built_commit())
     assert run(home / "bin/sparkc", "version").strip() == f"sparkc {version} (commit {built_commit()})"
-    for link in ("spark-submit", "spark-sql", "pyspark", "spark-shell"):
+    for link in ("spark-submit", "spark-sql", "spark-pipelines", "pyspark", "spark-shell"):
         assert (home / "lib/sparkc/bin" / link).samefile(home / "bin/sparkc")
     (tmp / "a.c").write_text("#include <sparkc.h>\n#include <stdio.h>\nint main(void) { return puts(sparkc_version()) < 0; }\n")
     flags = run("pkg-config", "--define-prefix", "--cflags", "--libs", "sparkc", env={"PKG_CONFIG_PATH": str(home / "lib/pkgconfig")}).split()

@@ -12,6 +12,7 @@ SPARK_WORDS = re.compile(
     \busing \s+ (parquet|delta|orc|csv|json|avro|jdbc|iceberg|hudi|org\.apache\.spark)\b
     | \bstored \s+ as \s+ \w | \blateral \s+ view \b | \bset \s+ spark\. | \badd \s+ jar \b | \btblproperties \b
     | \binsert \s+ overwrite \s+ (table|directory) \b | \b(parquet|delta|orc|csv|json)\.` | \bcache \s+ table \b
+    | \bcreate \s+ (streaming \s+ table|flow) \b
     | \b(distribute|zorder) \s+ by \b | \$\{hive(var|conf):
     | \bcreate \s+ temporary \s+ function \s+ \w+ \s+ as \s+ ['"]
     """

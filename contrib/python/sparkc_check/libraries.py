@@ -31,9 +31,11 @@ DBUTILS = (
 )
 DBUTILS_PARTS = ("credentials", "fs", "jobs", "library", "notebook", "secrets", "widgets")
 PIPELINES = (
-    "sparkc does not run declarative pipelines, which Databricks calls Delta Live Tables.",
-    "Write each table with a DataFrame writer or a streaming query, or use dbt.",
+    "This is of Databricks' Delta Live Tables, and neither Spark's declarative pipelines nor sparkc's have it.",
+    "Use pyspark.pipelines or Spark's SQL for pipelines (docs/pipelines.md), and filters in place of expectations.",
 )
+# What Databricks adds to pyspark.pipelines.
+ONLY_ON_DATABRICKS = re.compile(r"expect\w*|view|read|read_stream|apply_changes\w*|create_auto_cdc_from_snapshot_flow")
 # The members of Databricks' module `dlt`. The package of that name on PyPI, a loader, has none of them.
 DLT_MEMBERS = re.compile(
     r"table|view|read|read_stream|expect\w*|apply_changes\w*|append_flow|create_\w*(table|flow|sink)"
@@ -75,7 +77,8 @@ def refusal_of_jar(name: str) -> tuple[str, str] | None:
 def is_of_pipelines(names: Sequence[str]) -> bool:
     """`names` lead from an imported package."""
     is_dlt = names[0] == "dlt" and len(names) > 1 and bool(DLT_MEMBERS.fullmatch(names[1]))
-    return is_dlt or tuple(names[:2]) == ("pyspark", "pipelines")
+    is_spark = tuple(names[:2]) == ("pyspark", "pipelines") and len(names) > 2
+    return is_dlt or (is_spark and bool(ONLY_ON_DATABRICKS.fullmatch(names[2])))
 
 
 def _calls_mllib_model(names: Sequence[str], cls: str) -> bool:

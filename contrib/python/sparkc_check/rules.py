@@ -223,6 +223,10 @@ class Rules:
             self._setting(call.get(0, "key"), call.get(1, "value"))
         if name in ("config", "setAll"):
             self.maybe_settings(call.get(0, "pairs") or call.keywords.get("map"))
+        if call.callee.names[:2] == ("pyspark", "pipelines"):
+            self.maybe_settings(call.keywords.get("spark_conf"))
+            if isinstance(chosen := call.get(1, "format"), Text):
+                self._use("source", chosen)
         if name in ("SparkSubmitOperator", "SparkSqlOperator"):
             self.maybe_settings(call.keywords.get("conf"))
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from . import java, libraries
+from . import java
 from .project import HOLE, Place, Project, Severity
 
 Word = tuple[str, Place]
@@ -27,7 +27,6 @@ THRIFT_SERVER = (
 )
 # The severity, the rule, the message and the remedy.
 OTHER_COMMANDS: dict[str, tuple[Severity, str, str, str]] = {
-    "spark-pipelines": ("blocker", "pipelines", *libraries.PIPELINES),
     "start-thriftserver.sh": ("warning", "submit", *THRIFT_SERVER),
 }
 WORD_MAX = 1 << 16

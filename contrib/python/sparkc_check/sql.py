@@ -24,8 +24,8 @@ PLACEHOLDER = re.compile(
     re.DOTALL,
 )
 OF_PIPELINE = re.compile(
-    r"(?im)^[ \t]*(CREATE\s+(OR\s+REFRESH\s+)?(TEMPORARY\s+|PRIVATE\s+)?"
-    r"((STREAMING\s+)?LIVE\s+(TABLE|VIEW)|STREAMING\s+TABLE|FLOW)|CREATE\s+OR\s+REFRESH|APPLY\s+CHANGES\s+INTO)\b"
+    r"(?im)^[ \t]*(CREATE\s+(OR\s+REFRESH|PRIVATE|(TEMPORARY\s+)?(STREAMING\s+)?LIVE)|APPLY\s+CHANGES\s+INTO)\b"
+    r"|\bCONSTRAINT\s+\w+\s+EXPECT\b"
 )
 
 

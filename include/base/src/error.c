@@ -124,8 +124,10 @@ size_t sc_error_message(const struct sc_error *e, char *buf, size_t cap) {
             t++;
         }
     }
-    const char *advice = sc_error_param(e, SC_STR(ADVICE));
-    if (advice) {
+    for (uint32_t i = 0; i < e->n_params; i++) {
+        const char *advice = e->params[i].value;
+        if (strcmp(e->params[i].name, ADVICE) != 0)
+            continue;
         SC_PUT_(" ", (size_t)1);
         SC_PUT_(advice, strlen(advice));
     }

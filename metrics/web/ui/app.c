@@ -18,6 +18,7 @@ static const struct page {
     {"/storage/rdd", SC_TAB_STORAGE, sc_ui_dataset_page},
     {"/executors", SC_TAB_EXECUTORS, sc_ui_executors_page},
     {"/environment", SC_TAB_ENVIRONMENT, sc_ui_environment_page},
+    {"/pipelines", SC_TAB_PIPELINES, sc_ui_pipelines_page},
     {"/StreamingQuery", SC_TAB_STREAMING, sc_ui_streams_page},
     {"/StreamingQuery/statistics", SC_TAB_STREAMING, sc_ui_stream_page},
     {"/connect", SC_TAB_CONNECT, sc_ui_sessions_page},

@@ -11,6 +11,7 @@ static const struct {
     [SC_TAB_STORAGE] = {"Storage", "storage"},
     [SC_TAB_EXECUTORS] = {"Executors", "executors"},
     [SC_TAB_STREAMING] = {"Streaming", "StreamingQuery"},
+    [SC_TAB_PIPELINES] = {"Pipelines", "pipelines"},
     [SC_TAB_CONNECT] = {"Connect", "connect"},
     [SC_TAB_THRIFT_SERVER] = {"JDBC/ODBC Server", "sqlserver"},
     [SC_TAB_ENVIRONMENT] = {"Environment", "environment"},
@@ -28,6 +29,8 @@ static const struct {
 static bool has_tab(const struct sc_ui_view *v, enum sc_ui_tab tab) {
     if (tab == SC_TAB_STREAMING)
         return v->tab == tab || sc_collection_size(&v->status->streams);
+    if (tab == SC_TAB_PIPELINES)
+        return v->tab == tab || sc_collection_size(&v->status->flows);
     if (tab == SC_TAB_THRIFT_SERVER)
         return v->tab == tab || v->status->is_thrift_server;
     return tab != SC_TAB_CONNECT || v->tab == tab ||

@@ -13,6 +13,7 @@ enum sc_ui_tab {
     SC_TAB_STORAGE,
     SC_TAB_EXECUTORS,
     SC_TAB_STREAMING,
+    SC_TAB_PIPELINES,
     SC_TAB_CONNECT,
     SC_TAB_THRIFT_SERVER,
     SC_TAB_ENVIRONMENT,
@@ -108,6 +109,7 @@ void sc_ui_executors_page(struct sc_ui_view *v);
 void sc_ui_environment_page(struct sc_ui_view *v);
 void sc_ui_streams_page(struct sc_ui_view *v);
 void sc_ui_stream_page(struct sc_ui_view *v);
+void sc_ui_pipelines_page(struct sc_ui_view *v);
 void sc_ui_sessions_page(struct sc_ui_view *v);
 void sc_ui_session_page(struct sc_ui_view *v);
 

@@ -241,6 +241,14 @@ static void walk_create(struct walk *w, const struct sc_ast_statement *s) {
     walk_query(w, s->create.query);
 }
 
+static void walk_definition(struct walk *w, const struct sc_ast_statement *s) {
+    const struct sc_ast_definition *d = s->definition;
+    walk_create(w, &(struct sc_ast_statement){.at = s->at, .create = d->create});
+    put_table(w, &d->target);
+    if (d->cdc)
+        walk_exprs(w, (const struct sc_ast_expr *[]){d->cdc->sequence, d->cdc->deletes}, d->cdc->deletes ? 2 : 1);
+}
+
 static void walk_insert(struct walk *w, const struct sc_ast_statement *s) {
     for (const struct sc_ast_insert *insert = &s->insert; insert; insert = insert->more) {
         put_table(w, &insert->name);
@@ -285,6 +293,9 @@ static void walk_statement(struct walk *w, const struct sc_ast_statement *s) {
     case SC_S_CREATE_VIEW:
     case SC_S_CREATE_TABLE:
         walk_create(w, s);
+        break;
+    case SC_S_DEFINE:
+        walk_definition(w, s);
         break;
     case SC_S_INSERT:
         walk_insert(w, s);

@@ -129,6 +129,7 @@ struct sc_fact_request {
     bool lasting;                /* the name stands in a view that outlives the session: temporary views and functions do not count */
     bool is_path;                /* parquet.`/x` or an unnamed relation of CREATE VIEW … USING */
     bool needs_versions;         /* its options stand for AS OF or table_changes, and are only for a table format */
+    bool is_stream;         /* it is read as a streaming source */
     uint32_t n_options;
     const struct sc_option *options; /* t WITH (k = v): for this query, on top of the table's own */
     bool is_of_named_catalog;    /* unless a temporary view has the name. Case matters, and several parts begin with the catalog */

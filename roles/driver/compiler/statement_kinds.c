@@ -57,6 +57,9 @@ const char *sc_statement_kind(const struct sc_ast_statement *s) {
         return s->modify.source ? "MERGE" : s->modify.clauses->deletes ? "DELETE" : "UPDATE";
     case SC_S_GRANT:
         return (const char *const[]){"GRANT", "REVOKE", "SHOW GRANTS", "SET OWNER"}[s->grant.action];
+    case SC_S_DEFINE:
+        return (const char *const[]){"CREATE MATERIALIZED VIEW", "CREATE STREAMING TABLE",
+                                     "CREATE FLOW"}[s->definition->what];
     case SC_S_RESOURCES:
         return s->resources.list ? "LIST" : "ADD";
     case SC_S_MAINTAIN:

@@ -148,6 +148,7 @@ struct sc_error *sc_run_check_statement(struct sc_run *x, const struct sc_ast_st
     case SC_S_MODIFY:
     case SC_S_MAINTAIN:
     case SC_S_GRANT:
+    case SC_S_DEFINE:
         return NULL;
     default:
         return unclassified(x);

@@ -7,6 +7,7 @@
 #include "roles/driver/cache/cache.h"
 #include "roles/driver/commands/commands.h"
 #include "roles/driver/compiler/explain.h"
+#include "roles/driver/compiler/statement_kinds.h"
 #include "roles/driver/query/query.h"
 #include "roles/driver/scripting/scripting.h"
 #include "roles/driver/session/catalogs.h"
@@ -112,6 +113,8 @@ static struct sc_error *choose(struct sc_run *x, const struct sc_ast_statement *
         return sc_run_execute(x, s);
     case SC_S_GRANT:
         return sc_run_grant(x, s);
+    case SC_S_DEFINE:
+        return SC_ERR(PIPELINE_DATASET, {"pipelineDatasetType", sc_statement_kind(s) + strlen("CREATE ")});
     case SC_S_SCRIPT:
         return sc_run_script(x, s);
     default:

@@ -8,6 +8,7 @@
 #include "roles/driver/graph/graph.h"
 #include "roles/driver/session/access/rights.h"
 #include "roles/driver/session/languages/python_call.h"
+#include "roles/driver/streaming/query.h"
 #include "roles/driver/tables/files/remote.h"
 
 #define FILE_BYTES_MAX ((uint64_t)16 << 20) /* of a file that goes with a plan */
@@ -41,6 +42,16 @@ static struct sc_error *run_graph_call(struct sc_run *x, const struct sc_fact_re
     return e;
 }
 
+static struct sc_error *find_table(struct sc_run *x, const struct sc_scope *scope, const struct sc_fact_request *what,
+                                   struct sc_fact *ret) {
+    *ret = (struct sc_fact){.what = *what};
+    if (x->s->overlay)
+        SC_TRY(x->s->overlay->find(x->s->overlay, x, ret));
+    if (ret->kind == SC_FACT_ABSENT && what->is_stream)
+        SC_TRY(sc_run_stream_fact(x, ret));
+    return ret->kind == SC_FACT_ABSENT ? sc_catalog_fact(x->s->env.catalog, scope, x->a, &x->r->hold, what, ret) : NULL;
+}
+
 static struct sc_error *answer_each(struct sc_run *x, const struct sc_analysis *an) {
     struct sc_scope scope = x->scope;
     scope.open_arg = x; /* which may be a copy of the statement that began */
@@ -56,7 +67,7 @@ static struct sc_error *answer_each(struct sc_run *x, const struct sc_analysis *
         else if (an->needs[i].is_bytes)
             SC_TRY(read_bytes(x, &an->needs[i], &f));
         else
-            SC_TRY(sc_catalog_fact(x->s->env.catalog, &scope, x->a, &x->r->hold, &an->needs[i], &f));
+            SC_TRY(find_table(x, &scope, &an->needs[i], &f));
         if (f.kind == SC_FACT_RELATION)
             SC_TRY(sc_file_index_attach(x, n_held, &f.relation));
         SC_TRY_ALLOC(sc_vec_push(x->a, &x->facts, f));

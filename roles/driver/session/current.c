@@ -80,6 +80,11 @@ static struct sc_error *name_error(const struct sc_ast_statement *s, enum sc_err
     return sc_error_at(sc_error_new(cls, &(struct sc_param){parameter, name}, 1), s->use.name.at);
 }
 
+struct sc_error *sc_session_set_schema(struct sc_session *s, struct sc_str schema) {
+    s->has_chosen_catalog = true;
+    return choose(s, schema);
+}
+
 struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s) {
     const struct sc_ast_name *n = &s->use.name;
     const bool is_session = n->n == 1 && sc_str_ieqc(n->parts[0], SC_CATALOG_NAME);

@@ -10,6 +10,8 @@
 #include "roles/driver/compiler/parser/ast.h"
 #include "session.h"
 
+struct sc_run;
+
 struct sc_variable {
     struct sc_arena mem;        /* its type, value and default */
     struct sc_var v;
@@ -26,6 +28,12 @@ struct sc_var_scope { /* the session's, or a script block's */
 struct sc_resources { /* of ADD */
     struct sc_arena mem;
     SC_VEC(struct sc_str) paths[SC_RESOURCE_KINDS]; /* absolute */
+};
+
+/* Answers the analyzer's requests for tables before the catalog does, on the statement's thread. */
+struct sc_name_overlay {
+    /* *ret has the request, and stays SC_FACT_ABSENT for a name that is the catalog's. */
+    struct sc_error *(*find)(struct sc_name_overlay *self, struct sc_run *x, struct sc_fact *ret);
 };
 
 struct sc_session {
@@ -51,6 +59,7 @@ struct sc_session {
     const struct sc_vars *params;  /* of the text that EXECUTE IMMEDIATE runs */
     const struct sc_vars *next_params; /* for the next statement alone, which takes them before it can wait */
     struct sc_job_owner *owner;        /* sc_session_set_owner */
+    struct sc_name_overlay *overlay;   /* borrowed, and not copied with the session; may be NULL */
 };
 
 struct sc_result {
@@ -123,6 +132,8 @@ struct sc_error *sc_run_committing(struct sc_run *x, const struct sc_ast_stateme
                                    struct sc_error *(*part)(struct sc_run *x, const struct sc_ast_statement *s));
 
 /* ---- current.c ---- */
+/* `schema` is of sc_session_current_schema. Nothing is checked. */
+struct sc_error *sc_session_set_schema(struct sc_session *s, struct sc_str schema);
 struct sc_error *sc_run_use(struct sc_run *x, const struct sc_ast_statement *s);
 
 /* ---- text.c ---- */

@@ -78,8 +78,7 @@ struct sc_error *sc_session_read_stream(struct sc_session *s, struct sc_datafram
 /* Is df, as sc_session_read_files has made it, the output directory of a streaming query? */
 struct sc_error *sc_session_reads_stream_output(struct sc_session *s, const struct sc_dataframe *df,
                                                 const struct sc_cancel *cancel, bool *ret);
-/* Is it a temporary view of a streaming DataFrame? TABLE_NOT_FOUND if it is nothing. */
-struct sc_error *sc_session_names_stream_view(struct sc_session *s, const struct sc_ast_name *name,
-                                              const struct sc_cancel *cancel, bool *ret);
+/* Answers ret->what, a request for a table as a stream. For a view, *ret stays SC_FACT_ABSENT. */
+struct sc_error *sc_run_stream_fact(struct sc_run *x, struct sc_fact *ret);
 
 #endif

@@ -26,7 +26,7 @@ static const struct sc_provider unbound = {.scan = refuse_scan};
 static struct sc_error *choose_kind(struct sc_run *x, struct sc_stream_input *input) {
     const struct sc_stream_read *from = &input->read;
     SC_TRY(sc_run_check_server(x, SC_PRIVILEGE_USE_PATHS, "for streams"));
-    if (!input->read.table.n) {
+    if (!input->table) {
         const struct sc_table given = {.format = from->format,
                                        .options = (struct sc_option *)(uintptr_t)from->options, /* not written */
                                        .n_options = from->n_options};
@@ -34,12 +34,6 @@ static struct sc_error *choose_kind(struct sc_run *x, struct sc_stream_input *in
         input->kind = sc_provider_of(x->s, input->read.format, SC_USE_SOURCE)->source;
         return NULL;
     }
-    if (input->read.schema && input->read.schema->n_fields)
-        return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot read the table"}, {"reason", "it has its own schema"});
-    SC_TRY(sc_run_find(x, &input->read.table, &input->table));
-    if (input->table->is_view)
-        return SC_ERR(UNSUPPORTED_FEATURE,
-                      {"feature", "readStream.table on a view that is not a temporary one of a stream"});
     SC_TRY(
         sc_table_check_use(x, SC_USE_READS, input->table, (struct sc_option_list){from->options, from->n_options}, ""));
     input->kind = sc_provider_of(x->s, input->table->format, SC_USE_TABLE)->table_source;
@@ -48,31 +42,53 @@ static struct sc_error *choose_kind(struct sc_run *x, struct sc_stream_input *in
                : SC_ERR(UNSUPPORTED_FEATURE, {"feature", "streaming from a table that does not consist of files"});
 }
 
-static struct sc_error *describe(struct sc_session *s, struct sc_dataframe *df, struct sc_stream_input *input,
-                                 const struct sc_cancel *cancel) {
-    struct sc_result statement = {.hold = df->hold, .cancel = cancel};
-    struct sc_run x;
-    SC_TRY(sc_run_begin(s, &statement, &df->shared.mem, SC_STR(""), &x));
-    struct sc_error *e = choose_kind(&x, input);
-    if (!e)
-        e = input->kind->describe(&x, input);
-    sc_run_end(&x, e);
-    df->hold = statement.hold;
-    return e;
-}
-
-struct sc_error *sc_session_read_stream(struct sc_session *s, struct sc_dataframe *df,
-                                        const struct sc_stream_read *from, const struct sc_cancel *cancel) {
-    struct sc_stream_input *input = SC_NEW(&df->shared.mem, struct sc_stream_input);
-    SC_TRY_ALLOC(input);
-    input->read = *from;
-    SC_TRY(describe(s, df, input, cancel));
+static struct sc_error *describe(struct sc_run *x, struct sc_stream_input *input) {
+    SC_TRY(choose_kind(x, input));
+    SC_TRY(input->kind->describe(x, input));
     if (!input->relation.format.n)
         input->relation.format = SC_STR("stream");
     input->relation.analyzed_rows = ASSUMED_ROWS;
     input->relation.backing.provider = &unbound;
     input->relation.backing.stream = input;
-    return sc_session_analyze_leaf(s, df, &input->relation, cancel);
+    return NULL;
+}
+
+struct sc_error *sc_session_read_stream(struct sc_session *s, struct sc_dataframe *df,
+                                        const struct sc_stream_read *from, const struct sc_cancel *cancel) {
+    struct sc_stream_input *input = SC_NEW(&df->shared.mem, struct sc_stream_input);
+    struct sc_result statement = {.hold = df->hold, .cancel = cancel};
+    struct sc_run x;
+    SC_TRY_ALLOC(input);
+    input->read = *from;
+    SC_TRY(sc_run_begin(s, &statement, &df->shared.mem, SC_STR(""), &x));
+    struct sc_error *e = describe(&x, input);
+    sc_run_end(&x, e);
+    df->hold = statement.hold;
+    return e ? e : sc_session_analyze_leaf(s, df, &input->relation, cancel);
+}
+
+struct sc_error *sc_run_stream_fact(struct sc_run *x, struct sc_fact *ret) {
+    const struct sc_fact_request *what = &ret->what;
+    struct sc_name_parts name = {0};
+    struct sc_stream_input *input = SC_NEW(x->a, struct sc_stream_input);
+    SC_TRY_ALLOC(input);
+    if (what->lasting)
+        return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "STREAM in a view or a function that is not temporary"});
+    SC_TRY(sc_name_append(x->a, &name, sc_request_name(what)));
+    input->read = (struct sc_stream_read){
+        .table = {.n = name.n, .parts = name.v}, .options = what->options, .n_options = what->n_options};
+    const struct sc_str current = x->scope.schema;
+    x->scope.schema = what->schema;
+    struct sc_error *e = sc_run_find(x, &input->read.table, &input->table);
+    x->scope.schema = current;
+    SC_TRY(e);
+    if (input->table->is_view)
+        return NULL;
+    SC_TRY(describe(x, input));
+    ret->kind = SC_FACT_RELATION;
+    ret->relation = &input->relation;
+    ret->of_session = true; /* a plan that is kept must not ask again, which would make another source */
+    return NULL;
 }
 
 bool sc_dataframe_is_streaming(const struct sc_dataframe *df) {
@@ -96,27 +112,4 @@ struct sc_error *sc_session_reads_stream_output(struct sc_session *s, const stru
     struct output_probe probe = {df->tree->kind == SC_R_RELATION ? df->tree->relation->backing.table : NULL, ret};
     *ret = false;
     return probe.table ? sc_session_statement(s, cancel, SC_STR(""), probe_output, &probe) : NULL;
-}
-
-struct view_probe {
-    const struct sc_ast_name *name;
-    bool *is_stream;
-};
-
-static struct sc_error *probe_view(struct sc_run *x, void *arg) {
-    const struct view_probe *probe = arg;
-    const struct sc_table *t;
-    const struct sc_logical *plan;
-    SC_TRY(sc_run_find(x, probe->name, &t));
-    if (!t->is_view || !t->temporary)
-        return NULL;
-    SC_TRY(sc_run_analyze_whole(x, t, &plan));
-    *probe->is_stream = sc_reads_stream(plan);
-    return NULL;
-}
-
-struct sc_error *sc_session_names_stream_view(struct sc_session *s, const struct sc_ast_name *name,
-                                              const struct sc_cancel *cancel, bool *ret) {
-    *ret = false;
-    return sc_session_statement(s, cancel, SC_STR(""), probe_view, &(struct view_probe){name, ret});
 }

@@ -20,6 +20,7 @@ struct sc_stream_spec {
     const struct sc_str *partition_by;
     const struct sc_ast_name *cluster_by; /* for the definition of a new table */
     uint32_t n_options, n_partition_by, n_cluster_by;
+    uint32_t n_flows; /* of a pipeline, that write to the table in turns; 0: the query is none of a pipeline */
     enum sc_output_mode mode;
     enum sc_trigger trigger;
     sc_ms interval_ms; /* 0: as fast as possible */

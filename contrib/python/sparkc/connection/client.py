@@ -84,7 +84,8 @@ def _outlives_its_input(command: Any) -> bool:
         return not command.checkpoint_command.eager
     if kind == "sql_command":
         return not versions.IS_SPARK_3 and command.sql_command.input.HasField("with_relations")
-    return kind in ("create_dataframe_view", "register_function", "register_table_function", STREAMING[0])
+    keeping = ("create_dataframe_view", "register_function", "register_table_function", "pipeline_command")
+    return kind in (*keeping, STREAMING[0])
 
 
 class Client(stock.SparkConnectClient):  # type: ignore[misc, name-defined]
@@ -108,6 +109,12 @@ class Client(stock.SparkConnectClient):  # type: ignore[misc, name-defined]
 
     def __reduce__(self) -> NoReturn:
         raise driver_only()
+
+    @property
+    def defines_pipeline(self) -> bool:
+        """Its DataFrames cannot be analyzed yet, because they read tables that the run will create."""
+        extensions = getattr(self.thread_local, "user_context_extensions", ())
+        return any(extension.type_url.endswith(".PipelineAnalysisContext") for _, extension in extensions)
 
     # ---- settings ----
 

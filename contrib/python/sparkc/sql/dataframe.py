@@ -140,14 +140,18 @@ def _analyze(plan: Any, client: Client) -> Any:
     return _Kept(plan, client, DATA_WEIGHT if kind in DATA else max(map(_weight, _inputs(plan)), default=1))
 
 
+def _is_eager(session: Any) -> bool:
+    client = getattr(session, "_client", None)
+    return isinstance(client, Client) and not client.defines_pipeline
+
+
 def analyzing(initialize: Callable[..., None]) -> Callable[..., None]:
     def __init__(self: Any, plan: Any, session: Any) -> None:
         if "_plan" in vars(self):  # PySpark 4.0 initializes twice
             return
         initialize(self, plan, session)
-        client = getattr(session, "_client", None)
-        if isinstance(client, Client) and not _thread.in_action and not _cannot_fail(plan):
-            self._plan = _analyze(plan, client)
+        if _is_eager(session) and not _thread.in_action and not _cannot_fail(plan):
+            self._plan = _analyze(plan, session._client)
 
     return __init__
 
@@ -204,7 +208,7 @@ def _owned(df: Any, column: Any) -> Any:
 
 
 def _is_ours(df: Any) -> bool:
-    return isinstance(getattr(vars(df).get("_session"), "_client", None), Client)
+    return _is_eager(vars(df).get("_session"))
 
 
 def with_owned_attributes(get_attribute: Callable[[Any, str], Any]) -> Callable[[Any, str], Any]:

@@ -3,6 +3,7 @@
 #include "roles/common/formats/names.h"
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/storage/path.h"
+#include "roles/driver/compiler/subplan.h"
 #include "roles/driver/compiler/logical.h"
 #include "roles/driver/compiler/python.h"
 #include "roles/driver/session/access/rights.h"
@@ -193,6 +194,7 @@ static struct sc_error *create_view(struct sc_run *x, const struct sc_ast_create
     SC_TRY(sc_run_analyze_view(x, q, &analysis));
     const struct sc_logical *plan = analysis.plan;
     if (!c->temporary) SC_TRY(sc_run_check_lasting(x, "VIEW", sc_table_name(x->a, &t), c->name.at));
+    if (!c->temporary && sc_reads_stream(plan)) return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "a view of a stream that is not temporary"});
     if (c->n_columns && c->n_columns != plan->n_out) return mismatch(x, c, plan, &t);
     SC_TRY(sc_run_view_columns(x, c->n_columns ? c->columns : NULL, plan, c->name.at, &t));
     t.is_view = true;

@@ -49,7 +49,7 @@ static struct sc_error *name_catalog(struct sc_an *an, struct sc_name_parts *nam
 
 struct sc_error *sc_an_request(struct sc_an *an, const struct sc_around *around, const struct sc_ast_rel *r, struct sc_fact_request *ret) {
     struct sc_name_parts name = {r->table.name.parts, r->table.name.n};
-    *ret = (struct sc_fact_request){.schema = around->schema, .lasting = around->lasting, .definer = around->definer, .n_options = r->table.n_options, .options = r->table.options};
+    *ret = (struct sc_fact_request){.schema = around->schema, .lasting = around->lasting, .definer = around->definer, .n_options = r->table.n_options, .options = r->table.options, .is_stream = r->table.is_stream};
     ret->is_path = (name.n == 2 && sc_format_find(name.v[0]) != NULL) || sc_names_table_path(name.v, name.n);
     if (!ret->is_path) SC_TRY(name_catalog(an, &name, ret));
     if (name.n > 3 && !ret->is_of_named_catalog && !(name.n == 4 && sc_is_table_selector(name.v[3])))
@@ -70,7 +70,7 @@ static bool same_options(const struct sc_fact_request *x, const struct sc_fact_r
 
 bool sc_an_same_request(const struct sc_fact_request *x, const struct sc_fact_request *y) {
     if (x->n_parts != y->n_parts || x->is_path != y->is_path || x->is_routine != y->is_routine || x->lasting != y->lasting || !same_options(x, y)) return false;
-    if (!x->graph != !y->graph || !sc_str_eq(x->definer, y->definer)) return false;
+    if (!x->graph != !y->graph || x->is_stream != y->is_stream || !sc_str_eq(x->definer, y->definer)) return false;
     if (x->is_bytes || y->is_bytes) return x->is_bytes == y->is_bytes && x->is_python_call == y->is_python_call && sc_str_eq(x->parts[2], y->parts[2]);
     if (x->n_parts == 1 && !sc_str_ieq(x->schema, y->schema)) return false;
     if (x->is_path) return sc_str_ieq(x->parts[1], y->parts[1]) && sc_str_eq(x->parts[2], y->parts[2]);

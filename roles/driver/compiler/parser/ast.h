@@ -290,6 +290,7 @@ struct sc_ast_rel {
             const struct sc_option *options;
             const struct sc_ast_expr *version, *timestamp; /* VERSION AS OF, TIMESTAMP AS OF */
             bool reads_changes;               /* it stands for a call of table_changes */
+            bool is_stream; /* STREAM t, or readStream.table */
         } table;
         const struct sc_ast_query *query;
         const struct sc_resolved *resolved;
@@ -421,6 +422,7 @@ enum sc_ast_statement_kind {
     SC_S_MAINTAIN,  /* OPTIMIZE, REORG, RESTORE, VACUUM, GENERATE */
     SC_S_CALL,      /* of a procedure */
     SC_S_GRANT,     /* also REVOKE, SHOW GRANTS and ALTER … OWNER TO */
+    SC_S_DEFINE,    /* a dataset or a flow of a pipeline */
     SC_S_KIND_COUNT
 };
 
@@ -719,6 +721,25 @@ struct sc_ast_create {
     bool is_metric;                 /* WITH METRICS: there is no query, and query_text is YAML */
 };
 
+struct sc_ast_selection { /* of columns; n 0: all */
+    uint32_t n;
+    const struct sc_str *names;
+    bool is_exclusive; /* * EXCEPT (…) */
+};
+
+struct sc_ast_cdc { /* AUTO CDC */
+    struct sc_ast_selection keys, stored, tracked;
+    const struct sc_ast_expr *sequence, *deletes;
+    bool keeps_history; /* SCD TYPE 2 */
+};
+
+struct sc_ast_definition {
+    enum { SC_DEFINE_MATERIALIZED_VIEW, SC_DEFINE_STREAMING_TABLE, SC_DEFINE_FLOW } what;
+    struct sc_ast_create create; /* a flow has only a name, a comment and a query */
+    struct sc_ast_name target;   /* of a flow */
+    const struct sc_ast_cdc *cdc; /* NULL: none. Its source is the query */
+};
+
 struct sc_ast_function { /* CREATE FUNCTION */
     struct sc_ast_name name;
     bool or_replace, if_not_exists, temporary;
@@ -811,6 +832,7 @@ struct sc_ast_statement {
         struct sc_ast_procedure_call call;
         struct sc_ast_load load;
         struct sc_ast_grant grant;
+        const struct sc_ast_definition *definition;
         struct sc_ast_resources resources;
         struct {
             struct sc_ast_name name;     /* n 0: ANALYZE TABLES, of `schema` */

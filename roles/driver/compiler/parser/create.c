@@ -145,7 +145,7 @@ struct sc_error *sc_p_convert(struct sc_parser *p, struct sc_ast_statement *s) {
     return sc_p_take_kw2(p, SC_KW_PARTITIONED, SC_KW_BY) ? sc_p_columns(p, true, &c->partition_columns, &c->n_partition_columns) : NULL;
 }
 
-static struct sc_error *create_table(struct sc_parser *p, struct sc_ast_create *c) {
+struct sc_error *sc_p_table_definition(struct sc_parser *p, struct sc_ast_create *c) {
     struct sc_p_storage storage = {0};
     bool more;
     SC_TRY(if_not_exists(p, &c->if_not_exists));
@@ -257,6 +257,7 @@ static struct sc_error *temporary_table(struct sc_parser *p, uint32_t from, stru
 struct sc_error *sc_p_create(struct sc_parser *p, struct sc_ast_statement *s) {
     struct sc_ast_create *c = &s->create;
     uint32_t from = p->at;
+    if (sc_p_begins_definition(p)) return sc_p_definition(p, s);
     c->must_exist = c->or_replace = sc_p_is_kw(p, SC_KW_REPLACE);
     sc_p_next(p);
     c->or_replace |= sc_p_take_kw2(p, SC_KW_OR, SC_KW_REPLACE);
@@ -271,7 +272,7 @@ struct sc_error *sc_p_create(struct sc_parser *p, struct sc_ast_statement *s) {
     }
     if (k == SC_KW_TABLE && !c->global) {
         s->kind = SC_S_CREATE_TABLE;
-        SC_TRY(create_table(p, c));
+        SC_TRY(sc_p_table_definition(p, c));
         if (c->temporary) return temporary_table(p, from, s);
         c->redefines = c->or_replace;
         return NULL;
@@ -280,8 +281,6 @@ struct sc_error *sc_p_create(struct sc_parser *p, struct sc_ast_statement *s) {
         s->kind = SC_S_CREATE_SCHEMA;
         return create_schema(p, c);
     }
-    if (k == SC_KW_MATERIALIZED || k == SC_KW_STREAMING)
-        return sc_error_at(SC_ERR(PIPELINE_DATASET, {"pipelineDatasetType", k == SC_KW_STREAMING ? "STREAMING TABLE" : "MATERIALIZED VIEW"}), sc_p_place(p, from));
     if (k == SC_KW_FUNCTION || k == SC_KW_INDEX || k == SC_KW_TABLE)
         return sc_error_at(SC_ERR(UNSUPPORTED_FEATURE, {"feature", SC_F("the statement " SC_STR_FMT, SC_STR_ARG(sc_p_source(p, from)))}),
                            sc_p_place(p, from));

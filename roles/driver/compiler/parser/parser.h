@@ -181,6 +181,9 @@ struct sc_error *sc_p_native_alter(const struct sc_parser *p, bool of_partition)
 bool sc_p_take_schema(struct sc_parser *p); /* SCHEMA, DATABASE, NAMESPACE */
 bool sc_p_take_if_exists(struct sc_parser *p);
 struct sc_error *sc_p_create(struct sc_parser *p, struct sc_ast_statement *ret);
+struct sc_error *sc_p_table_definition(struct sc_parser *p, struct sc_ast_create *c); /* behind CREATE TABLE */
+bool sc_p_begins_definition(const struct sc_parser *p); /* pipelines/definitions.c */
+struct sc_error *sc_p_definition(struct sc_parser *p, struct sc_ast_statement *s);
 struct sc_error *sc_p_convert(struct sc_parser *p, struct sc_ast_statement *ret);
 /* a int NOT NULL COMMENT 'x', or without a type for a view that is a query; and a list of them in parentheses */
 struct sc_error *sc_p_column(struct sc_parser *p, bool typed, struct sc_ast_column *ret);

@@ -198,6 +198,7 @@ static struct sc_error *stream(struct sc_parser *p, uint32_t from, struct sc_ast
     const bool is_enclosed = sc_p_take(p, SC_TK_LPAREN);
     SC_TRY(table(p, from, ret));
     if (is_enclosed) SC_TRY(sc_p_expect(p, SC_TK_RPAREN));
+    (*ret)->table.is_stream = true;
     SC_TRY(above_stream(p, from, ret));
     (*ret)->streaming.is_source = true;
     return NULL;

@@ -110,12 +110,17 @@ static struct sc_error *send_unlocked(struct sc_request *r, Connect__ExecutePlan
     return sc_operation_send(r, response, NULL, NULL);
 }
 
-static struct sc_error *sql_command(struct sc_request *r, const Connect__SqlCommand *m) {
+static struct sc_error *sql_command(struct sc_request *r, const Connect__UserContext *user,
+                                    const Connect__SqlCommand *m) {
     Connect__ExecutePlanResponse response = CONNECT__EXECUTE_PLAN_RESPONSE__INIT;
     Connect__ExecutePlanResponse__SqlCommandResult result = CONNECT__EXECUTE_PLAN_RESPONSE__SQL_COMMAND_RESULT__INIT;
     Connect__Relation *input;
     SC_TRY(sql_input(&r->mem, m, &input));
-    SC_TRY(run_sql(r, input, &result.relation));
+    bool is_deferred;
+    SC_TRY(sc_pipelines_screen_sql(r, user, sql_text(input), &is_deferred));
+    result.relation = input;
+    if (!is_deferred)
+        SC_TRY(run_sql(r, input, &result.relation));
     response.response_type_case = RESPONSE(SQL_COMMAND_RESULT);
     response.sql_command_result = &result;
     return send_unlocked(r, &response);
@@ -194,7 +199,6 @@ static struct sc_error *unsupported(const Connect__Command *m) {
     } features[] = {
         {COMMAND(CREATE_RESOURCE_PROFILE_COMMAND), "resource profiles"},
         {COMMAND(EXECUTE_EXTERNAL_COMMAND), "external command runners"},
-        {COMMAND(PIPELINE_COMMAND), "declarative pipelines"},
         {COMMAND(EXTENSION), "Spark Connect extensions"},
     };
     const char *name = sc_wire_case_name(&m->base, m->command_type_case), *feature = "the command";
@@ -239,6 +243,8 @@ static struct sc_error *check_command(struct sc_request *r, const Connect__Comma
         if (m->write_stream_operation_start->foreach_batch || m->write_stream_operation_start->foreach_writer)
             SC_TRY(sc_request_check(r, SC_PRIVILEGE_RUN_CODE, "for foreach and foreachBatch"));
         return sc_request_check(r, SC_PRIVILEGE_USE_PATHS, "for streams");
+    case COMMAND(PIPELINE_COMMAND):
+        return sc_request_check(r, SC_PRIVILEGE_USE_PATHS, "for pipelines");
     case COMMAND(EXTENSION):
         if (sc_change_extension_of(m->extension, false))
             return NULL;
@@ -248,10 +254,11 @@ static struct sc_error *check_command(struct sc_request *r, const Connect__Comma
     }
 }
 
-static struct sc_error *command(struct sc_request *r, const Connect__Command *m, struct sc_dataframe **ret_observed) {
+static struct sc_error *command(struct sc_request *r, const Connect__UserContext *user, const Connect__Command *m,
+                                struct sc_dataframe **ret_observed) {
     switch (m->command_type_case) {
     case COMMAND(SQL_COMMAND):
-        return sql_command(r, m->sql_command);
+        return sql_command(r, user, m->sql_command);
     case COMMAND(WRITE_OPERATION):
         return changed(r, sc_connect_write(&r->planner, m->write_operation, ret_observed));
     case COMMAND(WRITE_OPERATION_V2):
@@ -296,6 +303,8 @@ static bool unlocked_command(struct sc_request *r, const Connect__Command *m, st
         *ret = sc_streams_manager_command(r, m->streaming_query_manager_command);
     else if (which == COMMAND(STREAMING_QUERY_LISTENER_BUS_COMMAND))
         *ret = sc_streams_listen(r, m->streaming_query_listener_bus_command);
+    else if (which == COMMAND(PIPELINE_COMMAND))
+        *ret = sc_pipelines_command(r, m->pipeline_command);
     else if (which == COMMAND(EXTENSION) && sc_command_extension_of(m->extension))
         *ret = sc_command_extension_of(m->extension)(r, m->extension);
     else
@@ -353,7 +362,7 @@ static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlan
     sc_request_begin_execution(r, plan);
     SC_TRY(sc_request_plan(r));
     sc_action_begin(action, r->session->sql, r->cancel);
-    e = plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND ? command(r, plan->command, &df)
+    e = plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND ? command(r, m->user_context, plan->command, &df)
                                                              : relation(r, m, plan->root, &df);
     if (e) {
         report_failed_action(r, plan, e);

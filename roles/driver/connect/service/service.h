@@ -97,6 +97,7 @@ struct sc_connect_session {
     struct sc_buf host_record;   /* of a guest: the last fields of python_record */
     SC_VEC(const struct sc_python_function *) functions;
     struct sc_session_models models;
+    struct sc_session_pipeline *pipelines;
 
     /* Under the server's mutex. */
     struct sc_connect_session *next; /* in its bucket */
@@ -219,7 +220,11 @@ struct sc_error *sc_request_check(struct sc_request *r, enum sc_privilege privil
 void sc_connect_expire(struct sc_connect *c, bool all);
 /* A registered copy of r->session, which does not expire. `id` NULL: a new one. It releases the session's lock. */
 struct sc_error *sc_request_fork_session(struct sc_request *r, const char *id, struct sc_connect_session **ret);
-/* Likewise, a session without any state. */
+/* With the lock: a copy of r->session->sql for another thread, with the engine's own runner. It borrows `a` and
+ * *python. The caller frees *ret, also after an error. */
+struct sc_error *sc_request_copy_session(struct sc_request *r, struct sc_arena *a, struct sc_python_session *python,
+                                         struct sc_session **ret);
+/* As sc_request_fork_session, a session without any state. */
 struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, bool is_verified, const char *address,
                                         struct sc_connect_session **ret);
 enum sc_fork_end {
@@ -365,6 +370,16 @@ const struct sc_connect_session *sc_streams_starter(const struct sc_connect_sess
 void sc_streams_cancel(struct sc_connect_session *s);
 /* Stops them, waits for their ends and frees them. */
 void sc_streams_free(struct sc_connect_session *s);
+
+/* ---- pipelines/ ---- */
+
+struct sc_error *sc_pipelines_command(struct sc_request *r,
+                                      ProtobufCBinaryData packed); /* without the session's lock */
+/* With the lock, for spark.sql. While a pipeline is being defined, commands are refused, and a flow's query is
+ * deferred: its tables may not exist before the run. */
+struct sc_error *sc_pipelines_screen_sql(struct sc_request *r, const Connect__UserContext *user, struct sc_str text,
+                                         bool *ret_is_deferred);
+void sc_pipelines_free(struct sc_connect_session *s);
 
 /* ---- ml/: these need the session's lock, or a session that nobody else has ---- */
 

@@ -161,6 +161,7 @@ static void evict_state(struct sc_runner *runner, const char *run_id) {
 
 static void session_free(struct sc_connect_session *s) {
     sc_streams_free(s);
+    sc_pipelines_free(s);
     sc_models_clear(&s->models);
     sc_plan_cache_free(s->plans);
     sc_session_free(s->sql);
@@ -425,6 +426,20 @@ struct sc_error *sc_rpc_clone_session(struct sc_request *r, const Connect__Clone
 
 struct sc_error *sc_request_fork_session(struct sc_request *r, const char *id, struct sc_connect_session **ret) {
     return clone_session(r, id, ret);
+}
+
+struct sc_error *sc_request_copy_session(struct sc_request *r, struct sc_arena *a, struct sc_python_session *python,
+                                         struct sc_session **ret) {
+    struct sc_session_env env = r->server->options.env;
+    env.is_verified = r->session->owner.proof;
+    if (*r->session->user)
+        SC_TRY_ALLOC((env.user = sc_arena_str(a, sc_str_c(r->session->user))).p);
+    SC_TRY(sc_python_state_copy(r->session, a, python));
+    SC_TRY(sc_session_new(&env, ret));
+    sc_session_set_python(*ret, python);
+    SC_TRY(sc_session_copy_state(r->session->sql, *ret));
+    const char *pool = r->owner.properties.pool;
+    return pool ? sc_session_set(*ret, sc_str_c(sc_conf_info(SC_K_SCHEDULER_POOL)->key), sc_str_c(pool)) : NULL;
 }
 
 struct sc_error *sc_connect_add_session(struct sc_connect *c, const char *user, bool is_verified, const char *address,

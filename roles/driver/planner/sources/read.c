@@ -40,17 +40,16 @@ struct sc_error *sc_plan_identifier(struct sc_df_planner *p, const char *text, s
     return ret->n ? NULL : SC_ERR(INVALID_PLAN, {"reason", "a table, schema or function has no name"});
 }
 
-static struct sc_error *read_table(struct sc_df_planner *p, const Connect__Read__NamedTable *m,
-                                   const struct sc_ast_rel **ret) {
-    struct sc_plan_options options = {0};
-    struct sc_ast_name name;
-    SC_TRY(sc_plan_identifier(p, m->unparsed_identifier, &name));
-    name.at = (struct sc_error_place){0};
-    SC_PLAN_OPTIONS(p, &options, m->options, m->n_options);
-    const struct sc_ast_rel table = {.kind = SC_R_TABLE,
-                                     .table = {.name = name, .options = options.v, .n_options = (uint32_t)options.n}};
+static struct sc_error *read_table(struct sc_df_planner *p, const char *text, const struct sc_option *options,
+                                   size_t n_options, bool is_stream, const struct sc_ast_rel **ret) {
+    struct sc_ast_rel table = {.kind = SC_R_TABLE,
+                               .table = {.options = options, .n_options = (uint32_t)n_options, .is_stream = is_stream}};
+    SC_TRY(sc_plan_identifier(p, text, &table.table.name));
+    table.table.name.at = (struct sc_error_place){0};
     *ret = sc_tree_rel(p, table);
-    return NULL;
+    if (*ret && is_stream)
+        *ret = sc_tree_rel(p, (struct sc_ast_rel){.kind = SC_R_STREAMING, .streaming = {*ret, .is_source = true}});
+    return sc_tree_error(p);
 }
 
 bool sc_plan_path_overrides_option(const struct sc_df_planner *p) {
@@ -108,29 +107,13 @@ static struct sc_error *source_name(struct sc_df_planner *p, const char *text, s
 }
 
 static struct sc_error *open_stream(struct sc_df_planner *p, const Connect__Read *m, struct sc_dataframe *df) {
-    struct sc_stream_read from = {0};
     struct sc_file_source source = {0};
-    struct sc_plan_options options = {0};
-    if (m->read_type_case == CONNECT__READ__READ_TYPE_NAMED_TABLE) {
-        SC_TRY(sc_plan_identifier(p, m->named_table->unparsed_identifier, &from.table));
-        from.table.at = (struct sc_error_place){0};
-        SC_PLAN_OPTIONS(p, &options, m->named_table->options, m->named_table->n_options);
-        from.options = options.v;
-        from.n_options = (uint32_t)options.n;
-    } else {
-        SC_TRY(describe_files(p, m->data_source, &source));
-        if (source.n_paths > 1)
-            return SC_ERR(INVALID_PLAN, {"reason", "a streaming source has more than one path"});
-        from =
-            (struct sc_stream_read){source.format, .path = source.n_paths ? source.paths[0] : SC_STR(""),
-                                    .schema = source.schema, .options = source.options, .n_options = source.n_options};
-        if (sc_path_is_table_name(from.format, from.path)) {
-            SC_TRY(sc_plan_identifier(p, from.path.p, &from.table));
-            from.table.at = (struct sc_error_place){0};
-            from.path = SC_STR("");
-        }
-        SC_TRY(source_name(p, m->data_source->source_name, &from.name));
-    }
+    SC_TRY(describe_files(p, m->data_source, &source));
+    if (source.n_paths > 1)
+        return SC_ERR(INVALID_PLAN, {"reason", "a streaming source has more than one path"});
+    struct sc_stream_read from = {source.format, .path = source.n_paths ? source.paths[0] : SC_STR(""),
+                                  .schema = source.schema, .options = source.options, .n_options = source.n_options};
+    SC_TRY(source_name(p, m->data_source->source_name, &from.name));
     SC_TRY(sc_tree_error(p));
     return sc_session_read_stream(p->session, df, &from, p->cancel);
 }
@@ -180,10 +163,9 @@ static struct sc_error *read_leaf(struct sc_df_planner *p, const Connect__Read *
 }
 
 /* *ret is NULL unless the path of load() is the name of a table. */
-static struct sc_error *read_path_as_name(struct sc_df_planner *p, const Connect__Read__DataSource *m,
+static struct sc_error *read_path_as_name(struct sc_df_planner *p, const Connect__Read__DataSource *m, bool is_stream,
                                           const struct sc_ast_rel **ret) {
     struct sc_file_source source = {0};
-    struct sc_ast_rel table = {.kind = SC_R_TABLE};
     const char *usual = sc_conf_shown(sc_session_conf(p->session), SC_STR("spark.sql.sources.default"));
     *ret = NULL;
     if (!sc_table_format_has(sc_str_c(m->format && *m->format ? m->format : usual), SC_TABLE_SELECTORS))
@@ -193,26 +175,17 @@ static struct sc_error *read_path_as_name(struct sc_df_planner *p, const Connect
         return NULL;
     if (source.schema && source.schema->n_fields)
         return SC_ERR(INVALID_ARGUMENT, {"what", "Cannot read the table"}, {"reason", "it has its own schema"});
-    SC_TRY(sc_plan_identifier(p, source.paths[0].p, &table.table.name));
-    table.table.name.at = (struct sc_error_place){0};
-    table.table.options = source.options;
-    table.table.n_options = source.n_options;
-    *ret = sc_tree_rel(p, table);
-    return sc_tree_error(p);
+    return read_table(p, source.paths[0].p, source.options, source.n_options, is_stream, ret);
 }
 
 struct sc_error *sc_plan_read(struct sc_df_planner *p, const Connect__Read *m, const struct sc_ast_rel **ret) {
-    bool is_plain_name = m->read_type_case == CONNECT__READ__READ_TYPE_NAMED_TABLE;
-    if (is_plain_name && m->is_streaming) {
-        struct sc_ast_name name;
-        SC_TRY(sc_plan_identifier(p, m->named_table->unparsed_identifier, &name));
-        name.at = (struct sc_error_place){0};
-        SC_TRY(sc_session_names_stream_view(p->session, &name, p->cancel, &is_plain_name));
+    if (m->read_type_case == CONNECT__READ__READ_TYPE_NAMED_TABLE) {
+        struct sc_plan_options options = {0};
+        SC_PLAN_OPTIONS(p, &options, m->named_table->options, m->named_table->n_options);
+        return read_table(p, m->named_table->unparsed_identifier, options.v, options.n, m->is_streaming, ret);
     }
-    if (is_plain_name)
-        return read_table(p, m->named_table, ret);
-    if (m->read_type_case == CONNECT__READ__READ_TYPE_DATA_SOURCE && !m->is_streaming) {
-        SC_TRY(read_path_as_name(p, m->data_source, ret));
+    if (m->read_type_case == CONNECT__READ__READ_TYPE_DATA_SOURCE) {
+        SC_TRY(read_path_as_name(p, m->data_source, m->is_streaming, ret));
         if (*ret)
             return NULL;
     }

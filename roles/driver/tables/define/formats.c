@@ -125,6 +125,18 @@ struct sc_error *sc_run_make_entry(struct sc_run *x, const struct sc_table *t, s
     return NULL;
 }
 
+/* A writer that is killed in its first commit leaves the log's directory, at most with a temporary file. */
+static struct sc_error *is_leftover(struct sc_arena *a, const struct sc_storage *storage,
+                                    const struct sc_file_info *entry, bool *ret) {
+    struct sc_listing inside = {0};
+    *ret = entry->is_dir;
+    if (entry->is_dir && !sc_directory_is_staging(entry))
+        SC_TRY(sc_list_if_exists(a, storage, entry->path, &inside.v, &inside.n));
+    for (size_t i = 0; i < inside.n; i++)
+        *ret &= *sc_path_base(inside.v[i].path).p == '.' && sc_str_ends(inside.v[i].path, SC_STR(".tmp"));
+    return NULL;
+}
+
 struct sc_error *sc_run_check_no_files(struct sc_run *x, const struct sc_table *t) {
     const struct sc_storage *storage;
     struct sc_listing all;
@@ -132,9 +144,12 @@ struct sc_error *sc_run_check_no_files(struct sc_run *x, const struct sc_table *
     SC_TRY(directory_of(x, t, &path));
     SC_TRY(sc_storage_with_options(x->a, x->reader.storage, t->options, t->n_options, x->r->cancel, &storage));
     SC_TRY(sc_list_if_exists(x->a, storage, path, &all.v, &all.n));
-    for (size_t i = 0; i < all.n; i++)
-        if (!sc_directory_is_staging(&all.v[i]))
+    for (size_t i = 0; i < all.n; i++) {
+        bool is_harmless;
+        SC_TRY(is_leftover(x->a, storage, &all.v[i], &is_harmless));
+        if (!is_harmless)
             return sc_table_format_of(x->s, t->format)->refuse(SC_FAULT_NOT_EMPTY, path.p, "");
+    }
     return NULL;
 }
 

@@ -69,7 +69,7 @@ static struct sc_error *declare(struct sc_an *an, const struct sc_relation *rel,
 
 /* What a DataFrame asks for to see later versions; NULL: it keeps this one. */
 static const struct sc_fact_request *successor(const struct sc_fact *f, const struct sc_fact_request *stored) {
-    if (f->full_name.n) return stored->needs_versions ? NULL : stored;
+    if (f->full_name.n) return !stored || stored->needs_versions ? NULL : stored;
     return f->relation->is_versioned && !(stored && f->relation->latest) ? f->relation->latest : stored;
 }
 

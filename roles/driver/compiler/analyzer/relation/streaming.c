@@ -90,10 +90,9 @@ struct sc_error *sc_an_streaming(struct sc_an *an, const struct sc_around *aroun
     SC_TRY_ALLOC(columns);
     SC_TRY(sc_an_relation(an, around, r->streaming.input, ret));
     if (r->streaming.is_source)
-        return sc_reads_stream(ret->plan) ? NULL
-                                          : sc_an_unsupported("STREAM before anything but a temporary view of a "
-                                                              "streaming DataFrame; use spark.readStream.table",
-                                                              r->at);
+        return sc_reads_stream(ret->plan)
+                   ? NULL
+                   : sc_an_unsupported("streaming from a view or a WITH query that does not read a stream", r->at);
     struct sc_frame f = {.an = an, .around = *around, .from = ret, .clause = SC_CL_WHERE};
     for (uint32_t i = 0; i < n; i++) {
         struct sc_typed x;

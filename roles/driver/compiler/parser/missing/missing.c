@@ -23,7 +23,6 @@ static const struct {
     {"FROM STREAM _ ( ^", "a table-valued function as a STREAM in SQL; " STREAMS},
     {"FROM STREAM ^ _ (", "a table-valued function as a STREAM in SQL; " STREAMS},
     {"FROM LATERAL ^ $", "a table that is called LATERAL; put its name into backquotes"},
-    {"CREATE ^ FLOW", "declarative pipelines (CREATE FLOW)"},
     {"JSON_TABLE ( * ^ COLUMNS (", "JSON_TABLE; use from_json and inline"},
     {") WITH ^ ORDINALITY", "UNNEST … WITH ORDINALITY; use posexplode"},
     {"BIN BY ( RANGE", "BIN BY; use explode and sequence"},

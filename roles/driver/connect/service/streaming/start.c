@@ -1,9 +1,7 @@
 /* writeStream.start and toTable. */
 #include "roles/common/plan/table_formats.h"
 #include "roles/common/value/text.h"
-#include "roles/driver/dispatch/dispatch.h"
 #include "roles/driver/planner/sources/sources.h"
-#include "roles/driver/session/sharing.h"
 #include "streaming.h"
 
 #define TRIGGER(name) CONNECT__WRITE_STREAM_OPERATION_START__TRIGGER_##name
@@ -132,19 +130,6 @@ static struct sc_error *open_function_sink(struct sc_request *r, struct sc_strea
 
 /* ---- the query ---- */
 
-static struct sc_error *copy_session(struct sc_request *r, struct sc_stream_context *c, struct sc_session **ret) {
-    struct sc_session_env env = r->server->options.env;
-    env.is_verified = r->session->owner.proof;
-    if (*r->session->user)
-        SC_TRY_ALLOC((env.user = sc_arena_str(&c->shared.mem, sc_str_c(r->session->user))).p);
-    SC_TRY(sc_python_state_copy(r->session, &c->shared.mem, &c->python));
-    SC_TRY(sc_session_new(&env, ret));
-    sc_session_set_python(*ret, &c->python);
-    SC_TRY(sc_session_copy_state(r->session->sql, *ret));
-    const char *pool = r->owner.properties.pool;
-    return pool ? sc_session_set(*ret, sc_str_c(sc_conf_info(SC_K_SCHEDULER_POOL)->key), sc_str_c(pool)) : NULL;
-}
-
 static struct sc_error *copy_tags(const struct sc_map *tags, struct sc_stream_context *c) {
     for (uint32_t i = 0; i < tags->n; i++)
         if (!sc_map_put(&c->shared.mem, &c->tags, tags->entries[i].key, c))
@@ -180,7 +165,7 @@ static struct sc_error *prepare(struct sc_request *r, const message *m, struct s
     SC_TRY(copy_tags(sc_operation_tags(r), q->context));
     SC_TRY(sc_request_plan(r));
     SC_TRY(specify(r, m, q->context));
-    struct sc_error *e = copy_session(r, q->context, &own);
+    struct sc_error *e = sc_request_copy_session(r, &q->context->shared.mem, &q->context->python, &own);
     if (!e)
         e = open_function_sink(r, q->context, m);
     if (e) {

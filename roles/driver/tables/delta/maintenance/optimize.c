@@ -11,7 +11,7 @@
 #define CUBE_BYTES (100 * FILE_BYTES)
 #define DELETED_RATIO 0.05
 
-static struct sc_error *read_size(const struct sc_conf *conf, const char *key, int64_t bytes, uint64_t *ret) {
+struct sc_error *sc_delta_size_setting(const struct sc_conf *conf, const char *key, int64_t bytes, uint64_t *ret) {
     const char *text = sc_conf_get(conf, key);
     if (text && (!sc_parse_bytes(sc_str_c(text), 1, &bytes) || bytes < 0))
         return SC_ERR(CONF_REQUIREMENT, {"confName", key}, {"confValue", text},
@@ -28,10 +28,10 @@ static struct sc_error *read_settings(struct sc_delta_optimization *o) {
         return SC_ERR(CONF_REQUIREMENT, {"confName", key}, {"confValue", text},
                       {"confRequirement", "it must be from 0 to 1"});
     o->max_deleted_ratio = ratio;
-    SC_TRY(read_size(conf, "spark.databricks.delta.optimize.minFileSize", FILE_BYTES, &o->min_file_bytes));
-    SC_TRY(read_size(conf, "spark.databricks.delta.optimize.maxFileSize", FILE_BYTES, &o->max_file_bytes));
-    return read_size(conf, "spark.databricks.delta.optimize.clustering.mergeStrategy.minCubeSize.threshold", CUBE_BYTES,
-                     &o->min_cube_bytes);
+    SC_TRY(sc_delta_size_setting(conf, "spark.databricks.delta.optimize.minFileSize", FILE_BYTES, &o->min_file_bytes));
+    SC_TRY(sc_delta_size_setting(conf, "spark.databricks.delta.optimize.maxFileSize", FILE_BYTES, &o->max_file_bytes));
+    return sc_delta_size_setting(conf, "spark.databricks.delta.optimize.clustering.mergeStrategy.minCubeSize.threshold",
+                                 CUBE_BYTES, &o->min_cube_bytes);
 }
 
 static struct sc_error *add_zorder_column(struct sc_delta_optimization *o, const struct sc_ast_name *name) {
@@ -47,7 +47,8 @@ static struct sc_error *add_zorder_column(struct sc_delta_optimization *o, const
     return sc_vec_push(t->a, &o->order, c) ? NULL : sc_error_no_memory();
 }
 
-static struct sc_error *choose_order(struct sc_delta_optimization *o, const struct sc_ast_maintenance *m) {
+static struct sc_error *choose_order(struct sc_delta_optimization *o, const struct sc_ast_maintenance *m,
+                                     bool is_automatic) {
     struct sc_delta_transaction *t = o->t;
     if (t->features & SC_DELTA_BIT(CLUSTERING) && (m->where || m->n_zorder))
         return m->where ? SC_DELTA_ERR(t, CLUSTER_PREDICATE, NULL) : SC_DELTA_ERR(t, CLUSTER_ZORDER, NULL);
@@ -57,7 +58,7 @@ static struct sc_error *choose_order(struct sc_delta_optimization *o, const stru
         SC_TRY(add_zorder_column(o, &m->zorder[i]));
     SC_TRY(sc_delta_add_columns_parameter(t, "zOrderBy", o->order));
     SC_TRY(sc_delta_add_columns_parameter(t, "clusterBy", t->clustering));
-    SC_TRY(sc_delta_set_text(t->a, &t->parameters, "auto", SC_STR("false")));
+    SC_TRY(sc_delta_set_text(t->a, &t->parameters, "auto", sc_str_c(is_automatic ? "true" : "false")));
     if (t->clustering.n)
         SC_TRY(sc_delta_set_text(t->a, &t->parameters, "isFull", sc_str_c(m->is_full ? "true" : "false")));
     return NULL;
@@ -170,12 +171,27 @@ struct sc_error *sc_delta_purge(struct sc_delta_transaction *t, struct sc_data_f
     return o.compaction.bins.n ? rewrite(&o) : NULL;
 }
 
+struct sc_error *sc_delta_optimization_begin(struct sc_delta_transaction *t, struct sc_delta_optimization *ret) {
+    *ret = (struct sc_delta_optimization){t, sc_delta_now_ms(t),
+                                          .compaction = {t->x, sizeof(struct sc_delta_file), scan, t}};
+    return read_settings(ret);
+}
+
+/* It does not cluster, so that a write costs no sort. A later OPTIMIZE clusters the files that it has made. */
+struct sc_error *sc_delta_optimize_automatically(struct sc_delta_optimization *o) {
+    SC_TRY(choose_order(o, o->t->change->maintenance, true));
+    SC_TRY(sc_delta_set_text(o->t->a, &o->t->parameters, "predicate", SC_STR("[]")));
+    SC_TRY(sc_delta_pack_bins(o));
+    return o->compaction.bins.n ? sc_delta_end(o->t, rewrite(o)) : NULL;
+}
+
 struct sc_error *sc_delta_optimize(struct sc_delta_transaction *t) {
     const struct sc_ast_maintenance *m = t->change->maintenance;
-    struct sc_delta_optimization o = {t, sc_delta_now_ms(t), .purges = m->action == SC_MAINTAIN_PURGE,
-                                      .compaction = {t->x, sizeof(struct sc_delta_file), scan, t}};
-    SC_TRY(read_settings(&o));
-    SC_TRY(o.purges ? sc_delta_set_text(t->a, &t->parameters, "applyPurge", SC_STR("true")) : choose_order(&o, m));
+    struct sc_delta_optimization o;
+    SC_TRY(sc_delta_optimization_begin(t, &o));
+    o.purges = m->action == SC_MAINTAIN_PURGE;
+    SC_TRY(o.purges ? sc_delta_set_text(t->a, &t->parameters, "applyPurge", SC_STR("true"))
+                    : choose_order(&o, m, false));
     if (t->clustering.n)
         SC_TRY(order_by_clustering(&o));
     if (o.order.n > SC_Z_ORDER_BITS)

@@ -25,6 +25,10 @@ struct sc_delta_optimization {
     struct sc_data_files in_cubes; /* of the considered files */
 };
 
+/* optimize.c. The second reads the settings, and the third rewrites and commits the considered files. */
+struct sc_error *sc_delta_size_setting(const struct sc_conf *conf, const char *key, int64_t bytes, uint64_t *ret);
+struct sc_error *sc_delta_optimization_begin(struct sc_delta_transaction *t, struct sc_delta_optimization *ret);
+struct sc_error *sc_delta_optimize_automatically(struct sc_delta_optimization *o);
 /* Their files become t->removed (bins.c). */
 struct sc_error *sc_delta_pack_bins(struct sc_delta_optimization *o);
 /* For the history, and as the statement's result (metrics.c). */

@@ -3,6 +3,8 @@
 #include "files.h"
 #include "base/uri.h"
 #include "roles/common/column/json.h"
+#include "roles/common/conf/flag.h"
+#include "roles/common/serde/forms.h"
 #include "roles/common/formats/options/options.h"
 #include "roles/common/formats/snapshot/data_file.h"
 #include "roles/common/storage/path.h"
@@ -137,6 +139,30 @@ static struct sc_error *complete_options(const struct sc_delta_transaction *t, s
     return NULL;
 }
 
+static bool optimizes_writes(const struct sc_delta_transaction *t) {
+    const struct sc_ast_insert *insert = t->change->insert;
+    const struct sc_option *option =
+        insert ? sc_option_find(insert->options, insert->n_options, "optimizeWrite") : NULL;
+    const bool by_table = sc_delta_is_on(t, "delta.autoOptimize.optimizeWrite") ||
+                          (sc_delta_is_on(t, "delta.autoOptimize") &&
+                           !sc_json_get_text(&t->properties, "delta.autoOptimize.optimizeWrite").n);
+    return option ? sc_str_ieqc(option->value, "true")
+                  : sc_conf_flag(&t->x->s->conf, "spark.databricks.delta.optimizeWrite.enabled", by_table);
+}
+
+/* As the hint REBALANCE by the partition columns, which are the last. */
+static struct sc_error *rebalance(const struct sc_delta_transaction *t, const struct sc_logical **plan) {
+    const uint32_t n = (uint32_t)t->partition.n;
+    struct sc_logical_repartition how = {n ? SC_PARTITIONING_HASH : SC_PARTITIONING_ROUND_ROBIN, .rebalance = true,
+                                         SC_NEW_N(t->a, struct sc_sort_key, n), n};
+    struct sc_opt o;
+    SC_TRY_ALLOC(how.keys);
+    for (uint32_t i = 0; i < n; i++)
+        SC_TRY_ALLOC(how.keys[i].expr = sc_opt_attr(t->a, &(*plan)->out[(*plan)->n_out - n + i]));
+    SC_TRY(sc_opt_init(&o, t->a, &t->x->env, *plan));
+    return sc_opt_put_above(&o, (struct sc_logical){SC_L_REPARTITION, .repartition = how}, plan);
+}
+
 struct sc_error *sc_delta_write_files(struct sc_delta_transaction *t, const struct sc_logical *plan,
                                       struct sc_delta_output to) {
     struct job job = {{publish, .has_log = true}, t, to.is_change_data ? &t->changes : &t->added};
@@ -151,6 +177,8 @@ struct sc_error *sc_delta_write_files(struct sc_delta_transaction *t, const stru
     SC_TRY_ALLOC(directory.path.p);
     SC_TRY(sc_table_change_check_protections(t->change, SC_STR("parquet"), &t->properties));
     SC_TRY(lay_out(t, &plan, &schema));
+    if (!t->only_rearranges && optimizes_writes(t))
+        SC_TRY(rebalance(t, &plan));
     SC_TRY(sc_run_output(t->x, &directory, &output));
     SC_TRY(complete_options(t, schema, &output));
     output.n_partition = (uint32_t)t->partition.n;

@@ -45,17 +45,15 @@ static struct sc_error *sort_option(const struct sc_delta_transaction *t, struct
                                       "txnAppId",
                                       "txnVersion",
                                       "userMetadata",
+                                      "optimizeWrite",
+                                      "autoCompact",
                                       "replaceOn",
                                       "replaceUsing",
                                       "targetAlias",
                                       "path",
                                       "useNullIntolerantEqualityWithDPO",
                                       NULL};
-    static const char *const hints[] = {"optimizeWrite", "autoCompact", NULL};
-    if (is_one_of(o.key, hints)) {
-        if (!sc_str_ieqc(o.value, "false"))
-            warn_ignored(t, SC_DELTA_TEXT(o.key), "use repartition to get fewer files");
-    } else if (sc_delta_key_after(o.key, "delta.").p) {
+    if (sc_delta_key_after(o.key, "delta.").p) {
         if (t->snapshot && t->change->kind != SC_CHANGE_CREATE &&
             !sc_str_ieq(sc_json_get_text(&t->properties, SC_DELTA_TEXT(o.key)), o.value))
             warn_ignored(t, SC_DELTA_TEXT(o.key), "the properties of an existing table change by ALTER TABLE");

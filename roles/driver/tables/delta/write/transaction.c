@@ -232,6 +232,8 @@ struct sc_error *sc_delta_end(struct sc_delta_transaction *t, struct sc_error *f
     if (e && t->outcome == SC_NOT_COMMITTED)
         sc_table_discard(t->x, t->table.log.env.storage, t->written,
                          (struct sc_texts){directories, t->snapshot ? 0 : SC_COUNTOF(directories)});
+    if (!e && t->outcome == SC_COMMITTED)
+        sc_delta_auto_compact(t);
     return e;
 }
 

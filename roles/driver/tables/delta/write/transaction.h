@@ -118,6 +118,8 @@ struct sc_error *sc_delta_alter(struct sc_delta_transaction *t);   /* alter.c */
 struct sc_error *sc_delta_alter_columns(struct sc_delta_transaction *t); /* alter_columns.c: the part of that */
 /* ../maintenance/optimize.c: REORG of exactly these live files, without a result. */
 struct sc_error *sc_delta_purge(struct sc_delta_transaction *t, struct sc_data_files files);
+/* ../maintenance/auto_compaction.c: after a commit, if the table or the session asks for it. A failure is a warning. */
+void sc_delta_auto_compact(struct sc_delta_transaction *t);
 /* ../downgrade/drop.c: another part, which may first commit other transactions and begin t again. */
 struct sc_error *sc_delta_drop_feature(struct sc_delta_transaction *t);
 /* ../downgrade/mapping.c: rewrites all files, once the properties have turned column mapping off. */

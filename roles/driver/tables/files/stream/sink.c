@@ -20,6 +20,7 @@
 #include "roles/driver/tables/options.h"
 #include "roles/driver/tables/provider.h"
 #include "roles/driver/tables/sink.h"
+#include "writers.h"
 
 #define OWNER "the file sink"
 #define TEXT(s) SC_F(SC_STR_FMT, SC_STR_ARG(s))
@@ -30,6 +31,8 @@ struct file_sink {
     struct sc_table *table; /* with a reference; not one of the catalog */
     struct sc_file_log log;
     struct sc_lock *lock;
+    uint32_t n_flows; /* as in sc_stream_spec; unless it is 0, `writers` tell whose the log's entries are */
+    struct sc_sink_writers writers;
 };
 
 /* ---- batches ---- */
@@ -57,7 +60,10 @@ static struct sc_error *publish(struct sc_publisher *publisher, struct sc_run *x
         files.v[i] = (struct sc_logged_file){path, now_ms, b->id, c->files.v[i].bytes};
         b->rows += (int64_t)c->files.v[i].rows;
     }
-    return sc_file_log_add(&b->sink->log, b->id, &files, now_ms, x->a);
+    struct file_sink *s = b->sink;
+    return s->n_flows
+               ? sc_sink_writers_add(&s->writers, &s->log, s->sink.query_id, b->id, &files, now_ms, &s->mem, x->a)
+               : sc_file_log_add(&s->log, b->id, &files, now_ms, x->a);
 }
 
 /* The numbers that a reader of Parquet widens. */
@@ -103,12 +109,17 @@ static struct sc_error *fit_columns(struct sc_run *x, const struct sc_table *t, 
     return NULL;
 }
 
+/* A log without notes has had one writer, which may have been Spark. */
+static int64_t latest_batch(const struct file_sink *s) {
+    return s->n_flows > 1 || s->writers.notes.n ? sc_sink_writers_latest(&s->writers, s->sink.query_id) : s->log.latest;
+}
+
 static struct sc_error *add_batch(struct sc_stream_sink *sink, struct sc_run *x, int64_t batch_id,
                                   const struct sc_logical *plan, int64_t *ret_rows) {
     struct file_sink *s = (struct file_sink *)sink;
     struct batch b = {{publish}, s, batch_id};
     struct sc_output output;
-    if (batch_id <= s->log.latest) {
+    if (batch_id <= latest_batch(s)) {
         *ret_rows = SC_SINK_SKIPPED;
         return NULL;
     }
@@ -158,7 +169,11 @@ static struct sc_error *take_new_log(struct file_sink *s, struct sc_arena *a, co
     size_t n;
     SC_TRY(take_log(s));
     SC_TRY(sc_log_list(&s->log.log, a, &batches, &n));
-    return n ? SC_ERR(STREAM_CONCURRENT, {"path", s->log.log.directory.p}) : warn_of_hiding(s, a, warner);
+    if (n)
+        return SC_ERR(STREAM_CONCURRENT, {"path", s->log.log.directory.p});
+    if (s->n_flows)
+        SC_TRY(sc_sink_writers_open(&s->writers, &s->log, &s->mem, NULL));
+    return warn_of_hiding(s, a, warner);
 }
 
 /* A log hides the directory's other files from readers, so a query that is refused must not leave one. */
@@ -194,7 +209,11 @@ static struct sc_error *open_log(struct file_sink *s, struct sc_run *x, const st
     }
     SC_TRY(take_log(s));
     SC_TRY(sc_file_log_open(&s->log, &x->s->conf, x->a)); /* the last writer may have added to it */
-    s->sink.next_batch_id = s->log.latest + 1;
+    if (s->n_flows)
+        SC_TRY(sc_sink_writers_open(&s->writers, &s->log, &s->mem, x->r->cancel));
+    s->sink.next_batch_id = s->n_flows > 1 ? 0 : s->log.latest + 1; /* one of several flows may be new */
+    for (size_t i = 0; i < s->writers.notes.n; i++)
+        s->sink.next_batch_id = SC_MIN(s->sink.next_batch_id, s->writers.notes.v[i].batch_id + 1);
     return NULL;
 }
 
@@ -210,7 +229,8 @@ static struct sc_error *open_sink(struct sc_run *x, const struct sc_stream_spec 
     struct file_sink *s = malloc(sizeof *s);
     SC_TRY_ALLOC(s);
     *s = (struct file_sink){.sink = {.add_batch = add_batch, .close = close_sink},
-                            .log = {.kind = SC_FILE_LOG_SINK, .retention_ms = retention_ms}};
+                            .log = {.kind = SC_FILE_LOG_SINK, .retention_ms = retention_ms},
+                            .n_flows = spec->n_flows};
     struct sc_error *e = open_log(s, x, t, spec->token);
     if (e)
         close_sink(&s->sink);

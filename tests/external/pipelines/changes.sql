@@ -1,0 +1,7 @@
+CREATE STREAMING TABLE moves FLOW AUTO CDC FROM STREAM(changes) KEYS (shop, id)
+APPLY AS DELETE WHEN op = 'delete' SEQUENCE BY seq COLUMNS * EXCEPT (op) STORED AS SCD TYPE 2 TRACK HISTORY ON (city);
+
+CREATE STREAMING TABLE last_seen;
+CREATE FLOW sightings AS AUTO CDC INTO last_seen FROM STREAM changes KEYS (id, shop) SEQUENCE BY struct(seq, op) COLUMNS (id, shop, op);
+
+CREATE MATERIALIZED VIEW residents AS SELECT city, count(*) AS n FROM moves WHERE __END_AT IS NULL GROUP BY city;
