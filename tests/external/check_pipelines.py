@@ -32,6 +32,8 @@ DELTA = {
     "spark.sql.catalog.spark_catalog": "org.apache.spark.sql.delta.catalog.DeltaCatalog",
     "spark.sql.sources.default": "delta",
 }
+FASTER_DELTA = {"spark.databricks.delta.snapshotPartitions": "1"}
+QUIET = {"spark.ui.enabled": "false", "spark.log.level": "ERROR", "spark.driver.host": "127.0.0.1"}
 ICEBERG = {"spark.sql.catalog.lake": "org.apache.iceberg.spark.SparkCatalog", "spark.sql.catalog.lake.type": "hadoop"}
 # It runs in either engine, and prints each table's columns and sorted rows.
 DUMP = """
@@ -116,6 +118,8 @@ class Run:
     def call(self, command, arguments, env):
         options = [word for key, value in self.settings.items() for word in ("--conf", f"{key}={value}")]
         env = env | {"PYSPARK_PYTHON": sys.executable, "SPARK_LOCAL_IP": "127.0.0.1", "TZ": "UTC"}
+        # PySpark keeps only some of more than ten options, so a JVM gets them as its properties too.
+        env["JDK_JAVA_OPTIONS"] = " ".join(f"-D{key}={value}" for key, value in self.settings.items())
         words = [*command, *options, *arguments]
         done = subprocess.run(words, cwd=self.directory, env=env, capture_output=True, text=True, timeout=DEADLINE_S)
         assert done.returncode == 0, f"{words}: {done.stdout[-3000:]}{done.stderr[-3000:]}"
@@ -134,31 +138,27 @@ class Run:
         return tables | ({"exports": [[], exported]} if names is SHOP else {}), seconds
 
 
-def spark_of(path=None):
-    """The directory of its scripts, and its environment."""
+def spark_of(path, class_path):
+    """The directory of its scripts, and its environment. spark-pipelines starts its JVM before it reads settings."""
     home = Path(path) / "pyspark" if path else Path(find_spec("pyspark").origin).parent
-    return home / "bin", os.environ | {"SPARK_HOME": str(home), "PYTHONPATH": str(home.parent)}
-
-
-def spark_settings(class_path=""):
-    quiet = {"spark.ui.enabled": "false", "spark.log.level": "ERROR", "spark.driver.host": "127.0.0.1"}
-    return quiet | ({"spark.driver.extraClassPath": class_path} if class_path else {})
+    own = {"SPARK_HOME": str(home), "PYTHONPATH": str(home.parent), "SPARK_DIST_CLASSPATH": class_path}
+    return home / "bin", os.environ | own
 
 
 def shop_on_spark(directory, sources, settings, catalog, release=None, class_path=""):
-    scripts, env = spark_of(release)
+    scripts, env = spark_of(release, class_path)
     hive = {} if catalog else {"spark.sql.catalogImplementation": "hive"}
-    run = Run(directory, sources, settings | spark_settings(class_path) | hive, catalog)
+    run = Run(directory, sources, settings | QUIET | hive, catalog)
     return run.days(["bash", scripts / "spark-pipelines", "run"], ["bash", scripts / "spark-submit"], SHOP, env)
 
 
 def changes_on_spark(directory, sources):
-    scripts, env = spark_of()
     classes = directory.parent / "classes"
+    scripts, env = spark_of(None, str(classes))
     compiler = ["javac", "-nowarn", "-proc:none", "-cp", f"{scripts.parent}/jars/*", "-d", classes]
     subprocess.run([*compiler, HERE / "pipelines/MemoryCatalog.java"], check=True, capture_output=True, timeout=120)
     own = {"spark.sql.catalog.memory": "MemoryCatalog"}
-    run = Run(directory, sources, spark_settings(str(classes)) | own, "memory")
+    run = Run(directory, sources, QUIET | own, "memory")
     (directory / "days.py").write_text(IN_ONE_PROCESS)
     names = [run.prefix + name for name in CHANGES]
     return json.loads(run.call([sys.executable, "days.py"], [",".join(names)], env))[-1], None
@@ -183,7 +183,7 @@ def check(case, directory, cluster):
     elif case == "delta":
         variants = [("delta", DELTA, None)]
         release, jars = servers.delta_pyspark(), servers.delta_class_path()
-        want, theirs = shop_on_spark(directory / "spark", shop, DELTA, None, release, jars)
+        want, theirs = shop_on_spark(directory / "spark", shop, DELTA | FASTER_DELTA, None, release, jars)
     elif case == "iceberg":
         variants = [("iceberg", ICEBERG, "lake")]
         release, jars = servers.iceberg_pyspark(), servers.iceberg_class_path()

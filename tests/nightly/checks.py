@@ -13,6 +13,7 @@ PARTS = {
     "connectors": ["interfaces", "faults", "mongodb", "cassandra", "postgresql"],
     "thriftserver": ["scenarios", "beeline", "jdbc", "tokens_and_tls", "permissions", "kerberos"],
     "projects": sorted(path.stem for path in ROOT.glob("tests/external/projects/not_passed_by_spark/*.txt")),
+    "pipelines": ["parquet", "delta", "iceberg", "changes"],
     "pyspark35": ["doctests", "sql", "ml", "programs"],
 }
 
@@ -59,7 +60,7 @@ def all_checks(seed):
             )
         else:
             yield make(f"interop-{name}", "interop", f"ONLY={name}", needs_root=name == "wheel")
-    for suite in "doctests", "parity", "pandas", "core", "ml", "examples":
+    for suite in "doctests", "parity", "pandas", "core", "ml", "pipelines", "examples":
         yield make(f"pyspark-{suite}", "pyspark", f"ONLY={suite}")
     targets = names_of("tests/fuzz/fuzz_*.c")
     for at in range(0, len(targets), FUZZ_TARGETS_TOGETHER):

@@ -126,6 +126,8 @@ def run_once(args, kind, module, scratch, deadline):
     env = environment(scratch) | workers | {"SPARK_TESTING": "1"}
     if module.startswith(ML_TESTS):
         env["PYTHONHASHSEED"] = "0"  # default seeds are hashes of class names, and some leave a tiny fold empty
+    if ".pipelines." in module:  # a test lists all of the temporary directory, where other processes remove files
+        env["TMPDIR"] = tempfile.mkdtemp(dir=scratch)
     with contextlib.ExitStack() as stack, tempfile.TemporaryFile("w+") as log:
         server = None
         if master:

@@ -14,6 +14,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tarfile
 import textwrap
 import time
 
@@ -116,7 +117,8 @@ def test_a_second_run_adds_only_what_is_new(anywhere, tmp_path, format):
         """
         @dp.materialized_view(comment="Both", table_properties={"tier": "gold"})
         def joined():
-            left, right = spark.table("raw"), spark.sql("SELECT n FROM recent")
+            left = spark.table("raw").crossJoin(spark.createDataFrame([(1,)], "one INT"))
+            right = spark.sql("SELECT n FROM recent")
             return left.join(right, left.id == right["n"]).select(left.id, F.udf(lambda v: v * 2)("v").alias("w"))
         """,
     )
@@ -253,6 +255,9 @@ def test_a_mistake_is_found_with_its_line_before_anything_is_written(spark, tmp_
     assert "sources/more.py:4." in p.fails("TABLE_OR_VIEW_NOT_FOUND")
     p.write("more.py", "spark.sql('CREATE TABLE t (a INT)')")
     p.fails("UNSUPPORTED_PIPELINE_SPARK_SQL_COMMAND")
+    for action in "count()", "columns", "write.saveAsTable('t')":
+        p.write("more.py", f"@dp.materialized_view\ndef a():\n    spark.range(1).{action}")
+        p.fails("ATTEMPT_ANALYSIS_IN_PIPELINE_QUERY_FUNCTION")
     assert p.tables() == [] and not (tmp_path / "storage").exists()
     with pytest.raises(AnalysisException, match="only in a pipeline"):
         spark.sql("CREATE MATERIALIZED VIEW a AS SELECT 1")
@@ -496,6 +501,22 @@ def test_a_trial_changes_nothing_and_equals_the_real_run(sandbox):
         r"Targets: [45] same, 0 different.*", output(sandbox.run(SPARKC, "diff", "--trial", "trial"))[-1]
     )
     assert counts(sandbox) == [6, 6, 3, 2]
+
+
+def test_a_stored_pipeline_goes_on(sandbox):
+    """Its changes were (1, a, 10), (1, a, 30), (2, b, 11) and the deletion (2, null, 31)."""
+    with tarfile.open(ROOT / "tests/compat/pipeline.tar.gz") as sample:
+        sample.extractall(sandbox.directory, filter="data")
+    settings = ["-c", "spark.sql.catalogImplementation=hive", "-c", "spark.sql.warehouse.dir=/proc/self/cwd/warehouse"]
+    sandbox.write("input/2.csv", "1,c,20\n2,d,21\n")
+    output(sandbox.run(SPARKC, "pipelines", "run", *settings))
+    queries = """SELECT count(*), count(DISTINCT seq) FROM plain; SELECT id, v, n FROM now, total;
+        SELECT concat_ws(' ', id, v, __START_AT, __END_AT) FROM past ORDER BY 1"""
+    past = ["1 a 10 20", "1 a 30", "1 c 20 30", "2 b 11 21", "2 d 21 31"]
+    assert output(sandbox.run(SPARKC, "sql", "-S", *settings, "-e", queries)) == ["12\t12", "1\ta\t1", *past]
+    with contextlib.closing(Scratch(sandbox.directory)) as scratch:
+        logs = history.History(scratch, sandbox.directory / "logs")
+        assert "6 rows" in logs.page(f"/history/{logs.applications(1)[0]['id']}/pipelines/")
 
 
 def listens(port):

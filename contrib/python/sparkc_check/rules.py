@@ -225,7 +225,8 @@ class Rules:
             self.maybe_settings(call.get(0, "pairs") or call.keywords.get("map"))
         if call.callee.names[:2] == ("pyspark", "pipelines"):
             self.maybe_settings(call.keywords.get("spark_conf"))
-            if isinstance(chosen := call.get(1, "format"), Text):
+            chosen = call.get(1, "format") if call.callee.names[-1] == "create_sink" else call.keywords.get("format")
+            if isinstance(chosen, Text):
                 self._use("source", chosen)
         if name in ("SparkSubmitOperator", "SparkSqlOperator"):
             self.maybe_settings(call.keywords.get("conf"))

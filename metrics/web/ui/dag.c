@@ -7,7 +7,8 @@ static void assign_levels(struct sc_dag *g) {
     g->n_levels = 1;
     for (bool has_changed = true; has_changed;) {
         has_changed = false;
-        for (const struct sc_dag_edge *edge = g->edges; edge < g->edges + g->n_edges; edge++) {
+        for (size_t at = 0; at < g->n_edges; at++) {
+            const struct sc_dag_edge *edge = &g->edges[at];
             uint32_t level = g->nodes[edge->to].level + 1;
             if (level <= g->nodes[edge->from].level || level >= g->n_nodes)
                 continue;
@@ -21,7 +22,8 @@ static void assign_levels(struct sc_dag *g) {
 /* The mean row of its consumers, and one row lower if an edge would otherwise pass behind it. */
 static double preferred_row(const struct sc_dag *g, uint32_t node) {
     double sum = 0, n = 0;
-    for (const struct sc_dag_edge *edge = g->edges; edge < g->edges + g->n_edges; edge++) {
+    for (size_t at = 0; at < g->n_edges; at++) {
+        const struct sc_dag_edge *edge = &g->edges[at];
         if (edge->from != node)
             continue;
         sum += g->nodes[edge->to].row + (g->nodes[node].level > g->nodes[edge->to].level + 1);

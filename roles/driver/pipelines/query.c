@@ -12,7 +12,8 @@
 static void count_rows(void *flow, const struct sc_effects *effects) {
     struct sc_flow_node *f = flow;
     const struct sc_session_env *env = sc_session_env(f->run->host->session);
-    for (const struct sc_object_change *c = effects->changes; c < effects->changes + effects->n_changes; c++) {
+    for (size_t at = 0; at < effects->n_changes; at++) {
+        const struct sc_object_change *c = &effects->changes[at];
         const int64_t rows = c->operation == SC_OPERATION_MERGE ? c->inserted_rows + c->updated_rows + c->deleted_rows
                              : c->operation == SC_OPERATION_OPTIMIZE ? 0
                                                                      : c->rows;

@@ -43,9 +43,11 @@ static struct sc_error *merge_schema(struct sc_flow_attempt *t, const struct sc_
     struct sc_output_node *o = t->flow->target;
     const struct sc_ast_create *c = &o->is->create;
     field_list all = {o->schema.fields, o->schema.n, o->schema.n};
-    for (const struct sc_ast_column *given = c->columns + all.n; all.n < c->n_columns; given++)
+    while (all.n < c->n_columns) {
+        const struct sc_ast_column *given = &c->columns[all.n];
         SC_TRY(add_field(
             a, &all, (struct sc_field){given->name, given->type, !given->not_null, given->comment, given->metadata}));
+    }
     for (uint32_t i = 0; i < of_flow->n; i++) {
         struct sc_field f = of_flow->fields[i];
         const uint32_t at = sc_schema_position(&(struct sc_schema){(uint32_t)all.n, all.v}, f.name);

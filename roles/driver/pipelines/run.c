@@ -15,7 +15,8 @@
 
 static struct sc_error *select_named(struct sc_pipeline_run *run, struct sc_run *x, struct sc_pipeline_names names,
                                      bool resets) {
-    for (const struct sc_ast_name *name = names.v; name < names.v + names.n; name++) {
+    for (size_t at = 0; at < names.n; at++) {
+        const struct sc_ast_name *name = &names.v[at];
         const struct sc_name_parts parts = {name->parts, name->n};
         struct sc_output_node *o = NULL;
         if (parts.n)

@@ -115,7 +115,8 @@ static struct sc_error *set_options(struct sc_flow_attempt *t, struct sc_str dir
     const char *checkpoint =
         sc_arena_printf(&t->mem, "%s%s/%" PRId64, *directory.p == '/' ? "file:" : "", directory.p, latest);
     SC_TRY_ALLOC(checkpoint);
-    for (const struct sc_option *given = c->options; given < c->options + c->n_options; given++) {
+    for (size_t at = 0; at < c->n_options; at++) {
+        const struct sc_option *given = &c->options[at];
         if (sc_str_ieqc(given->key, "path"))
             spec->path = given->value;
         else

@@ -153,7 +153,8 @@ static struct sc_error *alter(struct sc_flow_attempt *t, const struct sc_ast_cre
 static struct sc_error *update_properties(struct sc_flow_attempt *t, const struct sc_ast_create *c,
                                           const struct sc_table_state *state) {
     option_list changed = {0};
-    for (const struct sc_option *p = c->properties; p < c->properties + c->n_properties; p++) {
+    for (size_t at = 0; at < c->n_properties; at++) {
+        const struct sc_option *p = &c->properties[at];
         const struct sc_option *now =
             sc_option_find(state->properties.v, (uint32_t)state->properties.n, SC_F(SC_STR_FMT, SC_STR_ARG(p->key)));
         if (!now || !sc_str_eq(now->value, p->value))
@@ -171,10 +172,12 @@ static struct sc_error *update_properties(struct sc_flow_attempt *t, const struc
 static struct sc_error *keep_properties(struct sc_arena *a, const struct sc_table_state *state,
                                         struct sc_ast_create *c) {
     option_list all = {(struct sc_option *)(uintptr_t)c->properties, c->n_properties, c->n_properties};
-    for (const struct sc_option *p = state->properties.v; p < state->properties.v + state->properties.n; p++)
-        if (!sc_option_find(c->properties, c->n_properties, p->key.p) &&
-            !sc_str_ieqc(p->key, "delta.columnMapping.maxColumnId"))
-            SC_TRY_ALLOC(sc_vec_push(a, &all, *p));
+    for (size_t i = 0; i < state->properties.n; i++) {
+        const struct sc_option p = state->properties.v[i];
+        if (!sc_option_find(c->properties, c->n_properties, p.key.p) &&
+            !sc_str_ieqc(p.key, "delta.columnMapping.maxColumnId"))
+            SC_TRY_ALLOC(sc_vec_push(a, &all, p));
+    }
     c->properties = all.v;
     c->n_properties = (uint32_t)all.n;
     return NULL;
@@ -187,7 +190,7 @@ static struct sc_error *define(struct sc_flow_attempt *t, struct sc_ast_create c
                       {"operation", "being redefined or emptied by a pipeline, because it is external"});
     c.or_replace = state->exists;
     c.redefines = state->exists && state->is_table_format && has_format(&c, state);
-    if (state->exists && has_format(&c, state) && !sc_str_ieqc(state->format, "iceberg")) /* which keeps them itself */
+    if (state->exists && has_format(&c, state) && !sc_table_format_has(state->format, SC_TABLE_REPLACES_WHOLE))
         SC_TRY(keep_properties(&t->mem, state, &c));
     if (!c.format.n && !sc_str_eqc(state->format, SC_PLUGIN_FORMAT))
         c.format = state->format;

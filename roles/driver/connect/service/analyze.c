@@ -195,6 +195,9 @@ static struct sc_error *dispatch(struct sc_request *r, const Connect__AnalyzePla
 
 struct sc_error *sc_rpc_analyze(struct sc_request *r, const Connect__AnalyzePlanRequest *m) {
     response out = CONNECT__ANALYZE_PLAN_RESPONSE__INIT;
+    if (m->analyze_case != ANALYZE(DDL_PARSE) && m->analyze_case != ANALYZE(JSON_TO_DDL) &&
+        m->analyze_case != ANALYZE(SPARK_VERSION))
+        SC_TRY(sc_pipelines_screen_action(r, m->user_context));
     SC_TRY(sc_request_plan(r));
     SC_TRY(dispatch(r, m, &out));
     return sc_request_reply(r, &out.base);

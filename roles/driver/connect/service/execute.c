@@ -355,6 +355,9 @@ static struct sc_error *execute(struct sc_request *r, const Connect__ExecutePlan
     struct sc_error *e;
     SC_TRY(sc_wire_plan(r, m->plan, &plan));
     SC_TRY(sc_request_take_tags(r, m));
+    if (plan->op_type_case != CONNECT__PLAN__OP_TYPE_COMMAND ||
+        plan->command->command_type_case != COMMAND(SQL_COMMAND))
+        SC_TRY(sc_pipelines_screen_action(r, m->user_context));
     if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND)
         SC_TRY(check_command(r, plan->command));
     if (plan->op_type_case == CONNECT__PLAN__OP_TYPE_COMMAND && unlocked_command(r, plan->command, &e))

@@ -379,6 +379,8 @@ struct sc_error *sc_pipelines_command(struct sc_request *r,
  * deferred: its tables may not exist before the run. */
 struct sc_error *sc_pipelines_screen_sql(struct sc_request *r, const Connect__UserContext *user, struct sc_str text,
                                          bool *ret_is_deferred);
+/* For anything else that runs or analyzes a plan. A flow's function would see the tables of the previous run. */
+struct sc_error *sc_pipelines_screen_action(struct sc_request *r, const Connect__UserContext *user);
 void sc_pipelines_free(struct sc_connect_session *s);
 
 /* ---- ml/: these need the session's lock, or a session that nobody else has ---- */

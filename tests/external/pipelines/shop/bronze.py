@@ -7,6 +7,7 @@ from pyspark.sql import functions as F
 spark = SparkSession.active()
 INPUT = spark.conf.get("shop.input")
 ORDER = "id BIGINT, customer INT, item STRING, amount DECIMAL(9, 2), at TIMESTAMP"
+shout = F.udf(lambda text: text.upper() + "!", "string")
 
 
 @dp.table(comment="Every order", partition_cols=["day"], table_properties={"shop.tier": "bronze"})
@@ -27,7 +28,8 @@ def valid_orders():
 
 @dp.table
 def unique_orders():
-    return spark.readStream.table("valid_orders").dropDuplicates(["id"])
+    rows = spark.readStream.schema(ORDER).json(f"{INPUT}/orders")
+    return rows.where("amount > 0 AND customer IS NOT NULL").dropDuplicates(["id"]).withColumn("day", F.to_date("at"))
 
 
 @dp.table
@@ -43,7 +45,6 @@ def sales_in_tokyo():
 
 @dp.materialized_view
 def labels():
-    shout = F.udf(lambda text: text.upper() + "!", "string")
     return spark.table("category_sales").select(shout("category").alias("label"), "total")
 
 

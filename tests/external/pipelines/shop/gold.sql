@@ -9,7 +9,7 @@ SELECT category, count(*) AS n, sum(amount) AS total FROM enriched WHERE categor
 
 CREATE MATERIALIZED VIEW daily_sales PARTITIONED BY (day) AS
 WITH days AS (SELECT day, sum(amount) AS total FROM default.unique_orders GROUP BY day)
-SELECT day, total, total - lag(total) OVER (ORDER BY day) AS growth FROM days;
+SELECT total, total - lag(total) OVER (ORDER BY day) AS growth, day FROM days;
 
 CREATE MATERIALIZED VIEW best_days AS SELECT * FROM daily_sales WHERE total >= (SELECT avg(total) FROM daily_sales);
 
@@ -17,7 +17,8 @@ CREATE STREAMING TABLE enriched AS
 SELECT o.id, o.customer, o.amount, i.category FROM STREAM unique_orders o LEFT JOIN items i ON o.item = i.item;
 
 CREATE STREAMING TABLE refunds (id BIGINT, amount DECIMAL(9, 2), note STRING);
-CREATE FLOW negative_orders AS INSERT INTO refunds BY NAME SELECT amount, id FROM STREAM(orders) WHERE amount < 0;
+CREATE FLOW negative_orders AS INSERT INTO refunds BY NAME SELECT id, amount FROM STREAM(orders) WHERE amount < 0;
 
-SET spark.sql.ansi.enabled = false;
-CREATE MATERIALIZED VIEW item_numbers AS SELECT item, CAST(item AS INT) AS number FROM items;
+SET spark.sql.session.timeZone = America/Lima;
+CREATE MATERIALIZED VIEW item_numbers AS
+SELECT item, try_cast(item AS INT) AS number, (SELECT string(max(at)) FROM orders) AS latest FROM items;

@@ -137,11 +137,9 @@ static struct sc_error *define(struct sc_request *r, const char *id, struct sc_s
     return e ? e : put_name(&r->mem, name, is_flow ? &out->define_flow_result : &out->define_output_result);
 }
 
-struct sc_error *sc_pipelines_screen_sql(struct sc_request *r, const Connect__UserContext *user, struct sc_str text,
-                                         bool *ret_is_deferred) {
-    bool is_defining = false;
-    bool is_in_flow = false;
-    struct sc_ast_statement *s;
+static struct sc_error *read_context(struct sc_request *r, const Connect__UserContext *user, bool *ret_is_defining,
+                                     bool *ret_is_in_flow) {
+    *ret_is_defining = *ret_is_in_flow = false;
     for (size_t i = 0; user && i < user->n_extensions; i++) {
         const Connect__Any *any = user->extensions[i];
         Connect__PipelineAnalysisContext *context;
@@ -149,9 +147,25 @@ struct sc_error *sc_pipelines_screen_sql(struct sc_request *r, const Connect__Us
             continue;
         SC_TRY(sc_wire_unpack(&r->mem, &connect__pipeline_analysis_context__descriptor,
                               (struct sc_str){(const char *)any->value.data, any->value.len}, (void *)&context));
-        is_defining = true;
-        is_in_flow |= context->flow_name != NULL;
+        *ret_is_defining = true;
+        *ret_is_in_flow |= context->flow_name != NULL;
     }
+    return NULL;
+}
+
+struct sc_error *sc_pipelines_screen_action(struct sc_request *r, const Connect__UserContext *user) {
+    bool is_defining;
+    bool is_in_flow;
+    SC_TRY(read_context(r, user, &is_defining, &is_in_flow));
+    return is_in_flow ? SC_ERR(PIPELINE_ACTION, {0}) : NULL;
+}
+
+struct sc_error *sc_pipelines_screen_sql(struct sc_request *r, const Connect__UserContext *user, struct sc_str text,
+                                         bool *ret_is_deferred) {
+    bool is_defining;
+    bool is_in_flow;
+    struct sc_ast_statement *s;
+    SC_TRY(read_context(r, user, &is_defining, &is_in_flow));
     *ret_is_deferred = false;
     struct sc_error *e = is_defining ? sc_session_parse(r->session->sql, &r->mem, text, 0, &s, &(size_t){0}) : NULL;
     if (!is_defining || e) {
