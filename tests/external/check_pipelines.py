@@ -7,6 +7,7 @@ The arguments name some of the cases. The lines that begin with # compare the ti
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -24,8 +25,8 @@ sys.path.insert(0, str(HERE.parents[1] / "contrib/demo"))
 from cluster import Cluster
 
 DAYS, DEADLINE_S = 3, 600
-SHOP = """orders items unique_orders hourly_sales sales_in_tokyo labels top_customers category_sales daily_sales best_days
-enriched refunds item_numbers""".split()
+SHOP = """orders items unique_orders hourly_sales sales_in_tokyo labels top_customers category_sales daily_sales
+best_days enriched refunds item_numbers""".split()
 CHANGES = ["customers", "history", "moves", "last_seen", "residents"]
 DELTA = {
     "spark.sql.extensions": "io.delta.sql.DeltaSparkSessionExtension",
@@ -103,7 +104,10 @@ class Run:
         self.directory, self.prefix = directory, f"{catalog}.default." if catalog else ""
         (directory / "sources").mkdir(parents=True)
         for source in sources:
-            shutil.copy(source, directory / "sources")
+            text = source.read_text()
+            if "spark.sql.extensions" in settings or catalog:  # before Spark 4.3, a flow's settings reach the others
+                text = re.sub("Asia/Tokyo|America/Lima", "UTC", text)
+            (directory / "sources" / source.name).write_text(text)
         self.settings = {"spark.sql.session.timeZone": "UTC", "spark.sql.shuffle.partitions": "2"} | settings
         if catalog == "lake":
             self.settings["spark.sql.catalog.lake.warehouse"] = str(directory / "lake")
@@ -125,10 +129,12 @@ class Run:
         assert done.returncode == 0, f"{words}: {done.stdout[-3000:]}{done.stderr[-3000:]}"
         return done.stdout.splitlines()[-1]
 
-    def days(self, pipelines, submit, names, env):
+    def days(self, pipelines, submit, names, env, first=0):
         """The tables after the last day, and the seconds of each day's run."""
         seconds = []
-        for day in range(DAYS):
+        for day in range(first, DAYS):
+            if day == DAYS - 1:
+                shutil.copytree(self.directory, f"{self.directory}-eve")
             shutil.copytree(self.directory.parent / f"days/{day}", self.directory / "input", dirs_exist_ok=True)
             started = time.monotonic()
             self.call(pipelines, [], env)
@@ -202,6 +208,13 @@ def check(case, directory, cluster):
             if theirs:
                 days = ", ".join(f"{a:.1f} s of {b:.1f}" for a, b in zip(ours, theirs, strict=True))
                 print(f"# {name}, {mode}: {sum(ours) / sum(theirs):.3f} of Spark's time ({days})", flush=True)
+    if case == "iceberg":  # whose catalog both engines can open
+        shutil.rmtree(directory / "spark")
+        run = Run(directory / "spark", shop, ICEBERG, "lake")
+        shutil.move(directory / "spark-eve", directory / "eve")
+        shutil.copytree(directory / "eve", run.directory, dirs_exist_ok=True)
+        got, _ = run.days([SPARKC, "pipelines", "run"], [SPARKC, "submit"], SHOP, cluster.env, DAYS - 1)
+        failures += compare("iceberg, after two days on Spark", got, want)
     return failures
 
 

@@ -2,8 +2,8 @@
 """Runs the tests that come inside the pyspark package against sparkc, and prints how many pass.
 
 A NAME is a suite (doctests, parity, pandas, core, ml, pipelines, examples), one of its modules (doctests:column,
-parity:group, parity:arrow.arrow, pandas:frame, core:rdd, ml:feature, examples:kmeans), or quick. Without names, all suites run. The
-examples are those of pyspark.ml; one passes if `sparkc submit` runs it to its end.
+parity:group, parity:arrow.arrow, pandas:frame, core:rdd, ml:feature, examples:kmeans), or quick. Without names, all
+suites run. The examples are those of pyspark.ml; one passes if `sparkc submit` runs it to its end.
 
 Tests in spark-failures.txt do not count: Spark fails them too when they are run this way. Neither do those in
 missing-features.txt while they fail with UNSUPPORTED_FEATURE, nor failures of the core suite that match NEEDS_JVM. Any

@@ -165,7 +165,8 @@ def test_refreshes(spark, tmp_path, format):
     p = Project(spark, tmp_path, format)
     sql = """
         CREATE STREAMING TABLE a AS SELECT id * {} AS id FROM STREAM events;
-        CREATE STREAMING TABLE kept TBLPROPERTIES (pipelines.reset.allowed = false) AS SELECT id * {} AS id FROM STREAM events;
+        CREATE STREAMING TABLE kept TBLPROPERTIES (pipelines.reset.allowed = false)
+        AS SELECT id * {} AS id FROM STREAM events;
         CREATE MATERIALIZED VIEW m AS SELECT sum(id) AS n FROM a
     """
     p.feed(*ids(1))
@@ -222,7 +223,10 @@ MISTAKES = [
     ("PIPELINE_DATASET_WITHOUT_FLOW", "CREATE STREAMING TABLE a"),
     ("PIPELINE_DUPLICATE_IDENTIFIERS.OUTPUT", "CREATE MATERIALIZED VIEW GOOD AS SELECT 2 AS id"),
     ("INVALID_FLOW_QUERY_TYPE.BATCH_RELATION_FOR_STREAMING_TABLE", "CREATE STREAMING TABLE a AS TABLE good"),
-    ("INVALID_FLOW_QUERY_TYPE.STREAMING_RELATION_FOR_MATERIALIZED_VIEW", "CREATE MATERIALIZED VIEW a AS FROM STREAM good"),
+    (
+        "INVALID_FLOW_QUERY_TYPE.STREAMING_RELATION_FOR_MATERIALIZED_VIEW",
+        "CREATE MATERIALIZED VIEW a AS FROM STREAM good",
+    ),
     ("INVALID_FLOW_QUERY_TYPE.STREAMING_RELATION_FOR_PERSISTED_VIEW", "CREATE VIEW a AS FROM STREAM good"),
     ("INCOMPATIBLE_STREAMING_VIEW_READ", "CREATE STREAMING TABLE a AS TABLE events"),
     ("INCOMPATIBLE_BATCH_VIEW_READ", "CREATE TEMP VIEW v AS TABLE good; CREATE STREAMING TABLE a AS FROM STREAM v"),
@@ -235,10 +239,17 @@ MISTAKES = [
     ),
     (
         "UNABLE_TO_INFER_PIPELINE_TABLE_SCHEMA",
-        "CREATE STREAMING TABLE a AS FROM STREAM events; CREATE FLOW f AS INSERT INTO a BY NAME SELECT v id FROM STREAM events",
+        "CREATE STREAMING TABLE a AS FROM STREAM events; "
+        "CREATE FLOW f AS INSERT INTO a BY NAME SELECT v id FROM STREAM events",
     ),
-    ("AUTOCDC_TARGET_DOES_NOT_SUPPORT_MERGE", "CREATE STREAMING TABLE a FLOW AUTO CDC FROM STREAM events KEYS (id) SEQUENCE BY v"),
-    ("AUTOCDC_KEY_NOT_IN_SELECTED_SCHEMA", "CREATE STREAMING TABLE a FLOW AUTO CDC FROM STREAM events KEYS (k) SEQUENCE BY v"),
+    (
+        "AUTOCDC_TARGET_DOES_NOT_SUPPORT_MERGE",
+        "CREATE STREAMING TABLE a FLOW AUTO CDC FROM STREAM events KEYS (id) SEQUENCE BY v",
+    ),
+    (
+        "AUTOCDC_KEY_NOT_IN_SELECTED_SCHEMA",
+        "CREATE STREAMING TABLE a FLOW AUTO CDC FROM STREAM events KEYS (k) SEQUENCE BY v",
+    ),
     ("PIPELINE_SQL_GRAPH_ELEMENT_REGISTRATION_ERROR", "DROP TABLE good"),
     ("PARSE_SYNTAX_ERROR", "CREATE MATERIALIZED VIEW a AS SELEC 1"),
 ]  # fmt: skip
@@ -291,7 +302,8 @@ def test_a_failed_flow_keeps_its_table_and_skips_its_readers(spark, tmp_path, fo
 def test_independent_flows_run_at_once_and_one_run_at_a_time(spark, tmp_path):
     p = Project(spark, tmp_path)
     (tmp_path / "meet.sh").write_text(f"touch {tmp_path}/$1; until [ -e {tmp_path}/$2 ]; do sleep 0.02; done; cat")
-    view = "CREATE MATERIALIZED VIEW {0} AS SELECT TRANSFORM (id) USING 'sh {2}/meet.sh {0} {1}' AS id FROM range(0, 1, 1, 1);"
+    view = "CREATE MATERIALIZED VIEW {0} AS SELECT TRANSFORM (id) USING 'sh {2}/meet.sh {0} {1}' AS id"
+    view += " FROM range(0, 1, 1, 1);"
     assert p.run(view.format("a", "b", tmp_path) + view.format("b", "a", tmp_path)) == {
         "a": "COMPLETED",
         "b": "COMPLETED",
@@ -441,8 +453,10 @@ WHOLE = """
     CREATE FLOW up AS INSERT INTO plain BY NAME SELECT id FROM STREAM events;
     CREATE FLOW down AS INSERT INTO plain BY NAME SELECT -id AS id FROM STREAM events;
     CREATE STREAMING TABLE copied USING delta AS SELECT id FROM STREAM events;
-    CREATE STREAMING TABLE history USING delta FLOW AUTO CDC FROM STREAM events KEYS (v) SEQUENCE BY id STORED AS SCD TYPE 2;
-    CREATE MATERIALIZED VIEW counts AS SELECT (SELECT count(*) FROM plain) AS a, (SELECT count(DISTINCT id) FROM plain) AS b,
+    CREATE STREAMING TABLE history USING delta FLOW AUTO CDC FROM STREAM events KEYS (v)
+        SEQUENCE BY id STORED AS SCD TYPE 2;
+    CREATE MATERIALIZED VIEW counts AS SELECT
+        (SELECT count(*) FROM plain) AS a, (SELECT count(DISTINCT id) FROM plain) AS b,
         (SELECT count(*) FROM copied) AS c, (SELECT count(*) FROM history WHERE __END_AT = id + 1) AS d
 """
 
@@ -485,6 +499,17 @@ def test_the_run_after_a_kill_has_each_row_once(sandbox, seed):
             run.communicate(timeout=WAIT_S)
     output(sandbox.run(*command))
     assert counts(sandbox) == [24, 24, 12, 11]
+
+
+def test_a_failure_of_the_storage_is_retried(sandbox):
+    command = [*whole_project(sandbox, 1), "-c", "spark.sql.pipelines.maxFlowRetryAttempts=100"]
+    sandbox.write("real/storage/_checkpoints/spark_catalog", "a file in the way")
+    pipes = {"stdout": subprocess.DEVNULL, "stderr": subprocess.PIPE}
+    with subprocess.Popen(command, cwd=sandbox.directory, env=sandbox.env, text=True, **pipes) as run:
+        assert any("runs again" in line for line in run.stderr)
+        (sandbox.directory / "real/storage/_checkpoints/spark_catalog").unlink()
+        run.communicate(timeout=WAIT_S)
+    assert (run.returncode, counts(sandbox)) == (0, [2, 2, 1, 0])
 
 
 def test_a_trial_changes_nothing_and_equals_the_real_run(sandbox):

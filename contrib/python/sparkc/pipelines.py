@@ -25,7 +25,7 @@ def main() -> int:
         print("sparkc: Pipelines require PySpark 4.1 or later. Install pyspark[connect] again.", file=sys.stderr)
         return 1
     try:
-        import yaml
+        import yaml  # type: ignore[import-untyped]
     except ModuleNotFoundError:
         print(f"sparkc: Pipelines require PyYAML. Run: {sys.executable} -m pip install pyyaml", file=sys.stderr)
         return 1
