@@ -7,7 +7,7 @@ from pyspark.sql import functions as F
 spark = SparkSession.active()
 INPUT = spark.conf.get("shop.input")
 ORDER = "id BIGINT, customer INT, item STRING, amount DECIMAL(9, 2), at TIMESTAMP"
-shout = F.udf(lambda text: text.upper() + "!", "string")
+shout = F.udf(lambda text: text.upper() + "!", "string", useArrow=False)  # with Arrow, Spark 4.2 hangs here
 
 
 @dp.table(comment="Every order", partition_cols=["day"], table_properties={"shop.tier": "bronze"})
