@@ -16,7 +16,7 @@ $(BUILD)/projects35-venv/ready: $(addprefix tests/external/projects/pyspark35/,r
 # the tests of projects, of JVM libraries and of PySpark 3.5 twenty, streaming_resume
 # forty, and all parts of jvm eighty.
 interop: export SC_TEST_WAIT ?= 300
-interop: export SC_TEST_DEADLINE ?= $(if $(filter jvm streaming_resume,$(INTEROP)),6000,$(if $(filter projects pyspark35 jvm_libraries,$(INTEROP)),2100,1200))
+interop: export SC_TEST_DEADLINE ?= $(if $(filter jvm streaming_resume,$(INTEROP)),6000,$(if $(filter projects pyspark35 jvm_libraries pipelines,$(INTEROP)),2100,1200))
 interop: export SC_TEST_RUN_DEADLINE ?= $(if $(filter-out jvm streaming_resume,$(ONLY)),2400,7200)
 interop: export SC_TEST_MEMORY_MIB ?= 8192
 interop: export SC_TEST_FILES_MIB ?= 16384
