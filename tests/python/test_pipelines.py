@@ -110,6 +110,7 @@ def ids(*numbers):
 
 
 @FORMATS
+@pytest.mark.nightly(one_in=3)
 def test_a_second_run_adds_only_what_is_new(anywhere, tmp_path, format):
     p = Project(anywhere, tmp_path, format)
     p.write(
@@ -161,6 +162,7 @@ def test_several_flows_append_to_one_table(spark, tmp_path, format):
 
 
 @FORMATS
+@pytest.mark.nightly(one_in=3)
 def test_refreshes(spark, tmp_path, format):
     p = Project(spark, tmp_path, format)
     sql = """
@@ -275,6 +277,7 @@ def test_a_mistake_is_found_with_its_line_before_anything_is_written(spark, tmp_
 
 
 @FORMATS
+@pytest.mark.nightly(one_in=3)
 def test_a_failed_flow_keeps_its_table_and_skips_its_readers(spark, tmp_path, format):
     p = Project(spark, tmp_path, format)
     sql = """

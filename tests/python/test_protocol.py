@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 from delta.connect import proto as delta_proto
-from google.protobuf import any_pb2, descriptor_pb2
+from google.protobuf import any_pb2, descriptor_pb2, timestamp_pb2
 from graphframes.connect.proto import graphframes_pb2
 from pyspark.sql.connect import proto
 from server import ROOT
@@ -46,7 +46,9 @@ def theirs():
         files[file.name] = descriptor_pb2.FileDescriptorProto.FromString(file.serialized_pb)
         pending += file.dependencies
     messages, enums = declarations(files.values(), "spark.connect")
-    messages["Any"] = descriptor_pb2.FileDescriptorProto.FromString(any_pb2.DESCRIPTOR.serialized_pb).message_type[0]
+    for module in any_pb2, timestamp_pb2:
+        message = descriptor_pb2.FileDescriptorProto.FromString(module.DESCRIPTOR.serialized_pb).message_type[0]
+        messages[message.name] = message
     return messages, enums
 
 

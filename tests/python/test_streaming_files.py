@@ -372,7 +372,7 @@ def test_a_view_of_a_stream_is_a_source(spark, tmp_path):
     finish(writer(spark.readStream.table("doubled"), tmp_path).start(f"{tmp_path}/out"))
     assert output(spark, tmp_path) == [2, 4]
     spark.range(1).createOrReplaceTempView("lines")
-    with pytest.raises(PySparkException, match="not a temporary one of a stream"):
+    with pytest.raises(PySparkException, match="that does not read a stream"):
         spark.readStream.table("lines").collect()
 
 

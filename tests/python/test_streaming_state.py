@@ -270,7 +270,7 @@ def test_mistakes_in_a_watermark_clause(feed, spark):
         ("events WATERMARK t DELAY OF INTERVAL 1 DAY", "EVENT_TIME_IS_NOT_ON_TIMESTAMP_TYPE"),
         ("events WATERMARK ts DELAY OF INTERVAL -1 MONTH", "should not be negative"),
         ("events WATERMARK ts DELAY OF 5", "PARSE_SYNTAX_ERROR"),
-        ("STREAM stream", "use spark.readStream.table"),
+        ("STREAM stream", "that does not read a stream"),
     ]:
         with pytest.raises(PySparkException, match=phrase):
             spark.sql(f"SELECT * FROM {source}").collect()

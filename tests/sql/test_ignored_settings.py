@@ -16,7 +16,6 @@ BUILD = Path(os.environ.get("SC_BUILD", "build")).resolve()
 
 IGNORED = {
     "spark.authenticate": "true",
-    "spark.databricks.delta.autoCompact.enabled": "true",
     "spark.delta.logStore.class": "org.example.LogStore",
     "spark.sql.catalog.spark_catalog": "org.example.Catalog",
     "spark.storage.decommission.fallbackStorage.path": "/fallback/",
@@ -34,6 +33,7 @@ IGNORED = {
 QUIET = {
     "x": "1",
     "spark.myapp.input": "/data",
+    "spark.databricks.delta.autoCompact.enabled": "true",
     "spark.databricks.delta.streaming.allowSourceColumnDrop.ckpt_1": "always",
     "spark.databricks.delta.streaming.schemaTracking.enabled": "false",
     "spark.serializer": "org.apache.spark.serializer.KryoSerializer",

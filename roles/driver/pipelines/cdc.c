@@ -99,7 +99,7 @@ struct sc_error *sc_cdc_analyze(struct sc_flow_attempt *t, struct sc_dataframe *
     SC_TRY(choose(a, source->schema, given->stored, "the columns of its source", &ret->stored));
     SC_TRY(choose(a, ret->stored, given->keys, NULL, &ret->keys));
     SC_TRY(choose(a, ret->stored, (struct sc_ast_selection){given->keys.n, given->keys.names, true}, NULL, &others));
-    SC_TRY(choose(a, others, given->tracked, "the stored columns that are no keys", &ret->tracked));
+    SC_TRY(choose(a, others, given->tracked, "the stored columns other than the keys", &ret->tracked));
     SC_TRY(select_changes(t, source, ret));
     SC_TRY(name_state(a, &t->flow->target->name, &ret->state));
     return add_own_columns(a, given->keeps_history, ret);

@@ -332,6 +332,8 @@ static void run_application(struct fixture *f) {
     run_stream(f, why);
     emit(f, (struct sc_event){SC_EV_DATASET_UPDATED, 500, .dataset = &dataset});
     emit(f, (struct sc_event){SC_EV_DATASET_REMOVED, 500, .dataset = &(struct sc_dataset_info){9}});
+    const struct sc_flow_info flow = {"run", 2, "f", "t", "sink", SC_FLOW_FAILED, (uint32_t[]){0, 1}, 2};
+    emit(f, (struct sc_event){SC_EV_FLOW, 590, .rows = 7, .ms = 30, .error = why, .flow = &flow});
     emit(f, (struct sc_event){SC_EV_BLOCKS_LOST, 600, 1, 2, .count = 3, .text = "host"});
     emit(f, (struct sc_event){SC_EV_EXECUTOR_REMOVED, 700, .executor = 4, .text = "killed"});
     emit(f, (struct sc_event){SC_EV_SESSION_CLOSED, 800, .session_info = &session});

@@ -3,6 +3,7 @@
 #include "roles/driver/compiler/statement_kinds.h"
 #include "roles/driver/planner/sources/sources.h"
 
+#define RESULT(name) CONNECT__PIPELINE_COMMAND_RESULT__RESULT_TYPE_##name##_RESULT
 #define PIPELINES_MAX 1000u
 #define COMMAND(name) CONNECT__PIPELINE_COMMAND__COMMAND_TYPE_##name
 #define RESPONSE(name) CONNECT__EXECUTE_PLAN_RESPONSE__RESPONSE_TYPE_##name
@@ -59,7 +60,8 @@ static struct sc_error *use(struct sc_request *r, enum sc_ast_object what, const
     return NULL;
 }
 
-static struct sc_error *create(struct sc_request *r, const Connect__CreateDataflowGraph *m, result *out) {
+static struct sc_error *create(struct sc_request *r, const Connect__PipelineCommand__CreateDataflowGraph *m,
+                               result *out) {
     struct sc_pipeline *p;
     size_t n = 0;
     for (const struct sc_session_pipeline *other = r->session->pipelines; other; other = other->next)
@@ -81,31 +83,30 @@ static struct sc_error *create(struct sc_request *r, const Connect__CreateDatafl
     *entry = (struct sc_session_pipeline){r->session->pipelines, sc_shared_ref(p), sc_connect_new_uuid(r->server)};
     pthread_mutex_unlock(&r->server->mutex);
     r->session->pipelines = entry;
+    out->result_type_case = RESULT(CREATE_DATAFLOW_GRAPH);
     out->create_dataflow_graph_result->dataflow_graph_id = entry->id.text;
     return NULL;
 }
 
 /* ---- definitions ---- */
 
-static struct sc_error *put_name(struct sc_arena *a, struct sc_name_parts name,
-                                 Connect__PipelineCommandResult__DefineResult **ret) {
-    Connect__PipelineCommandResult__ResolvedIdentifier *m =
-        sc_wire_new(a, &connect__pipeline_command_result__resolved_identifier__descriptor);
+static struct sc_error *put_name(struct sc_arena *a, struct sc_name_parts name, Connect__ResolvedIdentifier **ret) {
+    Connect__ResolvedIdentifier *m = sc_wire_new(a, &connect__resolved_identifier__descriptor);
     char **parts = SC_NEW_N(a, char *, name.n);
-    if (!m || !parts || !(*ret = sc_wire_new(a, &connect__pipeline_command_result__define_result__descriptor)))
+    if (!m || !parts)
         return sc_error_no_memory();
     for (uint32_t i = 0; i < name.n; i++)
         SC_TRY_ALLOC(parts[i] = sc_wire_text(a, name.v[i]));
-    (*ret)->resolved_identifier = m;
+    *ret = m;
     m->table_name = parts[name.n - 1];
     m->catalog_name = name.n > 1 ? parts[0] : NULL;
-    m->namespace_parts = parts + 1;
-    m->n_namespace_parts = name.n > 1 ? name.n - 2 : 0;
+    m->namespace_ = parts + 1;
+    m->n_namespace_ = name.n > 1 ? name.n - 2 : 0;
     return NULL;
 }
 
 static struct sc_error *define_sql(struct sc_request *r, struct sc_pipeline *p,
-                                   const Connect__DefineSqlGraphElements *m) {
+                                   const Connect__PipelineCommand__DefineSqlGraphElements *m) {
     const struct sc_str text = {m->sql_text.data ? (const char *)m->sql_text.data : "", m->sql_text.len};
     struct sc_python_session python;
     struct sc_session *scratch = NULL;
@@ -134,7 +135,16 @@ static struct sc_error *define(struct sc_request *r, const char *id, struct sc_s
                                  : sc_pipelines_define_output(r, p, m->define_output, &name);
     entry->is_running = false;
     r->planner.a = &r->planner.scratch;
-    return e ? e : put_name(&r->mem, name, is_flow ? &out->define_flow_result : &out->define_output_result);
+    SC_TRY(e);
+    out->result_type_case = is_flow ? RESULT(DEFINE_FLOW) : RESULT(DEFINE_OUTPUT);
+    if (is_flow) {
+        SC_TRY_ALLOC(out->define_flow_result =
+                         sc_wire_new(&r->mem, &connect__pipeline_command_result__define_flow_result__descriptor));
+        return put_name(&r->mem, name, &out->define_flow_result->resolved_identifier);
+    }
+    SC_TRY_ALLOC(out->define_output_result =
+                     sc_wire_new(&r->mem, &connect__pipeline_command_result__define_output_result__descriptor));
+    return put_name(&r->mem, name, &out->define_output_result->resolved_identifier);
 }
 
 static struct sc_error *read_context(struct sc_request *r, const Connect__UserContext *user, bool *ret_is_defining,
@@ -211,8 +221,8 @@ static struct sc_error *plan_flow(struct sc_pipeline_host *host, struct sc_sessi
 static struct sc_error *say(struct sc_pipeline_host *host, const char *message) {
     struct sc_request *r = ((struct host *)host)->request;
     Connect__PipelineEventResult m = CONNECT__PIPELINE_EVENT_RESULT__INIT;
-    Connect__PipelineEventResult__PipelineEvent event = CONNECT__PIPELINE_EVENT_RESULT__PIPELINE_EVENT__INIT;
-    Connect__PipelineEventResult__Timestamp time = CONNECT__PIPELINE_EVENT_RESULT__TIMESTAMP__INIT;
+    Connect__PipelineEvent event = CONNECT__PIPELINE_EVENT__INIT;
+    Connect__Timestamp time = CONNECT__TIMESTAMP__INIT;
     const sc_us now = sc_when(r->server->options.env.clock).of_day;
     time.has_seconds = time.has_nanos = true;
     time.seconds = now / 1000000;
@@ -233,7 +243,7 @@ static struct sc_error *read_names(struct sc_df_planner *p, char *const *texts, 
     return NULL;
 }
 
-static struct sc_error *start_run(struct sc_request *r, const Connect__StartRun *m) {
+static struct sc_error *start_run(struct sc_request *r, const Connect__PipelineCommand__StartRun *m) {
     struct sc_pipeline_request request = {sc_str_c(m->storage), .fully_refreshes_all = m->full_refresh_all, m->dry};
     struct sc_session_pipeline **link;
     struct sc_python_session python;

@@ -4,7 +4,8 @@
 #include "roles/driver/connect/commands/commands.h"
 #include "roles/driver/planner/sources/sources.h"
 
-#define OUTPUT(name) CONNECT__DEFINE_OUTPUT__OUTPUT_TYPE__##name
+#define OUTPUT(name) CONNECT__OUTPUT_TYPE__##name
+#define CASE(name) CONNECT__PIPELINE_COMMAND__DEFINE_##name
 
 static struct sc_pipeline_origin origin_of(const Connect__SourceCodeLocation *m) {
     return m ? (struct sc_pipeline_origin){m->file_name, (uint32_t)m->line_number} : (struct sc_pipeline_origin){0};
@@ -25,13 +26,15 @@ static struct sc_error *resolve_name(struct sc_request *r, const struct sc_pipel
 
 /* ---- outputs ---- */
 
-static struct sc_error *read_columns(struct sc_df_planner *p, const Connect__DefineOutput__TableDetails *m,
+static struct sc_error *read_columns(struct sc_df_planner *p,
+                                     const Connect__PipelineCommand__DefineOutput__TableDetails *m,
                                      struct sc_ast_create *c) {
     const struct sc_type *row;
-    if (!m->schema_data_type && !m->schema_string)
+    if (!m->schema_case)
         return NULL;
-    SC_TRY(m->schema_data_type ? sc_plan_type(p, m->schema_data_type, &row)
-                               : sc_plan_type_text(p, sc_str_c(m->schema_string), &row));
+    SC_TRY(m->schema_case == CASE(OUTPUT__TABLE_DETAILS__SCHEMA_SCHEMA_DATA_TYPE)
+               ? sc_plan_type(p, m->schema_data_type, &row)
+               : sc_plan_type_text(p, sc_str_c(m->schema_string), &row));
     if (row->id != SC_T_STRUCT)
         return sc_request_invalid("the schema of a table is not a struct");
     struct sc_ast_column *columns = SC_NEW_N(p->a, struct sc_ast_column, row->n_fields);
@@ -44,7 +47,8 @@ static struct sc_error *read_columns(struct sc_df_planner *p, const Connect__Def
     return NULL;
 }
 
-static struct sc_error *read_table(struct sc_df_planner *p, const Connect__DefineOutput__TableDetails *m,
+static struct sc_error *read_table(struct sc_df_planner *p,
+                                   const Connect__PipelineCommand__DefineOutput__TableDetails *m,
                                    struct sc_ast_create *c) {
     struct sc_plan_options properties = {0};
     struct sc_tree_list partition = {0};
@@ -64,7 +68,7 @@ static struct sc_error *read_table(struct sc_df_planner *p, const Connect__Defin
     return read_columns(p, m, c);
 }
 
-static struct sc_error *read_sink(struct sc_df_planner *p, const Connect__DefineOutput__SinkDetails *m,
+static struct sc_error *read_sink(struct sc_df_planner *p, const Connect__PipelineCommand__DefineOutput__SinkDetails *m,
                                   struct sc_ast_create *c) {
     struct sc_plan_options options = {0};
     if (!m || !m->format || !*m->format)
@@ -76,7 +80,8 @@ static struct sc_error *read_sink(struct sc_df_planner *p, const Connect__Define
 }
 
 struct sc_error *sc_pipelines_define_output(struct sc_request *r, struct sc_pipeline *pipeline,
-                                            const Connect__DefineOutput *m, struct sc_name_parts *ret) {
+                                            const Connect__PipelineCommand__DefineOutput *m,
+                                            struct sc_name_parts *ret) {
     static const enum sc_pipeline_output_kind kinds[] = {[OUTPUT(MATERIALIZED_VIEW)] = SC_PIPELINE_MATERIALIZED_VIEW,
                                                          [OUTPUT(TABLE)] = SC_PIPELINE_STREAMING_TABLE,
                                                          [OUTPUT(TEMPORARY_VIEW)] = SC_PIPELINE_TEMPORARY_VIEW,
@@ -91,8 +96,8 @@ struct sc_error *sc_pipelines_define_output(struct sc_request *r, struct sc_pipe
     if (m->comment && *m->comment)
         o.create.comment = sc_str_c(m->comment);
     if (o.kind == SC_PIPELINE_SINK)
-        SC_TRY(read_sink(p, m->sink_details, &o.create));
-    if (!is_local && m->table_details)
+        SC_TRY(read_sink(p, m->details_case == CASE(OUTPUT__DETAILS_SINK_DETAILS) ? m->sink_details : NULL, &o.create));
+    if (!is_local && m->details_case == CASE(OUTPUT__DETAILS_TABLE_DETAILS))
         SC_TRY(read_table(p, m->table_details, &o.create));
     SC_TRY(sc_tree_error(p));
     SC_TRY(resolve_name(r, pipeline, &o.create.name, is_local, ret));
@@ -130,14 +135,15 @@ static struct sc_error *read_source(struct sc_df_planner *p, const char *name, c
     return NULL;
 }
 
-static struct sc_error *read_cdc(struct sc_df_planner *p, const Connect__DefineFlow__AutoCdcFlowDetails *m,
+static struct sc_error *read_cdc(struct sc_df_planner *p,
+                                 const Connect__PipelineCommand__DefineFlow__AutoCdcFlowDetails *m,
                                  struct sc_pipeline_flow *f) {
     struct sc_ast_cdc *cdc = SC_NEW(p->a, struct sc_ast_cdc);
     SC_TRY_ALLOC(f->cdc = cdc);
     if (m->apply_as_truncates || m->n_ignore_null_updates_column_list || m->n_ignore_null_updates_except_column_list ||
-        m->stored_as_scd_type < 0 || m->stored_as_scd_type > 2)
+        (unsigned)m->stored_as_scd_type > CASE(FLOW__SCDTYPE__SCD_TYPE_2))
         return SC_ERR(UNSUPPORTED_FEATURE, {"feature", "Auto CDC with truncations, ignored nulls or other SCD types"});
-    cdc->keeps_history = m->stored_as_scd_type == 2;
+    cdc->keeps_history = m->stored_as_scd_type == CASE(FLOW__SCDTYPE__SCD_TYPE_2);
     SC_TRY(read_source(p, m->source, &f->query));
     SC_TRY(read_selection(p, "the keys", m->keys, m->n_keys, NULL, 0, &cdc->keys));
     SC_TRY(read_selection(p, "the stored columns", m->column_list, m->n_column_list, m->except_column_list,
@@ -159,7 +165,7 @@ static bool writes_to_local(const struct sc_pipeline *pipeline, const struct sc_
 }
 
 struct sc_error *sc_pipelines_define_flow(struct sc_request *r, struct sc_pipeline *pipeline,
-                                          const Connect__DefineFlow *m, struct sc_name_parts *ret) {
+                                          const Connect__PipelineCommand__DefineFlow *m, struct sc_name_parts *ret) {
     struct sc_df_planner *p = &r->planner;
     struct sc_pipeline_flow f = {.context = pipeline->context, origin_of(m->source_code_location)};
     if (m->once)
@@ -168,9 +174,10 @@ struct sc_error *sc_pipelines_define_flow(struct sc_request *r, struct sc_pipeli
     SC_TRY(read_name(p, m->target_dataset_name, &f.target));
     for (size_t i = 0; i < m->n_sql_conf; i++)
         SC_TRY(sc_pipeline_set(pipeline, &f.context, sc_str_c(m->sql_conf[i]->key), sc_str_c(m->sql_conf[i]->value)));
-    if (m->auto_cdc_flow_details)
+    if (m->details_case == CASE(FLOW__DETAILS_AUTO_CDC_FLOW_DETAILS))
         SC_TRY(read_cdc(p, m->auto_cdc_flow_details, &f));
-    else if (!m->relation_flow_details || !(f.relation = m->relation_flow_details->relation))
+    else if (m->details_case != CASE(FLOW__DETAILS_RELATION_FLOW_DETAILS) ||
+             !(f.relation = m->relation_flow_details->relation))
         return sc_request_invalid("a flow has no query");
     for (uint32_t i = 0; i < p->hold.n; i++) /* the DataFrames of subqueries */
         SC_TRY(sc_hold_add(&pipeline->hold, sc_shared_ref(p->hold.v[i])));

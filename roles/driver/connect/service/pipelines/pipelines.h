@@ -8,8 +8,8 @@
 
 /* *ret is its name, in r->mem. */
 struct sc_error *sc_pipelines_define_output(struct sc_request *r, struct sc_pipeline *pipeline,
-                                            const Connect__DefineOutput *m, struct sc_name_parts *ret);
+                                            const Connect__PipelineCommand__DefineOutput *m, struct sc_name_parts *ret);
 struct sc_error *sc_pipelines_define_flow(struct sc_request *r, struct sc_pipeline *pipeline,
-                                          const Connect__DefineFlow *m, struct sc_name_parts *ret);
+                                          const Connect__PipelineCommand__DefineFlow *m, struct sc_name_parts *ret);
 
 #endif
